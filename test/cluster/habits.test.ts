@@ -1,10 +1,12 @@
 // Mistakes of administrators: manual changes with kubectl and a wrong configuration, one after another, on a running database while a
 // client writes all the time. After each of them no acknowledged write may be lost, and writes must succeed again in time. As long as
-// something is wrong, the status or preview names it, with the solution.
+// something is wrong, the status or preview names it, with the solution. Each mistake is made once. Then all are repeated in random order
+// on the same database, until it has run for QUORUM_HABIT_MINUTES.
 //
 // Other mistakes have tests of their own: a deleted record (by-hand.ts), a pod that is deleted with its grace period and a restart of all
 // members (conformance.ts), a full disk (disk-faults.test.ts), a killed update (killed-update.test.ts).
 import { execa } from "execa";
+import fc from "fast-check";
 import { readFileSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
@@ -17,6 +19,11 @@ import { compare, sleep, Workload, type EngineClient, type Hosts } from "./workl
 
 /** Names of the tested engines. Default: both. */
 const WANTED = (process.env["QUORUM_HABITS"] ?? "mysql-group,postgresql").split(",");
+
+/** How long the mistakes go on, in minutes. Default: 60. */
+const MINUTES = Number(process.env["QUORUM_HABIT_MINUTES"] ?? 60);
+/** The seed of their order. Default: 1. */
+const SEED = Number(process.env["QUORUM_HABIT_SEED"] ?? 1);
 
 /** Limits for the time without an acknowledged write, in seconds: while a replica is down, and after the loss of the primary. */
 const [ONE_AWAY, PRIMARY_LOST] = [15, 45];
@@ -59,6 +66,20 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
         let password: string;
         let client: EngineClient;
         let hosts: Hosts;
+        let began: number;
+
+        const habits: (() => Promise<void>)[] = [];
+        /** The mistake that is being made, and the number of all so far. */
+        const current = { name: "", number: 0 };
+        /** Registers a mistake as a test, and for the repetitions. */
+        const habit = (name: string, make: () => Promise<void>) => {
+            const counted = () => {
+                Object.assign(current, { name, number: current.number + 1 });
+                return make();
+            };
+            habits.push(counted);
+            test(name, counted);
+        };
 
         const leader = () => subject.leader(namespace);
         const follower = async () => {
@@ -81,14 +102,14 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
         };
 
         /** Runs a mistake under load until every member has rejoined. No write may be lost, and no gap may be longer than `seconds`. */
-        const survives = async (seconds: number, habit: () => Promise<void>) => {
+        const survives = async (seconds: number, mistake: () => Promise<void>) => {
             const report = await Workload.during(client, hosts, async () => {
-                await habit();
+                await mistake();
                 await everybodyIn();
             });
             acknowledged.push(...report.ids);
             console.log(
-                `${subject.title}, ${expect.getState().currentTestName!}: ` +
+                `${subject.title}, ${current.number}. ${current.name}: ` +
                     `${report.acknowledged} writes acknowledged, ${report.failed} failed, ` +
                     `longest gap ${(report.longestGap / 1000).toFixed(1)} s`,
             );
@@ -110,9 +131,10 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             client = subject.client(password);
             await connect();
             await client.prepare(hosts.write);
+            began = performance.now();
         });
 
-        test("writes continue after the primary's pod was deleted by force", async () => {
+        habit("writes continue after the primary's pod was deleted by force", async () => {
             await survives(PRIMARY_LOST, async () => {
                 const pod = `${await leader()}-0`;
                 await namespace.kubectl("delete", "pod", pod, "--force", "--grace-period=0");
@@ -120,22 +142,25 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test("status and update name a member that was scaled to 0, and a refresh restores it", async () => {
-            await survives(ONE_AWAY, async () => {
-                const member = await follower();
-                await namespace.kubectl("scale", "statefulset", member, "--replicas=0");
-                await eventually(`${member} to be gone`, 120, async () => {
-                    return !(await namespace.members()).has(member);
+        habit(
+            "status and update name a member that was scaled to 0, and a refresh restores it",
+            async () => {
+                await survives(ONE_AWAY, async () => {
+                    const member = await follower();
+                    await namespace.kubectl("scale", "statefulset", member, "--replicas=0");
+                    await eventually(`${member} to be gone`, 120, async () => {
+                        return !(await namespace.members()).has(member);
+                    });
+                    expect(await said()).toContain(`describe pod ${member}-0; pulumi preview says`);
+                    expect((await trial.up()).output).toContain(
+                        `StatefulSet ${member} was scaled to 0 by hand: pulumi up --refresh sets it back to 1.`,
+                    );
+                    await trial.up({}, "--refresh");
                 });
-                expect(await said()).toContain(`describe pod ${member}-0; pulumi preview says`);
-                expect((await trial.up()).output).toContain(
-                    `StatefulSet ${member} was scaled to 0 by hand: pulumi up --refresh sets it back to 1.`,
-                );
-                await trial.up({}, "--refresh");
-            });
-        });
+            },
+        );
 
-        test("only one member is evicted when two nodes are drained at once", async () => {
+        habit("only one member is evicted when two nodes are drained at once", async () => {
             const away = [await leader(), await follower()];
             const members = await namespace.members();
             const nodes = away.map((member) => members.get(member)!.spec.nodeName);
@@ -163,7 +188,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test("a replica is copied again after its claim and its pod were deleted", async () => {
+        habit("a replica is copied again after its claim and its pod were deleted", async () => {
             await survives(ONE_AWAY, async () => {
                 const member = await follower();
                 const claims = await namespace.uids("persistentvolumeclaims");
@@ -183,7 +208,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test("a refresh restores the deleted Service for writes", async () => {
+        habit("a refresh restores the deleted Service for writes", async () => {
             await namespace.kubectl("delete", "service", cluster);
             await namespace.kubectl("delete", "jobs", "--all");
             expect(await previewed()).toContain(
@@ -194,14 +219,15 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             await survives(ONE_AWAY, () => Promise.resolve());
         });
 
-        test("members restart although every password in the Secret was edited", async () => {
+        habit("members restart although every password in the Secret was edited", async () => {
             const { data } = await namespace.get<{ data: Record<string, string> }>(
                 "secret",
                 `${cluster}-credentials`,
             );
             const edited = Object.keys(data).filter((key) => /^[a-z]+-password$/.test(key));
             expect(edited).toContain("replication-password");
-            const stringData = Object.fromEntries(edited.map((key) => [key, "hunter2"]));
+            const typed = `hunter${current.number}`;
+            const stringData = Object.fromEntries(edited.map((key) => [key, typed]));
             await survives(PRIMARY_LOST, async () => {
                 await namespace.kubectl(
                     ...["patch", "secret", `${cluster}-credentials`],
@@ -227,7 +253,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             expect(await namespace.secret(`${cluster}-binding`, "password")).toBe(password);
         });
 
-        test("a refresh reverts edited resources of a member's pod", async () => {
+        habit("a refresh reverts edited resources of a member's pod", async () => {
             await survives(PRIMARY_LOST, async () => {
                 const member = await follower();
                 await namespace.kubectl(
@@ -245,8 +271,9 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test("preview and update name a quota that leaves no room for a job", async () => {
+        habit("preview and update name a quota that leaves no room for a job", async () => {
             await survives(ONE_AWAY, async () => {
+                await namespace.kubectl("delete", "events", "--field-selector=reason=FailedCreate");
                 await namespace.kubectl("create", "quota", "tired", "--hard=pods=3");
                 await eventually("the quota to be counted", 60, async () => {
                     const { status: counted } = await namespace.get<{
@@ -254,7 +281,8 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     }>("resourcequota", "tired");
                     return Number(counted.used?.["pods"]) >= 3;
                 });
-                const change = { membershipTimeout: 1700 };
+                // Only a change makes the update run a job.
+                const change = { membershipTimeout: 1700 - current.number };
                 expect(await previewed(change)).toContain(
                     `ResourceQuota tired of namespace ${cluster} leaves 0 pods, and the jobs of an update need 2 pods`,
                 );
@@ -277,7 +305,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test("a misspelled setting is refused, and the corrected one is applied", async () => {
+        habit("a misspelled setting is refused, and the corrected one is applied", async () => {
             await trial.refused({ settings: subject.wrong }, subject.refusal);
             // The wrong setting is already in the mounted files. A member that starts must ignore it.
             await namespace.deletePod(await follower());
@@ -287,6 +315,25 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                 await trial.up({ settings: subject.right });
             });
         });
+
+        test(
+            `no write is lost in ${MINUTES} minutes of these mistakes`,
+            { timeout: (MINUTES + 15) * 60_000 },
+            async () => {
+                const minutes = () => (performance.now() - began) / 60_000;
+                const all = fc.shuffledSubarray(habits, { minLength: habits.length });
+                // A round of all mistakes takes more than a minute.
+                for (const next of fc.sample(all, { seed: SEED, numRuns: MINUTES + 1 }).flat()) {
+                    if (minutes() >= MINUTES) break;
+                    await next();
+                }
+                console.log(
+                    `${subject.title}: ${current.number} mistakes in ${minutes().toFixed(0)} minutes, ` +
+                        `${acknowledged.length} writes acknowledged`,
+                );
+                expect(minutes()).toBeGreaterThanOrEqual(MINUTES);
+            },
+        );
 
         test("the commands in docs/import.md save the data and restore it", async () => {
             const commands = documented(subject.heading)
