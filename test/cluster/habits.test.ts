@@ -151,7 +151,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     await eventually(`${member} to be gone`, 120, async () => {
                         return !(await namespace.members()).has(member);
                     });
-                    expect(await said()).toContain(`describe pod ${member}-0; pulumi preview says`);
+                    expect(await said()).toContain(`describe pod ${member}-0; pulumi preview lists`);
                     expect((await trial.up()).output).toContain(
                         `StatefulSet ${member} was scaled to 0 by hand: pulumi up --refresh sets it back to 1.`,
                     );
@@ -180,7 +180,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     const ends = await Promise.all(nodes.map(drain));
                     expect(ends.filter(({ exitCode }) => exitCode === 0)).toHaveLength(1);
                     expect(ends.map(({ all }) => all).join()).toContain("disruption budget");
-                    expect(await said()).toMatch(/describe pod \S+-0; pulumi preview says/);
+                    expect(await said()).toMatch(/describe pod \S+-0; pulumi preview lists/);
                 } finally {
                     await kubectl(["uncordon", ...nodes]);
                     expect(await watch.fewestReady()).toBeGreaterThanOrEqual(2);
