@@ -4,6 +4,7 @@ config:
   name: orders
   image: localhost/mysql:9.7
   toolsImage: localhost/tools:bookworm
+  agentImage: localhost/node:sid
   version: 9.7.4
   replicas: 3
   zones: [a, b, c]

@@ -6,7 +6,10 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
+import { AGENT_FILE, agentProgram } from "./components/engines/mysql/agent-program";
 import { withComments } from "./describe-keys";
+
+const MYSQL = join("components", "engines", "mysql");
 
 const { values } = parseArgs({
     options: {
@@ -27,8 +30,9 @@ const spec = join(values.outDir, "components/specification/spec.d.ts");
 writeFileSync(spec, withComments(readFileSync(spec, "utf8")));
 cpSync("components", join(values.outDir, "components"), {
     recursive: true,
-    filter: (file) => !file.endsWith(".ts"),
+    filter: (file) => !file.endsWith(".ts") && file !== join(MYSQL, "agent"),
 });
+writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
 
 // This file makes the package a Pulumi plugin. It is not checked in, because `pulumi plugin install` refuses a folder that has both
 // Pulumi.yaml and PulumiPlugin.yaml.

@@ -16,7 +16,7 @@ const ORDER = [
 
 /** What a file of a folder may not import, at each depth that folders have. */
 const noImportsUpwards = ORDER.slice(0, -1).flatMap((folder, index) =>
-    [0, 1, 2].map((depth) => ({
+    [0, 1, 2, 3].map((depth) => ({
         files: [`components/${folder}/${"*/".repeat(depth)}*.ts`],
         rules: {
             "no-restricted-imports": [

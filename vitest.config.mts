@@ -17,6 +17,7 @@ const ENGINES = [
     "mysql-async",
     "mysql-per-zone",
     "mysql-old-logs",
+    "mysql-agent",
     "postgresql",
     "postgresql-pooler",
     "kine-postgresql",

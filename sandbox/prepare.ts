@@ -4,7 +4,14 @@ import { startSandbox } from "./cluster/cluster.js";
 import type { Form } from "./cluster/plan.js";
 import { SandboxError } from "./failure.js";
 import { ensureImages } from "./images.js";
-import { IN_EVERY_SANDBOX, recipeFor, recipeOfImage, RECIPES, toolsFor } from "./images/index.js";
+import {
+    IN_EVERY_SANDBOX,
+    recipeFor,
+    recipeOfImage,
+    RECIPES,
+    toolsFor,
+    withSidecars,
+} from "./images/index.js";
 import type { ImageRecipe } from "./images/recipe.js";
 import { ensurePackages, requireRoot } from "./packages.js";
 import type { ProgressStep } from "./progress.js";
@@ -24,7 +31,7 @@ export function recipesFor(names: readonly string[]): ImageRecipe[] {
         }
         return recipe;
     });
-    return [...new Set([...IN_EVERY_SANDBOX, ...found])];
+    return [...new Set([...IN_EVERY_SANDBOX, ...found.flatMap(withSidecars)])];
 }
 
 /** All steps up to running sandboxes of these forms, with the images of these recipes. */

@@ -15,8 +15,7 @@ import { parse, stringify } from "yaml";
 import { CLOUD_ZONES, FIRST, kubeconfigOf } from "./cluster/plan.js";
 import { run } from "./command.js";
 import { SandboxError } from "./failure.js";
-import { ADDONS, imageFor } from "./images/index.js";
-import { TOOLS_IMAGE } from "./images/tools.js";
+import { ADDONS, HELPER_IMAGES, imageFor } from "./images/index.js";
 import { cloudDirectory, programDirectory, stateDirectory } from "./places.js";
 import { identify } from "./process-identity.js";
 import { preparePulumi, type PreparedPulumi } from "./pulumi/home.js";
@@ -166,7 +165,7 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
     if (wishes.platform === "gke" && result["quorum:platform"] !== "gke") {
         Object.assign(result, ON_GKE);
     }
-    result["quorum:toolsImage"] ??= TOOLS_IMAGE;
+    for (const [key, image] of Object.entries(HELPER_IMAGES)) result[`quorum:${key}`] ??= image;
     const addons = ADDONS.map((addon) => [`quorum:${addon}`, addonSettings(addon, result)]);
     const all = Object.entries({ ...result, ...(Object.fromEntries(addons) as Config) });
     return Object.fromEntries(all.filter(([, value]) => value !== undefined));

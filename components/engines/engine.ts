@@ -69,6 +69,8 @@ export interface Probe {
     readonly periodSeconds: number;
     readonly timeoutSeconds: number;
     readonly failureThreshold: number;
+    /** For a liveness probe: the time between the order to stop and the kill. Default: the pod's grace period. */
+    readonly graceSeconds?: number;
 }
 
 /** A directory in memory. Its content counts towards the memory limits of the containers that write it. */
@@ -81,6 +83,8 @@ export interface Scratch {
 /** One container of a member, or of a job. */
 export interface ContainerPlan {
     readonly name: string;
+    /** Default: the members' image. */
+    readonly image?: string;
     readonly command: readonly string[];
     readonly env?: Readonly<Record<string, string>>;
     readonly ports?: readonly Port[];
@@ -315,6 +319,8 @@ export interface Engine {
     readonly configuration: (facts: PodFacts) => Readonly<Record<string, string>>;
     /** Folders with the scripts that are mounted at {@link PATHS.scripts}. A file in a later folder replaces one with the same name. */
     readonly scripts: (spec: PodSpec) => readonly string[];
+    /** Programs that are mounted beside the scripts: file name -> text. */
+    readonly programs?: () => Readonly<Record<string, string>>;
     readonly member: (facts: PodFacts, member: Member) => MemberPlan;
     readonly memberAccess: (facts: PodFacts, member: Member) => readonly AccessRule[];
     /** The container of the client pod, for people (client-pod.ts). It may read everything that a member may read. */

@@ -65,14 +65,13 @@ function namedIn(text: string, scripts: Readonly<Record<string, string>>): Recor
     return Object.fromEntries([...found].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The scripts of an engine by file name. A file of a later folder replaces one of the same name. */
+/** The scripts and programs of an engine by file name. A file of a later folder replaces one of the same name. */
 export function scriptsOf(engine: Engine, spec: PodSpec): Record<string, string> {
-    return Object.fromEntries(
-        engine.scripts(spec).flatMap((folder) =>
-            // In the built package, a folder also has its module `index.js`, which is no script.
-            Object.entries(textsIn(folder, /(?<!^index)\.(sh|js|py)$/)),
-        ),
+    const scripts = engine.scripts(spec).flatMap((folder) =>
+        // In the built package, a folder also has its module `index.js`, which is no script.
+        Object.entries(textsIn(folder, /(?<!^index)\.(sh|js|py)$/)),
     );
+    return { ...Object.fromEntries(scripts), ...engine.programs?.() };
 }
 
 /**

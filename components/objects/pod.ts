@@ -95,11 +95,11 @@ export const RESTRICTED: k8s.types.input.core.v1.SecurityContext = {
     capabilities: { drop: ["ALL"] },
 };
 
-/** One container. Default image: that of the members. */
+/** One container. Default image: that of the plan, or else that of the members. */
 export function container(
     { engine, facts: { spec, image: members } }: PodSource,
     plan: ContainerPlan,
-    image = members,
+    image = plan.image ?? members,
 ): Container {
     return {
         name: plan.name,
@@ -158,6 +158,9 @@ export function probe(plan: Probe): k8s.types.input.core.v1.Probe {
         periodSeconds: plan.periodSeconds,
         timeoutSeconds: plan.timeoutSeconds,
         failureThreshold: plan.failureThreshold,
+        ...(plan.graceSeconds !== undefined && {
+            terminationGracePeriodSeconds: plan.graceSeconds,
+        }),
     };
 }
 

@@ -11,6 +11,7 @@ const TEXT_KEYS: ReadonlySet<string> = new Set([
     "finalizeUpgrade",
     "image",
     "toolsImage",
+    "agentImage",
     "imagePullPolicy",
     "layout",
     "platform",

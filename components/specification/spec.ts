@@ -85,6 +85,8 @@ const BOUNDS = {
 
 /** Default of `toolsImage`: a Docker official image with bash, coreutils, curl and openssl (for its ca-certificates). */
 const TOOLS_IMAGE = "buildpack-deps:bookworm-curl";
+/** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
+const AGENT_IMAGE = "node:24.11.1-bookworm-slim";
 
 /** Longest name of a zone. The longest zones of today's clouds (`northamerica-northeast1-a`) have 25 characters. */
 const MAX_ZONE_LENGTH = 26;
@@ -227,6 +229,11 @@ export const specSchema = z.strictObject({
      * ldd, a shell, and glibc 2.34 or newer, or musl. The default is one of Docker's official images.
      */
     toolsImage: imageReference.default(TOOLS_IMAGE),
+    /**
+     * Image in which the agent beside each MySQL server runs. It must have `node`, release 20 or newer, on its PATH. Other engines do not
+     * use it. The default is one of Docker's official images.
+     */
+    agentImage: imageReference.default(AGENT_IMAGE),
     /** When nodes pull images from the registry, as in Kubernetes. */
     imagePullPolicy: z.enum(["Always", "IfNotPresent", "Never"]).default("IfNotPresent"),
     /** Number of members. */
@@ -432,6 +439,7 @@ export type PodSpec = Pick<
     | "version"
     | "image"
     | "toolsImage"
+    | "agentImage"
     | "imagePullPolicy"
     | "replication"
     | "resources"

@@ -7,11 +7,11 @@ import { kaiwudb } from "./kaiwudb.js";
 import { kine } from "./kine.js";
 import { mongodb } from "./mongodb.js";
 import { mysql } from "./mysql.js";
-import { node } from "./node.js";
+import { node, NODE_IMAGE } from "./node.js";
 import { pooler } from "./pooler.js";
 import { postgresql } from "./postgresql.js";
 import type { ImageRecipe } from "./recipe.js";
-import { tools } from "./tools.js";
+import { tools, TOOLS_IMAGE } from "./tools.js";
 import { yugabytedb } from "./yugabytedb.js";
 
 export const RECIPES: readonly ImageRecipe[] = [
@@ -30,6 +30,13 @@ export const RECIPES: readonly ImageRecipe[] = [
 
 /** The images in every sandbox: one for the sandbox's own pods, and one from which all clusters' pods take their tools. */
 export const IN_EVERY_SANDBOX: readonly ImageRecipe[] = [base, tools];
+
+/** The values of the keys that name images beside the members' own. */
+export const HELPER_IMAGES = { toolsImage: TOOLS_IMAGE, agentImage: NODE_IMAGE } as const;
+
+/** A recipe, and those of the other containers in its pods. */
+export const withSidecars = (recipe: ImageRecipe): ImageRecipe[] =>
+    recipe === mysql ? [mysql, node] : [recipe];
 
 /** Engine or add-on -> its recipe. Names that are not listed have no sandbox image. */
 const RECIPE_OF: Readonly<Record<string, ImageRecipe>> = {

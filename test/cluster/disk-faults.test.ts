@@ -11,8 +11,6 @@ import { sleep, type Report } from "./workload.js";
 
 interface FullSubject extends FaultSubject {
     readonly disk: string;
-    /** The container in which status.sh runs. */
-    readonly statusContainer: string;
 }
 
 /**
@@ -25,8 +23,8 @@ for ((i = 0; i < $1; i++)); do
 done`;
 
 const SUBJECTS: readonly FullSubject[] = [
-    { ...postgresql, disk: "/quorum/data", statusContainer: "postgresql" },
-    { ...mysqlGroup, disk: "/var/lib/mysql", statusContainer: "agent" },
+    { ...postgresql, disk: "/quorum/data" },
+    { ...mysqlGroup, disk: "/var/lib/mysql" },
 ];
 
 const told = ({ acknowledged, failed, lost, longestGap, failures }: Report & { lost: number[] }) =>
@@ -62,7 +60,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         });
     };
     const leading = () => subject.leader(namespace);
-    const said = async () => status(namespace, await leading(), subject.statusContainer);
+    const said = async () => status(namespace, await leading(), container);
 
     test("a stack creates a cluster with three members", async () => {
         await google.up();

@@ -8,16 +8,15 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
 import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
-import { Namespace } from "./kubernetes.js";
+import { isReady, Namespace } from "./kubernetes.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "./stack.js";
 import { mysqlAsync, mysqlGroup, postgresql } from "./subjects.js";
 import { compare, Workload } from "./workload.js";
 
-/**
- * The last commit in which each engine had a membership procedure of its own. Its members already have certificates of a CA, which the
- * current version requires.
- */
-const EARLIER = "d4701355";
+/** The last commit in which MySQL's agent was a shell script. */
+const EARLIER = "6458700";
+/** Limit for the time without writes, in milliseconds, where another member takes over from a primary that restarts. */
+const LONGEST_HAND_OVER = 10_000;
 
 /** A checkout of a commit with its packages. It is kept for later runs. */
 async function checkout(commit: string): Promise<string> {
@@ -61,6 +60,27 @@ describe.each([
     });
     afterAll(() => discard(stack, namespace));
 
+    if (subject === mysqlGroup)
+        test("keeps its other members while the first one cannot start", async () => {
+            const others = async () =>
+                [...(await namespace.members())]
+                    .filter(([name]) => name !== `${cluster}-b-0`)
+                    .map(([name, pod]) => [
+                        name,
+                        isReady(pod),
+                        pod.status.containerStatuses?.map((each) => each.restartCount),
+                    ]);
+            const before = await others();
+            // The update waits for two minutes. By then all pods have the new scripts.
+            const stalled = await stack.up({
+                ...config,
+                agentImage: "localhost/node:none",
+                membershipTimeout: 60,
+            });
+            expect(stalled.output).toContain("cannot pull image localhost/node:none");
+            expect(await others()).toEqual(before);
+        });
+
     test("is updated by the current version, and no acknowledged write is lost", async () => {
         const client = subject.client(
             await namespace.secret(`${cluster}-credentials`, "app-password"),
@@ -81,6 +101,7 @@ describe.each([
         );
         expect(await compare(client, hosts.write, report.ids)).toEqual({ lost: [], doubled: [] });
         expect(await subject.allIn(namespace, 3)).toBe(true);
+        if (subject.failsOver) expect(report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
 
         const uids = async () =>
             [...(await namespace.members()).values()].map(({ metadata }) => metadata.uid).sort();

@@ -33,8 +33,6 @@ const IN_SECONDS = 180;
 const SUBJECTS = {
     "mysql-group": {
         ...mysqlGroup,
-        /** The container in which status.sh runs. */
-        statusContainer: "agent",
         /** Heading of the engine's section in docs/import.md. */
         heading: "MySQL",
         /** A client for the database that the commands of that section restore. */
@@ -45,7 +43,6 @@ const SUBJECTS = {
     },
     postgresql: {
         ...postgresql,
-        statusContainer: "postgresql",
         heading: "PostgreSQL",
         restored: postgresql.client,
         wrong: { shared_preload_libraries: "pg_stat_statemens" },
@@ -86,7 +83,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             const leading = await leader();
             return [...(await namespace.members()).keys()].sort().find((name) => name !== leading)!;
         };
-        const said = async () => status(namespace, await leader(), subject.statusContainer);
+        const said = async () => status(namespace, await leader(), container);
         const previewed = async (change: Config = {}) => (await trial.preview(change)).output;
         const connect = async () => {
             hosts = {
@@ -151,7 +148,9 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     await eventually(`${member} to be gone`, 120, async () => {
                         return !(await namespace.members()).has(member);
                     });
-                    expect(await said()).toContain(`describe pod ${member}-0; pulumi preview lists`);
+                    expect(await said()).toContain(
+                        `describe pod ${member}-0; pulumi preview lists`,
+                    );
                     expect((await trial.up()).output).toContain(
                         `StatefulSet ${member} was scaled to 0 by hand: pulumi up --refresh sets it back to 1.`,
                     );

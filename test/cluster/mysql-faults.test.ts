@@ -25,14 +25,14 @@ faults(mysqlGroup, ROUNDS, (story) => {
         expect((await compare(story.client(), pod.status.podIP!, report.ids)).lost).toEqual([]);
     });
 
-    test("copy-anew.sh replaces the broken data of a member with a copy from another one", async () => {
+    test("copy-anew replaces the broken data of a member with a copy from another one", async () => {
         const { namespace } = story;
         const leader = await story.leading();
         const names = [...(await namespace.members()).keys()];
         const member = names.find((name) => name !== leader)!;
         const agent = (name: string, ...command: string[]) =>
             kubectl(["-n", namespace.name, "exec", `${name}-0`, "-c", "agent", "--", ...command]);
-        const copyAnew = ["bash", "/quorum/scripts/copy-anew.sh"];
+        const copyAnew = ["node", "/quorum/scripts/agent.js", "copy-anew"];
         await expect(agent(leader, ...copyAnew)).rejects.toThrow(/REFUSED: .* leads/);
         await agent(member, "sh", "-c", "head -c 65536 /dev/urandom >/var/lib/mysql/data/ibdata1");
         expect(await agent(member, ...copyAnew)).toContain(`delete pod ${member}-0`);

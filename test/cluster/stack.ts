@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { parse, stringify } from "yaml";
-import { TOOLS_IMAGE } from "../../sandbox/images/tools.js";
+import { HELPER_IMAGES } from "../../sandbox/images/index.js";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
 import { eventually, type Namespace } from "./kubernetes.js";
 
@@ -96,7 +96,7 @@ export class Stack {
         const { pulumi, env } = await preparePulumi({ ...(cloud !== undefined && { cloud }) });
         return Stack.openBy(name, {
             pulumi: { pulumi, env: { ...env, KUBECONFIG: kubeconfig, NODE_OPTIONS: QUICK_START } },
-            config: { toolsImage: TOOLS_IMAGE },
+            config: HELPER_IMAGES,
         });
     }
 

@@ -35,7 +35,7 @@ export const mysqlAsync: FaultSubject = {
     scale: { out: 5, back: 3, again: 4 },
     leader: primaryOfRecord,
     allIn: async (namespace, members) => {
-        const text = await status(namespace, await primaryOfRecord(namespace), "agent");
+        const text = await status(namespace, await primaryOfRecord(namespace), "mysql");
         return text.match(/ replica +ON /g)?.length === members - 1;
     },
 };
@@ -53,7 +53,7 @@ export const mysqlGroup: FaultSubject = {
     scale: { out: 5, back: 3, again: 5 },
     leader: primaryOfRecord,
     allIn: async (namespace, members) => {
-        const text = await status(namespace, await primaryOfRecord(namespace), "agent");
+        const text = await status(namespace, await primaryOfRecord(namespace), "mysql");
         return text.match(/ ONLINE /g)?.length === members;
     },
 };

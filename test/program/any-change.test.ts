@@ -48,6 +48,7 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
     replication: ["group", "async"],
     durability: ["quorum", "async"],
     toolsImage: ["tools:1", "tools:2"],
+    agentImage: ["node:22", "node:24"],
     imagePullPolicy: ["Always", "IfNotPresent", "Never"],
     maxUnavailable: [1, 2],
     membershipTimeout: [600, 1800],

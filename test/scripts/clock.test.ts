@@ -5,25 +5,12 @@ import { expect, test } from "vitest";
 
 const ENGINES = path.resolve(import.meta.dirname, "../../components/engines");
 
-test.each([
-    [
-        "its disk",
-        "shared/disk.sh",
-        "disk_has_room() { log looks; }; annotation() { :; }",
-        "look_at_disk",
-    ],
-    [
-        "scheduled events",
-        "mysql/scripts/events.sh",
-        "marked_events() { log looks; false; }",
-        "tend_events",
-    ],
-])("a member goes on checking %s after its clock was set back", async (_, file, answers, look) => {
+test("a member goes on checking its disk after its clock was set back", async () => {
     const script = `set -uo pipefail
         export QUORUM_NAMESPACE=shop QUORUM_RECORD=orders-write QUORUM_MEMBER=orders-a-0
-        source ${ENGINES}/shared/record.sh; source ${ENGINES}/${file}
-        log() { echo "$*" >&2; }; ${answers}
-        ${look}; ${look}; SECONDS=$((SECONDS + 10)); ${look}; SECONDS=-7200; ${look}; ${look}`;
+        source ${ENGINES}/shared/record.sh; source ${ENGINES}/shared/disk.sh
+        log() { echo "$*" >&2; }; disk_has_room() { log looks; }; annotation() { :; }
+        look_at_disk; look_at_disk; SECONDS=$((SECONDS + 10)); look_at_disk; SECONDS=-7200; look_at_disk; look_at_disk`;
     const { stderr } = await execa("bash", ["-c", script], { reject: false });
     expect(stderr).toBe("looks\nlooks\nlooks");
 });

@@ -106,47 +106,6 @@ describe("a member that stops while the whole database is removed", () => {
     });
 });
 
-describe("the agent of a closed database", () => {
-    const run = (replication: Scene["replication"], record: object, own: string) =>
-        play({
-            ...{ script: "agent.sh", replication, waits: 8 },
-            record: { ...RECORD, primary: "my-a-0", ...record },
-            answers: [
-                ["local", OWN, own],
-                ["local", "^SELECT @@global.super_read_only", `1\\t${ID}\\t-\\t0`],
-                ["local", EXECUTED, `ONCE ${CLOSED}`],
-                ["*", EXECUTED, OPENED],
-                ["*", PEER, "OFFLINE"],
-                ["*", "^SELECT CONCAT_WS", `${ID}:1-9`],
-                ["*", "GTID_SUBSET", "1"],
-                ["*", "table_comment", ID],
-            ],
-        });
-    const ONLINE = "ONLINE\\tPRIMARY\\t1\\t3";
-    const OUT = "OFFLINE\\t-\\tNULL\\t0";
-
-    test.concurrent.each([
-        ["group", ONLINE],
-        ["group", OUT],
-        ["async", OUT],
-    ] as const)("opens nothing, and sends no client to it (%s, %s)", async (replication, own) => {
-        const { statements, patches } = await run(replication, { closing: "yes" }, own);
-        expect(statements).not.toMatch(/super_read_only=OFF|START GROUP/);
-        expect(patches).toBe("");
-    });
-
-    // After an interrupted `pulumi destroy`, the job of the next `pulumi up` removes `closing` from the record.
-    test.concurrent.each([
-        ["group", OUT, "START GROUP"],
-        ["async", OUT, "super_read_only=OFF"],
-    ] as const)("opens it again when the note is gone (%s)", async (replication, own, opens) => {
-        const { statements } = await run(replication, {}, own);
-        const mark = statements.indexOf(`SET gtid_next='${MARK}:8'`);
-        expect(mark).toBeGreaterThan(0);
-        expect(statements.indexOf(opens)).toBeGreaterThan(mark);
-    });
-});
-
 describe("a stack that takes over the data of an earlier one", () => {
     const adopt = (executed: Record<string, string>, env: Record<string, string> = {}) =>
         play({
@@ -208,38 +167,5 @@ describe("a stack that takes over the data of an earlier one", () => {
         const left = { "my-b-0": `${ID}:1-9`, "my-c-0": `${ID}:1-9` };
         const { statements } = await adopt(left, { GIVEN_UP: "my-a-0" });
         expect(BEGINS.exec(statements)?.[1]).toBe("my-b-0");
-    });
-});
-
-describe("a member that starts after another stack has taken over the data", () => {
-    const late = (executed: string, hasAll: string) =>
-        play({
-            ...{ script: "agent.sh", replication: "group", waits: 6 },
-            record: { ...RECORD, members: "my-b-0,my-c-0" },
-            answers: [
-                ["local", OWN, "OFFLINE\\t-\\tNULL\\t0"],
-                ["*", PEER, "ONLINE"],
-                ["*", "table_comment", ID],
-                ["local", EXECUTED, executed],
-                ["*", "gtid_purged", hasAll],
-                ["*", "communication_stack", "MYSQL"],
-                ["*", "clone_status", "-\\t-"],
-            ],
-        });
-
-    test.concurrent(
-        "fetches only newer transactions if it was closed with the others",
-        async () => {
-            const { statements } = await late(CLOSED, "1");
-            expect(statements).toContain("START GROUP_REPLICATION");
-            expect(statements).not.toContain("CLONE INSTANCE");
-        },
-    );
-
-    test.concurrent.each([
-        ["was not closed with them", `${ID}:1-9`, "1"],
-        ["has more transactions, or the others have purged some that it lacks", CLOSED, "0"],
-    ])("gets a full copy if it %s", async (_, executed, hasAll) => {
-        expect((await late(executed, hasAll)).statements).toContain("CLONE INSTANCE");
     });
 });

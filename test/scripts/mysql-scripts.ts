@@ -2,7 +2,6 @@
 // decisions of a script after an answer, an error or no answer. test/cluster shows real servers.
 import { execa } from "execa";
 import {
-    appendFileSync,
     chmodSync,
     existsSync,
     mkdirSync,
@@ -10,7 +9,6 @@ import {
     readdirSync,
     readFileSync,
     rmSync,
-    utimesSync,
     writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,23 +18,20 @@ const ENGINES = path.resolve(import.meta.dirname, "../../components/engines");
 
 /**
  * Stand-in for the client. A line of the table has the host ("local": over the socket; "*": any), a pattern of the statement, and the
- * answer. An answer that begins with "ERROR" goes to standard error, and ends the client unless it has the option --force. "ONCE ..." is an
+ * answer. An answer that begins with "ERROR" goes to standard error, and ends the client. "ONCE ..." is an
  * answer that is given only once. "RECORD NAME=VALUE" changes the cluster record instead. At the names in $ROGUES foreign servers answer,
  * which only clients that verify the certificate refuse.
  */
 const CLIENT = `#!/usr/bin/env bash
-[[ ! -e $LAB/over ]] || exit 1
-host=local force='' live='' mode=''
+host=local mode=''
 for option; do
   case $option in
     --host=*) host=\${option#--host=} host=\${host%%.*} ;;
-    --force) force=1 ;;
     --defaults-extra-file=*)
       options=\$(<"\${option#*=}")
       mode=\$(sed -n 's/^ssl-mode=//p' <<<"$options")
       sed -n 's/^user=//p; s/^init-command=//p' <<<"$options" | paste -s -d ' ' >>"$LAB/sessions"
       ;;
-    --unbuffered) live=1 ;;
   esac
 done
 [[ $host == local ]] || echo "$host $mode" >>"$LAB/modes"
@@ -61,15 +56,7 @@ answer() {
     return 0
   done <"$LAB/answers"
 }
-if [[ -z $live ]]; then answer "$(cat)"; exit; fi
-sql=''
-while IFS= read -r line; do
-  if [[ $line == 'SELECT "=end";' ]]; then echo '=end'; continue; fi
-  sql+="$line"$'\\n'
-  [[ $line == *';' ]] || continue
-  answer "$sql" || [[ -n $force ]] || exit 1
-  sql=''
-done
+answer "$(cat)"
 `;
 
 /**
@@ -105,16 +92,8 @@ cat "$LAB/record"
 [[ -z $code ]] || printf '\\n200'
 `;
 
-/**
- * Stand-in for sleep, with short waits. After $WAITS waits all processes are killed. With $LINGER, the script first gets a signal to stop,
- * and all processes are killed after that many more waits.
- */
+/** Stand-in for sleep, with short waits. */
 const SLEEP = `#!/usr/bin/env bash
-echo >>"$LAB/waits"
-waits=$(wc -l <"$LAB/waits")
-if [[ -n $WAITS ]] && ((waits >= WAITS)); then
-  if ((waits < WAITS + \${LINGER:-0})); then kill "$PPID"; else touch "$LAB/over" "$LAB/run/mysqld/ended"; kill 0; fi
-fi
 exec /bin/sleep 0.05
 `;
 
@@ -140,11 +119,6 @@ const GETENT = `#!/usr/bin/env bash
 echo "10.0.0.7 STREAM $2"
 `;
 
-/** Stand-in for mysqladmin, which the probe uses. No server answers. */
-const MYSQLADMIN = `#!/usr/bin/env bash
-exit 1
-`;
-
 export type Answers = readonly (readonly [host: string, pattern: string, answer: string])[];
 
 export interface Scene {
@@ -155,15 +129,8 @@ export interface Scene {
     /** Annotations of the cluster record. */
     readonly record: Readonly<Record<string, string>>;
     readonly env?: Readonly<Record<string, string>>;
-    /** Time limit in seconds, for a script that runs forever. */
-    readonly seconds?: number;
-    /** Ends the script after this many waits. */
-    readonly waits?: number;
-    /** Files below /run/mysqld, /proc, /quorum and the disk (`disk`). They are `age` seconds old. */
+    /** Files below /run/mysqld, /proc, /quorum and the disk (`disk`). */
     readonly files?: Readonly<Record<string, string>>;
-    readonly age?: number;
-    /** Free bytes on the disk. Default: the real number. */
-    readonly free?: number;
 }
 
 export interface Outcome {
@@ -204,24 +171,15 @@ export async function play(scene: Scene): Promise<Outcome> {
         const file = path.join(lab, name);
         mkdirSync(path.dirname(file), { recursive: true });
         writeFileSync(file, text);
-        const time = Date.now() / 1000 - (scene.age ?? 0);
-        utimesSync(file, time, time);
     }
     const programs = {
-        ...{ mysql: CLIENT, mysqladmin: MYSQLADMIN, mysqld: MYSQLD },
+        ...{ mysql: CLIENT, mysqld: MYSQLD },
         ...{ curl: CURL, getent: GETENT, sleep: SLEEP },
     };
     for (const [name, text] of Object.entries(programs)) {
         writeFileSync(path.join(bin, name), text);
         chmodSync(path.join(bin, name), 0o755);
     }
-    if (scene.free !== undefined) {
-        const df = path.join(bin, "df");
-        writeFileSync(df, `#!/bin/sh\nprintf 'Avail Size\\n${scene.free} ${2 ** 30}\\n'\n`);
-        chmodSync(df, 0o755);
-    }
-    // Agents wait without the program sleep. Here they call it, so that their waits are short and counted, too.
-    appendFileSync(path.join(scripts, "member.sh"), 'pause() { sleep "$1"; }\n');
     const annotations = Object.entries(scene.record)
         .map(([name, value]) => `,"quorum.dev/${name}":"${value}"`)
         .join("");
@@ -234,19 +192,17 @@ export async function play(scene: Scene): Promise<Outcome> {
         scene.answers.map((each) => `${each.join("|")}\n`).join(""),
     );
     const command = ["bash", path.join(scripts, scene.script), ...(scene.args ?? [])];
-    const bounded = ["timeout", "--signal=KILL", `${scene.seconds ?? 80}`, ...command];
+    const bounded = ["timeout", "--signal=KILL", "80", ...command];
     const { exitCode, stderr, stdout } = await execa(bounded[0]!, bounded.slice(1), {
         reject: false,
         stdin: "ignore",
         env: {
             LAB: lab,
-            WAITS: `${scene.waits ?? ""}`,
             TMPDIR: lab,
             PATH: `${bin}:${process.env["PATH"] ?? ""}`,
             QUORUM_TOOLS: bin,
             QUORUM_DISK: path.join(lab, "disk"),
             QUORUM_CERTIFICATES: path.join(lab, "certificates"),
-            QUORUM_TAKEN: path.join(lab, "taken"),
             QUORUM_CLUSTER: "my",
             QUORUM_NAMESPACE: "my",
             QUORUM_CLUSTER_DOMAIN: "cluster.local",

@@ -1,5 +1,5 @@
 // Protection against a foreign server that answers at the name of every member, before the scripts know anything else about the cluster. No
-// job and no agent may send it a password. The scripts are real. Their clients are stand-ins, which get an answer from the foreign server
+// job may send it a password. The scripts are real. Their clients are stand-ins, which get an answer from the foreign server
 // unless they verify it. test/cluster/rogue-server.test.ts shows that the real clients then refuse it.
 import { describe, expect, test, vi } from "vitest";
 import { play } from "./mysql-scripts.js";
@@ -23,22 +23,12 @@ describe.concurrent("MySQL", () => {
         ["membership.sh", "async", NEW],
         ["membership.sh", "group", DELETED],
         ["membership.sh", "async", DELETED],
-        ["agent.sh", "group", FORMED],
-        ["agent.sh", "async", FORMED],
         ["upgrade-check.sh", "group", FORMED],
         ["status.sh", "group", FORMED],
     ] as const)("%s, %s, with the record %j", async (script, replication, record) => {
         const { modes } = await play({
             ...{ script, record, replication },
-            // An agent runs forever.
-            ...(script === "agent.sh" && { waits: 10 }),
-            answers: [
-                ["local", "RIGHT JOIN", "OFFLINE\\t-\\tNULL\\t0"],
-                ["local", "super_read_only,", "1\\t-\\t-\\t0"],
-                ["local", "table_comment", ID],
-                ["local", "clone_status", "-\\t-"],
-                ["*", ".", "1"],
-            ],
+            answers: [["*", ".", "1"]],
             env: {
                 ROGUES: `my ${members.replaceAll(",", " ")}`,
                 ...{ MEMBERS: members, FORMS: "my-a-0", PRIMARY: "my-a-0" },

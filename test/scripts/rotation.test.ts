@@ -1,11 +1,8 @@
 // The rotation of passwords in a running cluster, by the real jobs with stand-ins for the programs (script-pod.ts): the order of the steps,
 // and the state after a job that dies at any point. test/cluster/rotation.test.ts shows that MySQL and PostgreSQL treat the statements as
 // assumed here.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
 import { describe, expect, test, vi } from "vitest";
-import { play, type Answers } from "./mysql-scripts.js";
+import { play } from "./mysql-scripts.js";
 import { PASSWORD, runScript } from "./script-pod.js";
 import type { Answer, Call, World } from "./script-pod-programs.js";
 
@@ -222,39 +219,6 @@ describe("MySQL", () => {
         expect(exitCode).toBe(1);
         expect([cluster.changes, cluster.secret.writes]).toEqual([0, 0]);
     });
-});
-
-describe("an agent of MySQL", () => {
-    const ID = "0d2f4fc6-0000-0000-0000-000000000000";
-    const SOURCE = "my-b-0.my.svc.cluster.local";
-    const answers: Answers = [
-        ["local", "RIGHT JOIN", "ONLINE\\tSECONDARY\\t1\\t2"],
-        ["local", "^SELECT @@global.super_read_only", `1\\t${ID}\\t${SOURCE}\\t2`],
-        ["*", "GTID_SUBTRACT", ""],
-        ["*", "table_comment", ID],
-        ["*", "gtid_executed", `${ID}:1-9`],
-    ];
-
-    test.each([
-        ["group", "FOR CHANNEL 'group_replication_recovery'"],
-        ["async", "CHANGE REPLICATION SOURCE TO SOURCE_HOST='my-b-0"],
-    ] as const)(
-        "of replication %s gives its server a new password, once",
-        async (replication, text) => {
-            const folder = mkdtempSync(path.join(tmpdir(), "quorum-credentials-"));
-            writeFileSync(path.join(folder, "replication-password"), "new");
-            const { statements } = await play({
-                script: "agent.sh",
-                replication,
-                record: { "cluster-id": ID, primary: "my-b-0", members: "my-a-0,my-b-0,my-c-0" },
-                answers,
-                waits: 17,
-                env: { QUORUM_CREDENTIALS: folder, QUORUM_KNOWN: path.join(folder, "known") },
-            });
-            rmSync(folder, { recursive: true });
-            expect(statements.split(text)).toHaveLength(2);
-        },
-    );
 });
 
 describe("PostgreSQL", () => {

@@ -35,10 +35,6 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         '[[ $(bash "${BASH_SOURCE%/*}/health.sh" role) == PRIMARY ]] || exit 0':
             "a server that does not answer cannot hand over",
     },
-    "engines/mysql/scripts/seed.sh": {
-        '[[ $(sql_at "$(address_of "$1")" 2>/dev/null <<<"SELECT COUNT(*) FROM performance_schema.clone_status WHERE state=\'In Progress\'") != 0 ]]':
-            "unresolved: no answer counts as a copy in progress",
-    },
 };
 
 /** The commands that the tests of a line run in substitutions. */

@@ -17,7 +17,10 @@ function restarting(name: string, change: (text: string) => string): string[] {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-scripts-"));
     try {
         for (const each of engine.scripts(facts.spec)) cpSync(each, folder, { recursive: true });
-        const changed = { ...engine, scripts: () => [folder] };
+        for (const [file, text] of Object.entries(engine.programs?.() ?? {})) {
+            writeFileSync(path.join(folder, file), text);
+        }
+        const changed = { ...engine, scripts: () => [folder], programs: () => ({}) };
         const { checksum } = filesOf(changed, facts);
         return Object.keys(scriptsOf(changed, facts.spec)).filter((file) => {
             const place = path.join(folder, file);

@@ -1,5 +1,6 @@
 // MySQL's memory, settings and configuration files.
 import { execa } from "execa";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { memoryPlan, mysql } from "../../components/engines/mysql/mysql.js";
@@ -177,9 +178,9 @@ describe("settings", () => {
 });
 
 describe("binary logs", () => {
-    const LOGS = path.resolve(
+    const SERVE = path.resolve(
         import.meta.dirname,
-        "../../components/engines/mysql/scripts/binary-logs.sh",
+        "../../components/engines/mysql/scripts/serve.sh",
     );
 
     test.each([
@@ -187,7 +188,8 @@ describe("binary logs", () => {
         ["10Gi", 102],
         ["1Ti", 256],
     ])("have files of a hundredth of a disk of %s: %i MiB", async (size, expected) => {
-        const script = `source ${LOGS}; space() { echo "1 ${parseQuantity(size)}"; }; binlog_bytes`;
+        const definition = /^binlog_bytes[^]*?^}/m.exec(readFileSync(SERVE, "utf8"))![0];
+        const script = `${definition}; space() { echo "1 ${parseQuantity(size)}"; }; binlog_bytes`;
         const { stdout } = await execa("bash", ["-c", script]);
         expect(Number(stdout)).toBe(expected * MIB);
     });

@@ -1,6 +1,5 @@
-// The access of pods to Kubernetes clusters other than their own (shared/record.sh, shared/remotes.sh), and the target that MySQL's
-// agent sets for the writes of a cluster without the record. The scripts and bash are real; curl and getent are stand-ins that log
-// their calls. test/cluster shows that an API server accepts these calls.
+// The access of pods to Kubernetes clusters other than their own (shared/record.sh, shared/remotes.sh). The scripts and bash are real; curl
+// is a stand-in that logs its calls. test/cluster shows that an API server accepts these calls.
 import { execa } from "execa";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,9 +25,6 @@ host=\${1#https://}
 if [[ -e $WORLD/answer-\${host%%/*} ]]; then cat "$WORLD/answer-\${host%%/*}"; else echo '{}'; fi
 printf '\\n200'
 `;
-const GETENT = `#!/bin/sh
-case $2 in far-a-0.db.test) echo "10.9.0.1 STREAM" ;; far-b-0.db.test) echo "10.9.0.2 STREAM" ;; *) exit 2 ;; esac
-`;
 
 let world: string;
 const file = (name: string, text: string) => {
@@ -38,7 +34,7 @@ const file = (name: string, text: string) => {
 
 beforeEach(() => {
     world = mkdtempSync(path.join(tmpdir(), "quorum-remotes-"));
-    for (const [name, text] of Object.entries({ curl: CURL, getent: GETENT })) {
+    for (const [name, text] of Object.entries({ curl: CURL })) {
         file(name, text);
         chmodSync(path.join(world, name), 0o755);
     }
@@ -175,60 +171,5 @@ describe("a job", () => {
     test("of a single cluster reaches no other", async () => {
         expect((await run(JOB, "remote_zones; carry /nowhere")).output).toBe("");
         expect(asked()).toEqual([]);
-    });
-});
-
-describe("the write Service of a cluster without the record", () => {
-    const agent = readFileSync(path.join(SCRIPTS, "mysql/scripts/async/agent.sh"), "utf8");
-    const mirror = /^mirror_address\(\) \{[\s\S]*?^\}$/m.exec(agent)![0];
-    const follow = async (env: {
-        member: string;
-        primary: string;
-        address?: string;
-        switchover?: string;
-        now?: string;
-    }) => {
-        mountRecordAccess();
-        if (env.now !== undefined) file("answer-own:443", `{"addresses":["${env.now}"]}`);
-        await run(
-            ["shared/record.sh", "shared/connect.sh", "mysql/scripts/sql.sh"],
-            [
-                `record_primary=${env.primary} record_address=${env.address ?? "10.244.1.2"}`,
-                `record_switchover=${env.switchover ?? ""}`,
-                mirror,
-                // A stand-in, because the token of `kube_as` exists only in a pod.
-                'kube_as() { local account=$1; shift; printf "%s\\n" "$*" >>"$WORLD/asked"; [[ ! -e $WORLD/answer-own:443 ]] || cat "$WORLD/answer-own:443"; }',
-                "mirror_address",
-            ].join("\n"),
-            {
-                QUORUM_MEMBER: env.member,
-                QUORUM_POD_IP: "10.245.1.7",
-            },
-        );
-        return asked()
-            .filter((line) => line.startsWith("PATCH"))
-            .map((line) => /"addresses":\["([^"]*)"\]/.exec(line)![1]);
-    };
-
-    test("leads to the primary's load balancer in another cluster", async () => {
-        expect(await follow({ member: "far-b-0", primary: "far-a-0" })).toEqual(["10.9.0.1"]);
-    });
-    test("leads to the primary's own pod in the primary's cluster", async () => {
-        expect(await follow({ member: "far-b-0", primary: "far-b-0" })).toEqual(["10.245.1.7"]);
-    });
-    test("is not changed by other members in the primary's zone", async () => {
-        expect(await follow({ member: "far-b-1", primary: "far-b-0" })).toEqual([]);
-    });
-    test("does not change while it is right, while leadership moves, and while writes have no address", async () => {
-        expect(await follow({ member: "far-b-0", primary: "far-a-0", now: "10.9.0.1" })).toEqual(
-            [],
-        );
-        expect(await follow({ member: "far-b-0", primary: "far-a-0", switchover: "x" })).toEqual(
-            [],
-        );
-        expect(await follow({ member: "far-b-0", primary: "far-a-0", address: "" })).toEqual([]);
-    });
-    test("does not change while the primary's name cannot be resolved", async () => {
-        expect(await follow({ member: "far-b-0", primary: "far-z-0" })).toEqual([]);
     });
 });

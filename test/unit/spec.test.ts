@@ -27,6 +27,7 @@ describe("a specification", () => {
         expect(acceptSpec(good).spec).toEqual({
             ...good,
             toolsImage: "buildpack-deps:bookworm-curl",
+            agentImage: "node:24.11.1-bookworm-slim",
             version: "9.7.1",
             image: "mysql:9.7.1",
             imagePullPolicy: "IfNotPresent",

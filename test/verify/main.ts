@@ -84,7 +84,7 @@ async function announcement(
 }
 
 function imagesOf(trial: ClusterTrial): Needed[] {
-    const { image, toolsImage, version } = specOf(trial);
+    const { engine, image, toolsImage, agentImage, version } = specOf(trial);
     const { title } = subjectOf(trial);
     return [
         {
@@ -100,6 +100,15 @@ function imagesOf(trial: ClusterTrial): Needed[] {
             what: "which provides curl and openssl for the members",
             instead: "CONFIG='{toolsImage: ...}' names another one",
         },
+        ...(engine === "mysql"
+            ? [
+                  {
+                      image: agentImage,
+                      what: "which runs the agent beside each server",
+                      instead: "CONFIG='{agentImage: ...}' names another one",
+                  },
+              ]
+            : []),
         {
             image: trial.clientImage,
             what: "which runs the client",

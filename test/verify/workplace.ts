@@ -2,7 +2,7 @@
 import { execa } from "execa";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { TOOLS_IMAGE } from "../../sandbox/images/tools.js";
+import { HELPER_IMAGES } from "../../sandbox/images/index.js";
 import { backendIn, preparePulumi } from "../../sandbox/pulumi/home.js";
 import { binary } from "../../sandbox/tools.js";
 import type { Kubectl } from "../cluster/kubernetes.js";
@@ -35,7 +35,7 @@ export async function sandboxPulumi(
     const { pulumi, env } = await preparePulumi(options);
     const tools = path.dirname(binary("kubernetes", "kubectl"));
     const PATH = [tools, env["PATH"]].join(path.delimiter);
-    return { pulumi: { pulumi, env: { ...env, PATH } }, config: { toolsImage: TOOLS_IMAGE } };
+    return { pulumi: { pulumi, env: { ...env, PATH } }, config: HELPER_IMAGES };
 }
 
 /** The file by which kubectl finds the cluster. */

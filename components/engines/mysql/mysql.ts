@@ -18,6 +18,7 @@ import {
     type Port,
     script,
 } from "../engine";
+import { AGENT_FILE, agentProgram } from "./agent-program";
 import { settingRefusal } from "./settings";
 import {
     clusterEnvironment,
@@ -102,6 +103,13 @@ performance_schema_error_size = 0
 const MAX_LAG_SECONDS = 30;
 /** The interval in which an agent reads the cluster record, in seconds. */
 const AGENT_INTERVAL_SECONDS = 1;
+/** The port at which an agent answers the kubelet's probes. No Service leads there. */
+const PROBE_PORT = 8081;
+/**
+ * Options of Node.js for a process that waits most of the time: a small young generation, and no threads for the garbage collector and the
+ * compilers.
+ */
+const AGENT_OPTIONS = ["--max-semi-space-size=1", "--single-threaded", "--v8-pool-size=1"];
 /**
  * The grace period of a member's pod. InnoDB flushes its buffer pool on shutdown; operators' defaults range from 60 s to 600 s (Percona). A
  * member may wait for others for 180 of these seconds (turns.sh). Closing a database that is being removed takes up to 75 (before-stop.sh).
@@ -258,27 +266,35 @@ function member(facts: PodFacts, self: Member): MemberPlan {
                 // The hook writes the cluster record, which needs `api`.
                 preStop: script("before-stop.sh"),
                 api: true,
-                // No startup probe: a start may take any time while it makes progress, for example after a copy (health.sh).
+                // The agent answers this probe. It also restarts a server that hangs, in place of a liveness probe (agent/probes.ts).
                 readiness: {
-                    command: script("health.sh", "ready"),
+                    http: { path: "/ready", port: PROBE_PORT },
                     periodSeconds: 3,
                     timeoutSeconds: 10,
                     failureThreshold: 2,
-                },
-                liveness: {
-                    command: script("health.sh", "alive"),
-                    periodSeconds: 10,
-                    timeoutSeconds: 5,
-                    failureThreshold: 6,
                 },
                 ...shared,
             },
             {
                 name: "agent",
-                command: script("agent.sh"),
+                image: facts.spec.agentImage,
+                command: ["node", ...AGENT_OPTIONS, `${PATHS.scripts}/${AGENT_FILE}`],
                 api: true,
-                resources: { cpu: "10m", memory: "64Mi" },
+                resources: { cpu: "10m", memory: "96Mi" },
+                liveness: {
+                    http: { path: "/alive", port: PROBE_PORT },
+                    periodSeconds: 20,
+                    timeoutSeconds: 10,
+                    failureThreshold: 4,
+                    // An agent that is told to stop would wait for the end of its server.
+                    graceSeconds: 1,
+                },
                 ...shared,
+                env: {
+                    ...env,
+                    QUORUM_REPLICATION: replicationOf(facts.spec),
+                    QUORUM_PROBE_PORT: `${PROBE_PORT}`,
+                },
             },
         ],
     };
@@ -465,6 +481,7 @@ export const mysql: Engine = {
         [SHARED_SCRIPTS, "scripts", `scripts/${replicationOf(spec)}`].map((folder) =>
             path.resolve(__dirname, folder),
         ),
+    programs: () => ({ [AGENT_FILE]: agentProgram() }),
     member,
     memberAccess: (facts, self) => [recordAccess(facts), ...removalAccess(facts, self)],
     client: (facts) => ({ ...SPEAKER, env: environment(facts) }),

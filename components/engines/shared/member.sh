@@ -4,7 +4,7 @@
 said=''
 say_once() { [[ $said == "$*" ]] || log "$*"; said=$*; }
 
-# Waits without starting a process, because agents spend most of their time here. A signal is handled at the end of the wait.
+# Waits without starting a process, because a member may wait for hours. A signal is handled at the end of the wait.
 exec {silence}<> <(:)
 pause() { read -r -t "$1" -u "$silence" || true; } # SECONDS
 

@@ -1,6 +1,6 @@
 # The state of members in the cluster record: one function for each change of a state. Each prints NAME=VALUE for `record_change`, based on
 # the record as it was read last, and prints nothing when there is nothing to change. Sourced after record.sh.
-# The procedure (procedure.sh) decides which changes happen. MySQL's agents use only `entered`, for their own member.
+# The procedure (procedure.sh) decides which changes happen. MySQL's agents add their own member by themselves.
 # shellcheck shell=bash disable=SC2154 # record_* variables come from record.sh
 
 # Names the member that forms the cluster, before anything is written to a disk. If the job dies after that, the next job goes on with this

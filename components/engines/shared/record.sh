@@ -72,7 +72,7 @@ kube_as() { # ACCOUNT METHOD URL [BODY]
 }
 kube() { kube_as "$ACCOUNT/" "$@"; } # METHOD URL [BODY]
 
-# Sets VARIABLE to the text of PATTERN's group, or to nothing. Starts no process, because agents read the record all the time.
+# Sets VARIABLE to the text of PATTERN's group, or to nothing. Starts no process, because waiting members read the record every second.
 find_in_record() { # VARIABLE PATTERN
   if [[ $record_json =~ $2 ]]; then printf -v "$1" %s "${BASH_REMATCH[1]}"; else printf -v "$1" %s ''; fi
 }

@@ -9,6 +9,7 @@ const checkedIn = {
     "quorum:image": "localhost/mysql:9.7",
     "quorum:version": "9.7.4",
     "quorum:toolsImage": "localhost/tools:bookworm",
+    "quorum:agentImage": "localhost/node:sid",
 };
 
 test("the stack's copy has the values of all environments, and those of the sandbox", () => {
@@ -29,6 +30,7 @@ test("another engine gets its own sandbox image, and the previous version is rem
         "quorum:engine": "postgresql",
         "quorum:image": "localhost/postgresql:18",
         "quorum:toolsImage": "localhost/tools:bookworm",
+        "quorum:agentImage": "localhost/node:sid",
     });
 });
 

@@ -1371,26 +1371,15 @@ StatefulSet database-a-0:
                   command:
                     - bash
                     - /quorum/scripts/before-stop.sh
-            livenessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/health.sh
-                  - alive
-              failureThreshold: 6
-              periodSeconds: 10
-              timeoutSeconds: 5
             name: mysql
             ports:
               - containerPort: 3306
                 name: mysql
             readinessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/health.sh
-                  - ready
               failureThreshold: 2
+              httpGet:
+                path: /ready
+                port: 8081
               periodSeconds: 3
               timeoutSeconds: 10
             resources:
@@ -1432,8 +1421,11 @@ StatefulSet database-a-0:
               - mountPath: /tmp
                 name: scratch-tmp
           - command:
-              - bash
-              - /quorum/scripts/agent.sh
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/scripts/agent.js
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1457,19 +1449,31 @@ StatefulSet database-a-0:
                 value: orders-a-0.orders.svc.cluster.local
               - name: QUORUM_SERVER_ID
                 value: "3935160227"
+              - name: QUORUM_REPLICATION
+                value: group
+              - name: QUORUM_PROBE_PORT
+                value: "8081"
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: mysql:9.7.1
+            image: node:24.11.1-bookworm-slim
             imagePullPolicy: IfNotPresent
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 20
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 10
             name: agent
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:

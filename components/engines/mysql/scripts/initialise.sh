@@ -11,13 +11,13 @@ if [[ -e $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; then
   exit 1
 fi
 printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" >"$OWNER"
-# The request of copy-anew.sh. The file is removed last, so after an interruption the removal of the data begins again.
+# The request of `agent.js copy-anew`. The file is removed last, so after an interruption the removal of the data begins again.
 readonly COPY_ANEW=/var/lib/mysql/copy-anew
 if [[ -e $COPY_ANEW ]]; then
   echo "The data of $QUORUM_MEMBER is removed: the agent copies the primary's."
   rm -rf "$DATA"
-  # Makes the agent copy the data. In a young cluster it would otherwise replicate everything (seed.sh), and the logs may lack what is
-  # missing here.
+  # Makes the agent copy the data. In a young cluster it would otherwise replicate everything (agent/decide/seeding.ts), and the logs may
+  # lack what is missing here.
   printf 'copying -' >/var/lib/mysql/seeded-for
   rm -f "$COPY_ANEW"
 fi

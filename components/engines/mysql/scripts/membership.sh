@@ -10,7 +10,6 @@ source "${BASH_SOURCE%/*}/members.sh"
 source "${BASH_SOURCE%/*}/procedure.sh"
 source "${BASH_SOURCE%/*}/sql.sh"
 source "${BASH_SOURCE%/*}/closing.sh"
-source "${BASH_SOURCE%/*}/events.sh"
 source "${BASH_SOURCE%/*}/verbs.sh"
 
 # From the plan, in addition to those of the procedure: PRIMARY (the preferred leader), GIVEN_UP (members that are lost for good, comma
@@ -128,6 +127,12 @@ GRANT ALL ON \`$name\_%\`.* TO $user;
 GRANT FLUSH_TABLES, XA_RECOVER_ADMIN ON *.* TO $user;
 SQL
 }
+# The list of scheduled events that are really disabled. The primary's agent keeps it up to date (agent/chores.ts). It is filled here too,
+# because leadership may move before that agent has seen the table.
+readonly DISABLED_EVENTS="CREATE TABLE IF NOT EXISTS quorum.disabled_events
+  (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name)) COLLATE utf8mb4_bin;
+INSERT INTO quorum.disabled_events SELECT event_schema, event_name FROM information_schema.events
+  WHERE status = 'DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events);"
 # Every update runs these statements on the current leader, so that a release can add rights and tables. An administrator may have removed
 # the application's user. Then it gets no rights.
 serve_application() {
@@ -135,7 +140,6 @@ serve_application() {
   record_read && host=$(address_of "$record_primary") && sql_at "$host" <<SQL || return
 SET lock_wait_timeout=10;
 $DISABLED_EVENTS
-$LIST_DISABLED
 SQL
   users=$(sql_at "$host" <<<"SELECT COUNT(*) FROM mysql.user WHERE user='$QUORUM_DATABASE'") || return
   [[ $users == 0 ]] || sql_at "$host" <<<"$(rights)"
@@ -226,7 +230,7 @@ compare() {
 }
 
 # --- members -------------------------------------------------------------------------------------------------------------
-# Succeeds when the member is in the record. The member's agent adds it (seed.sh).
+# Succeeds when the member is in the record. The member's agent adds it.
 has_entered() { record_read && list_has "$record_members" "$1"; }
 
 # Prints clients on the primary that have had a transaction open for more than 5 s, without Quorum's own.

@@ -21,7 +21,7 @@ takes_next() { # HOST
 }
 member_takes_next() { takes_next "$(address_of "$1")"; }
 
-# Succeeds when the server has stored the newest password for replication. Its agent gives it that password (seed.sh), which must happen
+# Succeeds when the server has stored the newest password for replication. Its agent gives it that password, which must happen
 # before the previous one ends. The primary of asynchronous replication stores none.
 replicates_with_newest() { # MEMBER
   local kept statement="SELECT user_password FROM mysql.slave_master_info WHERE channel_name IN ('', 'group_replication_recovery')"

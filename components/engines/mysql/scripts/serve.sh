@@ -2,14 +2,16 @@
 # The database container: runs mysqld, and restarts it when mysqld asks for that (after CLONE, exit code 16) or when the agent does.
 set -uo pipefail
 source "${BASH_SOURCE%/*}/sql.sh"
-source "${BASH_SOURCE%/*}/binary-logs.sh"
+source "${BASH_SOURCE%/*}/disk.sh"
+
+readonly DISK=${QUORUM_DISK:-/var/lib/mysql}
 
 # mysqld restarts itself only under a supervisor. It recognises one by this variable, which has the process id of its parent.
 export MYSQLD_PARENT_PID=$$
 child=''
 stopping=''
 trap 'stopping=1; [[ -n $child ]] && kill -TERM "$child"' TERM INT
-# The agent ends when it sees this file (seed.sh).
+# The agent ends when it sees this file (agent/main.ts).
 readonly ENDED=/run/mysqld/ended
 rm -f "$ENDED"
 trap 'touch "$ENDED"' EXIT
@@ -22,20 +24,17 @@ readonly TEMPORARY=$DISK/tmp
 export MALLOC_MMAP_THRESHOLD_=262144 MALLOC_TRIM_THRESHOLD_=262144 MALLOC_ARENA_MAX=4
 export TCMALLOC_AGGRESSIVE_DECOMMIT=true TCMALLOC_MAX_TOTAL_THREAD_CACHE_BYTES=16777216
 
-# The agent writes a reason into this pipe when the server must restart without waiting for anything (group/agent.sh). The server is killed
+# The agent writes a reason into this pipe when the server must restart without waiting for anything. The server is killed
 # and restarted inside of the container, because the kubelet delays the second restart of a container.
-readonly RESTART=/run/mysqld/restart ASKED=/run/mysqld/restart-asked
+readonly RESTART=/run/mysqld/restart ASKED=/run/mysqld/restart-asked SERVER=/run/mysqld/server
 rm -f "$RESTART"
 mkfifo -m 600 "$RESTART"
 while true; do
   read -r reason <"$RESTART" || continue
   echo "mysqld is killed and started again: $reason" >&2
   touch "$ASKED"
-  kill -KILL "$(</run/mysqld/mysqld.pid)"
+  kill -KILL "$(<"$SERVER")"
 done &
-
-# The agent compares the age of this file with the certificate's (seed.sh).
-touch -r "$CERTIFICATES/node.crt" /run/mysqld/certificates
 
 # Each server runs these statements before it accepts connections, and writes them into no binary log. So they also apply to accounts that
 # came with a copy of another member, and to expired ones.
@@ -62,14 +61,37 @@ choose_settings() {
   fi
 }
 
+# Prints the size of one binary log file. Only whole files can be removed, so it is a hundredth of the disk, from 16 to 256 MiB. It depends
+# on the real size of the disk and not on the configuration, so that a growing disk restarts no member.
+binlog_bytes() {
+  local _ size
+  read -r _ size < <(space) || size=0
+  size=$((size / 100 >> 20))
+  ((size > 16)) || size=16
+  ((size < 256)) || size=256
+  echo "$((size << 20))"
+}
+
+# Succeeds when the server has enough free space to start.
+can_start() {
+  local free _
+  read -r free _ < <(space) || return
+  ((free >= 16 << 20))
+}
+
+# The agent removes the file STARTING when the server answers. Until then it judges the start by the server's processor time (fields 14 and
+# 15 of /proc/PID/stat), which it cannot see from its own container.
+readonly STARTING=/run/mysqld/starting PROGRESS=/run/mysqld/progress
+show_progress() { # PID
+  while [[ -e $STARTING ]] && cut -d ' ' -f 14,15 "/proc/$1/stat" >"$PROGRESS" 2>/dev/null; do sleep 5; done
+}
+
 while true; do
-  rm -f "$ASKED"
+  rm -f "$ASKED" "$SERVER" "$PROGRESS"
+  touch "$STARTING"
   choose_settings
   mkdir -p "$TEMPORARY"
   rm -rf "${TEMPORARY:?}"/*
-  # These files tell the probes that the server is starting (health.sh).
-  rm -f /run/mysqld/progress
-  touch /run/mysqld/starting
   if ! can_start; then echo "The disk is full: the server waits for room to start." >&2; fi
   until can_start; do
     sleep 2
@@ -79,7 +101,8 @@ while true; do
     --server-id="$QUORUM_SERVER_ID" --report-host="$QUORUM_ADDRESS" --max-binlog-size="$(binlog_bytes)" \
     --ssl-ca="$CERTIFICATES/ca.crt" --ssl-cert="$CERTIFICATES/node.crt" --ssl-key="$CERTIFICATES/node.key" &
   child=$!
-  echo "$child" >/run/mysqld/starting
+  echo "$child" >"$SERVER"
+  show_progress "$child" &
   while true; do
     wait "$child"
     code=$?

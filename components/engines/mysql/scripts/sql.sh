@@ -31,11 +31,9 @@ readonly FOR_MACHINES='PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE I
 # The clients read statements from standard input and print plain values, one row a line, separated by tabs. An empty output can also mean
 # that the server did not answer. So a caller that compares the output also checks the exit code, or asks for a value that is never empty.
 # SQL_SECONDS is the time limit of a statement. All that touch the binary log would otherwise wait while the disk is full.
-sql_local() { own_client --connect-timeout=3; }
-sql_local_all() { own_client --connect-timeout=3 --force; } # goes on after a failed statement
-own_client() {
+sql_local() {
   ${SQL_SECONDS:+timeout "$SQL_SECONDS"} mysql --defaults-extra-file=<(as_root) \
-    --batch --skip-column-names "$@" 2> >(without_statement >&2)
+    --connect-timeout=3 --batch --skip-column-names 2> >(without_statement >&2)
 }
 
 # The directory with the members' CA and their certificate (shared/certificates.sh).

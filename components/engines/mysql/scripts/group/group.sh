@@ -1,4 +1,4 @@
-# Queries and statements for group replication. Sourced by the agent, the hook before a stop, and the membership job.
+# Queries and statements for group replication. Sourced by the hook before a stop and by the membership job.
 # shellcheck shell=bash
 
 # Selects the server's state and role, 1 when it can reach a majority of the view, and the number of members in the view. The query uses
@@ -45,9 +45,4 @@ SQL
 state_at() { # MEMBER
   sql_at "$(address_of "$1")" 2>/dev/null <<<"SELECT COALESCE((SELECT NULLIF(member_state, '')
     FROM performance_schema.replication_group_members WHERE member_id=@@server_uuid), 'OFFLINE')"
-}
-
-# Succeeds when the transactions A include all of B.
-includes() { # A B
-  [[ $(sql_local <<<"SELECT GTID_SUBSET('$2', '$1')") == 1 ]]
 }

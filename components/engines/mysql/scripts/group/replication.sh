@@ -1,14 +1,5 @@
-# Queries for the state of a server in group replication. Sourced by health.sh, status.sh and upgrade-check.sh.
+# Queries for the state of a server in group replication. Sourced by status.sh and upgrade-check.sh.
 # shellcheck shell=bash
-
-# Prints branches of a CASE that return why a server is not ready.
-readiness() {
-  cat <<'SQL'
-  WHEN NOT EXISTS (SELECT 1 FROM performance_schema.replication_group_members WHERE member_id=@@server_uuid AND member_state='ONLINE')
-    THEN CONCAT('not online in the group: ', COALESCE((SELECT member_state FROM performance_schema.replication_group_members
-      WHERE member_id=@@server_uuid), 'OFFLINE'))
-SQL
-}
 
 # Prints a query that returns "in" when the server takes part and is caught up, or else the reason. The queue has transactions that are
 # received and not yet applied.

@@ -1,0 +1,144 @@
+// The decisions of an agent with asynchronous replication. The record names the primary, and only the membership job changes that. The
+// agent opens the primary for writes, and makes every other server a read-only replica of it.
+
+import { enter, exclusion, foreignData, isFull, report, WAITS_FOR_FORMING } from "./member";
+import type { ClusterRecord } from "./record";
+import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
+import type { Memory, Seen, Server, Survey } from "./seen";
+import { after, type Decision, NEEDS_SURVEY, type Outcome, say, type Step, write } from "./steps";
+import { formatTransactions, includes, isClosed, lacking } from "./transactions";
+
+export type AsyncSeen = Seen & { readonly own: Server };
+
+/** What the agent does next. */
+export function decideAsync(seen: AsyncSeen, memory: Memory): Outcome {
+    if (seen.record.cluster === "") return { steps: [WAITS_FOR_FORMING], memory: {} };
+    const steps = unlessReplica(seen);
+    return after(report(seen), steps ? { steps, memory: {} } : asReplica(seen, memory));
+}
+
+/** The steps of a member that must not replicate now; `undefined` for a replica. */
+function unlessReplica(seen: AsyncSeen): Step[] | undefined {
+    const { self, record, own } = seen;
+    const foreign = foreignData(seen, own);
+    if (foreign !== undefined) return [say(foreign)];
+    const excluded = exclusion(seen);
+    if (excluded !== undefined) {
+        const stop: Step[] = own.channel ? [{ do: "stop replication", forGood: true }] : [];
+        return [say(excluded), ...close(own), ...stop];
+    }
+    if (record.isClosing && isClosed(own.executed)) {
+        const text = `the database is closed until the next update: ${self} takes no writes and does not replicate`;
+        return [say(text)];
+    }
+    if (record.switchover !== "") return [say(`waits for the switchover to ${record.switchover}`)];
+    if (record.primary === "") return [say("waits for a primary")];
+    return record.primary === self ? lead(seen) : undefined;
+}
+
+const close = (own: Server): Step[] => (own.isReadOnly ? [] : [{ do: "close for writes" }]);
+
+function lead(seen: AsyncSeen): Step[] {
+    const { self, address, record, own } = seen;
+    if (own.cluster === "") {
+        const text =
+            "is the primary but its disk is empty: it stays closed. Name another primary (quorum:primary).";
+        return [say(text)];
+    }
+    if (record.isClosing) return close(own);
+    if (isFull(seen)) {
+        const text = `the disk of ${self} is full: writes are refused until there is room`;
+        return record.address === "" ? [] : [write({ address: "" }), say(text)];
+    }
+    const opening: Step[] = [{ do: "open for writes" }, say(`${self} is open for writes`)];
+    const routing = [write({ address }), say(`writes go to ${address}`)];
+    return [
+        // A step that was decided before the job promoted this server may have left a channel.
+        ...(own.isReadOnly || own.channel ? opening : []),
+        ...(address === "" || address === record.address ? [] : routing),
+    ];
+}
+
+const replicates = ({ channel }: Server): boolean =>
+    channel !== undefined && channel.receiver !== "OFF" && channel.applies;
+
+/** Whether the channel has the right source and password. A new agent does not know the password, so it checks the data once. */
+const isSetUp = ({ record, hasNewPassword }: Seen, own: Server): boolean =>
+    own.channel?.source === record.primary && !hasNewPassword;
+
+function asReplica(seen: AsyncSeen, memory: Memory): Outcome {
+    const { self, record, own, survey } = seen;
+    // During a copy the server is not super_read_only.
+    if (own.copy.state === "running") return { steps: [say("is being copied to")], memory };
+    if (!own.isReadOnly) {
+        const text = `${record.primary} leads: this member is closed for writes`;
+        return { steps: [say(text), ...close(own)], memory };
+    }
+    const isMember = record.members.includes(self);
+    if (isMember && hasGoodData(seen, own) && replicates(own) && isSetUp(seen, own)) {
+        return { steps: enter(seen), memory };
+    }
+    return survey ? follow(seen, survey, memory) : NEEDS_SURVEY;
+}
+
+function follow(seen: Seen, survey: Survey, remembered: Memory): Decision {
+    const { self, record } = seen;
+    const { own } = survey;
+    const primary = withData(seen, survey, record.primary);
+    const [broken, memory] = repair(seen, survey, remembered);
+    const discarding = broken.length > 0 ? broken : ifPastLogs(seen, survey);
+    if (discarding.length > 0) return { steps: discarding, memory };
+    // A server that has no data and replicates gets all data that way.
+    const isFilling = own.cluster === "" && replicates(own) && seen.marker.is !== "copying";
+    const isDonor = ({ channel }: Server) => channel?.receiver === "ON";
+    const seeding = isFilling ? undefined : seed(seen, survey, { isDonor, logsOf: record.primary });
+    const steps = [...(seeding?.steps ?? [])];
+    if (seeding?.isDone === false) return { steps, memory };
+    const isMember = record.members.includes(self);
+    if (!isSetUp(seen, own)) {
+        if (!primary) return { steps: [...steps, say(`waits for ${record.primary}`)], memory };
+        if (!includes(primary.executed, own.executed)) {
+            // A newcomer's data is only a copy, of a primary that was given up since then.
+            return { steps: isMember ? stayOut(self, own, primary) : [discard(own)], memory };
+        }
+        steps.push(say(`${self} replicates from ${record.primary}`));
+        steps.push({ do: "follow", primary: record.primary });
+    } else if (!replicates(own)) {
+        steps.push({ do: "resume replication" });
+    }
+    if (!isMember && primary) steps.push({ do: "catch up", to: primary.executed }, ...enter(seen));
+    return { steps, memory };
+}
+
+/** A replica that was away for too long would ask the primary for purged logs for ever. */
+function ifPastLogs(seen: Seen, survey: Survey): Step[] {
+    const { channel, held } = survey.own;
+    const purged = survey.others.get(seen.record.primary)?.purged;
+    return channel?.receiver === "OFF" && channel.hasFailed && purged && !includes(held, purged)
+        ? replace(seen, survey, "lacks transactions that are no longer in the logs of the primary")
+        : [];
+}
+
+/** The member may have the only copy of these transactions, so a person must decide. */
+function stayOut(self: string, own: Server, primary: Server): Step[] {
+    const errant = formatTransactions(lacking(primary.executed, own.executed));
+    const isStopped = !own.channel || (own.channel.receiver === "OFF" && !own.channel.applies);
+    return [
+        say(`${self} has transactions that the primary does not have (${errant}): it stays out`),
+        ...(isStopped ? [] : [{ do: "stop replication", forGood: false } as const]),
+    ];
+}
+
+/**
+ * The target of the write Service in a Kubernetes cluster without the record (layout cluster-per-zone): the agent's own pod, or the load
+ * balancer of the primary in another zone. `undefined` if this agent must leave the Service as it is.
+ */
+export function localTarget(
+    { primary, address, switchover }: ClusterRecord,
+    self: string,
+): "own pod" | "load balancer" | undefined {
+    const zoneOf = (member: string) => member.slice(0, member.lastIndexOf("-"));
+    if (address === "" || switchover !== "") return undefined;
+    if (primary === self) return "own pod";
+    return zoneOf(primary) === zoneOf(self) ? undefined : "load balancer";
+}

@@ -1,0 +1,133 @@
+// Seeding: when a member's data may replicate as it is, and when a copy of another member's data must replace it.
+
+import { isFull, MIB } from "./member";
+import { returnOf } from "./record";
+import type { Memory, Seen, Server, Survey } from "./seen";
+import { mark, say, type Step } from "./steps";
+import { includes, isClosed } from "./transactions";
+
+/**
+ * The most binary logs that an empty server replicates. With more, it gets a copy, which ends with a restart and takes longer. This much log
+ * has some 20,000 small transactions, which are applied in the time of a copy.
+ */
+const YOUNG_BYTES = 8 * MIB;
+
+/** The steps of seeding, and whether the member may replicate after them. */
+export interface Seeding {
+    readonly steps: readonly Step[];
+    readonly isDone: boolean;
+}
+
+/** The members that can give data. */
+export interface Sources {
+    /** Whether a member other than the primary is fit to give a copy. Such a member is preferred, to spare the primary. */
+    readonly isDonor: (server: Server) => boolean;
+    /** The member whose binary logs would be replicated. Default: the donor. */
+    readonly logsOf?: string;
+}
+
+/** What a disk must be seeded for. A retired member that comes back has a new number each time, so its earlier seed does not count. */
+const seedOf = ({ record, self }: Seen): string => `${record.cluster}${returnOf(record, self)}`;
+
+const isSeeded = (seen: Seen): boolean =>
+    seen.marker.is === "seeded" && seen.marker.for === seedOf(seen);
+
+/** Whether the member's data may replicate as it is. */
+export const hasGoodData = (seen: Seen, own: Server): boolean =>
+    seen.marker.is !== "copying" &&
+    own.cluster !== "" &&
+    (seen.record.members.includes(seen.self) || isSeeded(seen));
+
+/** Another member's server, if it answers and holds the cluster's data. */
+export function withData({ record }: Seen, { others }: Survey, name: string): Server | undefined {
+    const other = others.get(name);
+    return other?.cluster === record.cluster ? other : undefined;
+}
+
+/** Gives the member the cluster's data, unless it has it. An interrupted copy is repeated. */
+export function seed(seen: Seen, survey: Survey, sources: Sources): Seeding {
+    const { self, record, marker } = seen;
+    const { own } = survey;
+    const done = (...steps: Step[]) => ({
+        steps: [mark({ is: "seeded", for: seedOf(seen) }), ...steps],
+        isDone: true,
+    });
+    const pending = (...steps: Step[]) => ({ steps, isDone: false });
+    if (hasGoodData(seen, own)) return { steps: [], isDone: true };
+    // The server continues a copy that an earlier agent has started.
+    if (own.copy.state === "running") return pending(say("is being copied to"));
+    const isCopying = marker.is === "copying";
+    if (isCopying && own.copy.state === "complete" && own.copy.began !== marker.previous) {
+        return done(say(`${self} holds a complete copy`));
+    }
+    const isSpare = (name: string) => {
+        const other = withData(seen, survey, name);
+        return name !== record.primary && other !== undefined && sources.isDonor(other);
+    };
+    // Wrong data is always replaced from the primary, because other members may have the same fault.
+    const donor = (isCopying ? undefined : record.members.find(isSpare)) ?? record.primary;
+    const logs = withData(seen, survey, sources.logsOf ?? donor);
+    if (!logs || !withData(seen, survey, donor))
+        return pending(say(`waits for data from ${record.primary}`));
+    if (canReplicateAll(seen, own, logs)) return done();
+    if (wasClosedWith(seen, own, logs)) {
+        return done(say(`${self} was closed with the others: it fetches only newer transactions`));
+    }
+    return pending(say(`${self} is seeded from ${donor}`), discard(own), { do: "copy", donor });
+}
+
+/** Whether the server is new, and the cluster is young. */
+const canReplicateAll = (seen: Seen, own: Server, source: Server): boolean =>
+    own.cluster === "" &&
+    own.executed.size === 0 &&
+    (seen.marker.is === "none" || isSeeded(seen)) &&
+    source.purged.size === 0 &&
+    (source.logBytes ?? Infinity) < YOUNG_BYTES;
+
+/**
+ * Whether the server was closed with the others, and was away when a later stack took the data over. Then it lacks only the transactions
+ * since then. Any other member that is not in the record is copied: the others may have gone on without it, and a group reuses the numbers
+ * of lost transactions.
+ */
+const wasClosedWith = ({ self, record, marker }: Seen, own: Server, source: Server): boolean =>
+    own.cluster !== "" &&
+    marker.is === "none" &&
+    returnOf(record, self) === "" &&
+    isClosed(own.executed) &&
+    includes(source.executed, own.executed) &&
+    includes(own.executed, source.purged);
+
+/** Marks the server's data as one that a copy must replace. */
+export const discard = (own: Server): Step => mark({ is: "copying", previous: own.copy.began });
+
+/**
+ * Replaces the data of a server that has failed twice at one transaction. That transaction succeeded on the primary, so one of the two
+ * servers was changed without its log, and the transaction will always fail here. Returns no steps as long as the data stays.
+ */
+export function repair(seen: Seen, survey: Survey, memory: Memory): [Step[], Memory] {
+    const { failure } = survey.own;
+    if (failure === undefined || isFull(seen)) return [[], memory];
+    if (failure.transaction !== memory.failure?.transaction) return [[], { failure }];
+    if (failure.at === memory.failure.at) return [[], memory];
+    const steps = replace(seen, survey, `has failed twice at transaction ${failure.transaction}`);
+    return [steps, steps.length > 0 ? {} : memory];
+}
+
+/**
+ * Discards the server's data if the primary has all of its transactions, and no other member is being replaced. Of several failed members,
+ * the first by name is replaced first. A member that does not answer may be restarting with its copy.
+ */
+export function replace({ self, record, marker }: Seen, survey: Survey, why: string): Step[] {
+    const { own, others } = survey;
+    const primary = others.get(record.primary);
+    const isSound = (name: string) => {
+        const other = others.get(name);
+        return other && other.copy.state !== "running" && (name > self || !other.failure);
+    };
+    const mayBeReplaced =
+        marker.is !== "copying" &&
+        primary !== undefined &&
+        includes(primary.executed, own.executed) &&
+        record.members.every((name) => name === self || name === record.primary || isSound(name));
+    return mayBeReplaced ? [say(`${self} ${why}: it is copied again`), discard(own)] : [];
+}

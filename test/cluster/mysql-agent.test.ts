@@ -1,0 +1,135 @@
+// The work of MySQL's agents that no other test on pods reaches: scheduled events, a member that lacks a row, binary logs, a server that
+// hangs, and an agent that hangs.
+import { describe, expect, test } from "vitest";
+import { boundBinaryLogs } from "../../components/engines/mysql/agent/chores.js";
+import type { Sql } from "../../components/engines/mysql/agent/connection.js";
+import { serverOf } from "../../components/engines/mysql/agent/queries.js";
+import { eventually, processesOf, signalPod } from "./kubernetes.js";
+import { openConnection } from "./mysql-client.js";
+import { mysqlAsync, mysqlGroup } from "./subjects.js";
+import { openTrial } from "./trial.js";
+
+describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
+    const { engine, image, container } = subject;
+    const cluster = `${subject.cluster}-agent`;
+    // The agent's driver has no tables for this character set.
+    const config = { ...subject.config, engine, image, settings: { character_set_server: "gbk" } };
+    const trial = openTrial({ cluster, images: [engine], container, config });
+    const { namespace } = trial;
+    const [a, b, c] = [trial.member("a"), trial.member("b"), trial.member("c")];
+
+    const sql = async (member: string, statements: string) =>
+        (
+            await trial.inside(
+                member,
+                ...[
+                    "bash",
+                    "/quorum/scripts/client.sh",
+                    "--root",
+                    "--batch",
+                    "--skip-column-names",
+                ],
+                ...["--execute", statements],
+            )
+        ).trim();
+    const podOf = async (member: string) => (await namespace.members()).get(member)!;
+    const logOf = (member: string) => namespace.kubectl("logs", `${member}-0`, "-c", "agent");
+    const allIn = async () => {
+        await eventually("every member to have joined", 240, () => subject.allIn(namespace, 3));
+        await namespace.ready(3);
+    };
+
+    test("scheduled events run on the next primary, and disabled ones stay disabled", async () => {
+        await trial.up();
+        await sql(
+            a,
+            `CREATE TABLE app.ticks (id INT AUTO_INCREMENT PRIMARY KEY, server INT);
+            CREATE DEFINER=app@'%' EVENT app.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO app.ticks (server) VALUES (@@server_id);
+            CREATE DEFINER=app@'%' EVENT app.never ON SCHEDULE EVERY 1 SECOND DISABLE DO DROP TABLE app.ticks`,
+        );
+        await eventually("the disabled event to be listed", 30, async () => {
+            return (await sql(a, "SELECT event_name FROM quorum.disabled_events")) === "never";
+        });
+        await sql(a, "ALTER DEFINER=app@'%' EVENT app.tick DISABLE");
+        await eventually("a second event to be listed", 30, async () => {
+            return (await sql(a, "SELECT COUNT(*) FROM quorum.disabled_events")) === "2";
+        });
+        await sql(a, "ALTER DEFINER=app@'%' EVENT app.tick ENABLE");
+        await eventually("the enabled event to leave the list", 30, async () => {
+            return (await sql(a, "SELECT event_name FROM quorum.disabled_events")) === "never";
+        });
+        await trial.up({ primary: b });
+        await eventually("the event to run on the new primary", 30, async () => {
+            return (await sql(b, "SELECT MAX(server = @@server_id) FROM app.ticks")) === "1";
+        });
+        const events =
+            "SELECT event_name, status, definer FROM information_schema.events ORDER BY 1";
+        expect(await sql(b, events)).toBe("never\tDISABLED\tapp@%\ntick\tENABLED\tapp@%");
+        await sql(b, "DROP EVENT app.tick");
+    });
+
+    test("members that lack a row are copied again, one after the other", async () => {
+        await sql(b, "SET sql_log_bin=0; INSERT INTO app.ticks VALUES (-1, 0)");
+        await sql(b, "UPDATE app.ticks SET server = 77 WHERE id = -1");
+        for (const member of [a, c]) {
+            await eventually(`${member} to have the row`, 300, async () => {
+                return (await sql(member, "SELECT server FROM app.ticks WHERE id = -1")) === "77";
+            });
+            expect(await logOf(member)).toMatch(
+                /has failed twice at transaction .* it is copied again/,
+            );
+        }
+        await allIn();
+    });
+
+    test("binary logs that every member has applied are removed from a small disk", async () => {
+        const password = await namespace.secret(`${cluster}-credentials`, "admin-password");
+        const connection = await openConnection((await podOf(b)).status.podIP!, password, {
+            user: "quorum",
+        });
+        const query: Sql = async (statement) => (await connection.query(statement))[0] as never[];
+        const bound = (...others: Awaited<ReturnType<Parameters<typeof boundBinaryLogs>[2]>>) =>
+            boundBinaryLogs(
+                query,
+                { free: 100, size: 100 },
+                () => Promise.resolve(others),
+                console.log,
+            );
+        await query("FLUSH BINARY LOGS");
+        const before = await query("SHOW BINARY LOGS");
+        await bound(undefined);
+        expect(await query("SHOW BINARY LOGS")).toHaveLength(before.length);
+        const { executed } = await serverOf(query, { maxLag: 30 });
+        // The server keeps a file that a replica still reads.
+        await eventually("one file to be left", 20, async () => {
+            await bound(executed);
+            return (await query("SHOW BINARY LOGS")).length === 1;
+        });
+        await connection.end();
+    });
+
+    test("a server that hangs is restarted by its agent, and an agent that hangs by the kubelet", async () => {
+        const restarts = async (member: string) =>
+            Object.fromEntries(
+                (await podOf(member)).status.containerStatuses!.map((each) => [
+                    each.name,
+                    each.restartCount,
+                ]),
+            );
+        const [server] = await processesOf(await podOf(a), "mysqld");
+        await signalPod(await podOf(c), "mysqld", "STOP");
+        // Node.js names its process in one of these ways, depending on its release.
+        await signalPod(await podOf(a), "node|MainThread", "STOP");
+        await eventually("the server to be restarted", 180, async () =>
+            (await logOf(c)).includes(`the server of ${c} is restarted: it has not answered`),
+        );
+        await eventually(
+            "the agent to be restarted",
+            180,
+            async () => (await restarts(a))["agent"] === 1,
+        );
+        await allIn();
+        expect(await restarts(c)).toEqual({ mysql: 0, agent: 0 });
+        expect(await processesOf(await podOf(a), "mysqld")).toEqual([server]);
+    });
+});
