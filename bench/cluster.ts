@@ -1,11 +1,13 @@
 // The database cluster of the benchmarks: a stack of Quorum's program with three members, which is removed afterwards.
 import { kubectl, kubeconfigPath } from "../sandbox/index.js";
-import { eventually, Namespace } from "../test/cluster/kubernetes.js";
+import { eventually, isReady, Namespace } from "../test/cluster/kubernetes.js";
 import { mysqlClient, primaryOfRecord } from "../test/cluster/mysql-client.js";
 import { primaryByLabel } from "../test/cluster/patroni.js";
 import { postgresqlClient } from "../test/cluster/postgresql-client.js";
 import { Stack, type Config, type Result } from "../test/cluster/stack.js";
+import { mysqlGroup } from "../test/cluster/subjects.js";
 import { compare, type EngineClient } from "../test/cluster/workload.js";
+import type { Contender } from "./contender.js";
 import { forgetSettings, pulumi, QUORUM } from "./program.js";
 
 /** Name of the cluster and of its namespace. */
@@ -131,6 +133,25 @@ export class BenchCluster {
     /** Kills every process of the leader's database container. */
     public async killLeader(): Promise<void> {
         await this.namespace.killContainer(await this.leader(), OF_ENGINE[this.engine].container);
+    }
+
+    /** Whether every member of a MySQL group is online and ready. */
+    public async isWholeGroup(): Promise<boolean> {
+        const pods = [...(await this.namespace.members()).values()];
+        return pods.every(isReady) && mysqlGroup.allIn(this.namespace, MEMBERS);
+    }
+
+    public asContender(): Contender {
+        return {
+            name: "Quorum",
+            client: () => this.client(),
+            hosts: () => this.hosts(),
+            leadersPod: async () => (await this.namespace.members()).get(await this.leader())!,
+            moveLeadership: () => this.moveLeadership(),
+            deleteLeadersPod: () => this.deleteLeadersPod(),
+            killLeader: () => this.killLeader(),
+            healthy: () => this.namespace.ready(MEMBERS, 300),
+        };
     }
 
     /** A password of the cluster. */

@@ -3,7 +3,7 @@
 import { disturbNetwork, healNetwork, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
 import { signalPod } from "../test/cluster/kubernetes.js";
 import { compare as rowsOf, sleep, Workload } from "../test/cluster/workload.js";
-import { BenchCluster, MEMBERS, type EngineName } from "./cluster.js";
+import { BenchCluster, type EngineName } from "./cluster.js";
 import type { Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side } from "./measure.js";
 import { rawGroupReplication } from "./raw-group-replication.js";
@@ -96,7 +96,7 @@ async function measureEngine(
     await removeRaw();
     atEnd(() => removeRaw());
     await cluster.form();
-    const pair = [ours(cluster), await RAW[engine]()] as const;
+    const pair = [cluster.asContender(), await RAW[engine]()] as const;
     for (const disturbance of DISTURBANCES) {
         run.print(`${engine}, ${disturbance.name}`);
         const side = (contender: Contender): Side => ({
@@ -111,19 +111,6 @@ async function measureEngine(
     }
     await removeRaw();
     await cluster.clear();
-}
-
-function ours(cluster: BenchCluster): Contender {
-    return {
-        name: "Quorum",
-        client: () => cluster.client(),
-        hosts: () => cluster.hosts(),
-        leadersPod: async () => (await cluster.namespace.members()).get(await cluster.leader())!,
-        moveLeadership: () => cluster.moveLeadership(),
-        deleteLeadersPod: () => cluster.deleteLeadersPod(),
-        killLeader: () => cluster.killLeader(),
-        healthy: () => cluster.namespace.ready(MEMBERS, 300),
-    };
 }
 
 /** The longest time without an acknowledged write, in milliseconds. */

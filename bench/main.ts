@@ -1,6 +1,6 @@
 // `make bench`: measures the figures of docs/benchmarks.md. Each is a ratio of two things that are measured alternately in one run.
 //   make bench                                     all sections
-//   make bench ARGS="preview memory --rounds 5"    some of them
+//   make bench ARGS="preview rest --rounds 5"      some of them
 //   make bench ARGS="--replication async"          with MySQL's asynchronous replication
 //   make bench ARGS="gaps --engine postgresql"     write gaps of one engine
 //   make bench ARGS="gaps --rounds 1 --busy"       on a busy machine: does not wait for other work to end
@@ -8,16 +8,17 @@ import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { describePlugins, preparePulumi } from "../sandbox/index.js";
+import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
 import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
 import { load, type Run, type Section } from "./measure.js";
-import { memory } from "./memory.js";
 import { preview } from "./preview.js";
+import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
 
 /** All sections, in the order in which they run. */
-const SECTIONS: readonly Section[] = [preview, forming, memory, gaps];
+const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy];
 
 const DEFAULT_ROUNDS = 3;
 /** Time limit for a command to end after Ctrl-C. */
@@ -148,8 +149,7 @@ async function prepare(wish: Wish): Promise<() => Promise<void>> {
     if (!needsSandbox(wish)) {
         return () => Promise.resolve();
     }
-    // The section `memory` measures the agents of MySQL's members.
-    const images = wish.sections.includes(memory) ? ["mysql"] : [];
+    const images = [rest, busy].some((ofMysql) => wish.sections.includes(ofMysql)) ? ["mysql"] : [];
     return openSandbox([...new Set([...images, ...wish.engines])], print);
 }
 

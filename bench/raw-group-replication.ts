@@ -67,7 +67,7 @@ next=$(${SQL} --execute="${OTHER}")
 `;
 
 /** Starts the cluster. Resolves when all members are online. */
-export async function rawGroupReplication(): Promise<Contender> {
+export async function rawGroupReplication(): Promise<Contender & { isWhole: typeof isHealthy }> {
     const password = randomBytes(16).toString("hex");
     await apply(
         rawObjects({
@@ -112,6 +112,7 @@ export async function rawGroupReplication(): Promise<Contender> {
         deleteLeadersPod: async () => deleteRawPod((await leader()).metadata.name),
         killLeader: async () => killRawPod((await leader()).metadata.name),
         healthy,
+        isWhole: isHealthy,
     };
 }
 

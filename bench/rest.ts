@@ -1,4 +1,4 @@
-// Benchmark: the memory that a cluster needs in addition to the database's own.
+// Benchmark: the memory and the processor time that a cluster without load needs in addition to the database's own.
 import { setTimeout as sleep } from "node:timers/promises";
 import { kubectl } from "../sandbox/index.js";
 import { BenchCluster, CLUSTER } from "./cluster.js";
@@ -19,21 +19,28 @@ interface Pod {
 interface Summary {
     pods: {
         podRef: { name: string; namespace: string };
-        containers?: { name: string; memory?: { rssBytes?: number; workingSetBytes?: number } }[];
+        containers?: {
+            name: string;
+            memory?: { rssBytes?: number; workingSetBytes?: number };
+            cpu?: { time: string; usageCoreNanoSeconds?: number };
+        }[];
     }[];
 }
 
-/** Memory of one container at one time, in bytes. */
+/** One container at one time. Memory is in bytes. */
 interface Sample {
     readonly pod: string;
     readonly container: string;
     readonly rss: number;
     readonly workingSet: number;
+    /** The processor time since its start, and the time of that measurement. Both are in milliseconds. */
+    readonly spent: number;
+    readonly at: number;
 }
 
-export const memory: Section = {
-    name: "memory",
-    title: "Memory that a cluster needs in addition to the database",
+export const rest: Section = {
+    name: "rest",
+    title: "Memory and processor time that a cluster at rest needs in addition to the database",
     includes: [
         "a formed cluster of three MySQL members without load",
         "pods: all in the cluster's namespaces or with its label, except the members and pods that have ended",
@@ -55,7 +62,9 @@ export const memory: Section = {
             process.exitCode = 1;
         }
         const samples: Sample[][] = [];
-        while (samples.length < 2 * run.rounds) {
+        // The first measurement must be from after the start.
+        await sleep(2 * INTERVAL_MILLISECONDS, undefined, { signal: run.signal });
+        while (samples.length < 2 * run.rounds + 1) {
             await sleep(INTERVAL_MILLISECONDS, undefined, { signal: run.signal });
             samples.push(await sample(members));
         }
@@ -106,13 +115,23 @@ async function sample(members: readonly Pod[]): Promise<Sample[]> {
             ),
         )
         .flatMap(({ podRef, containers = [] }) =>
-            containers.map(({ name, memory: used }) => ({
+            containers.map(({ name, memory: used, cpu }) => ({
                 pod: podRef.name,
                 container: name,
                 rss: used?.rssBytes ?? 0,
                 workingSet: used?.workingSetBytes ?? 0,
+                spent: (cpu?.usageCoreNanoSeconds ?? NaN) / 1e6,
+                at: Date.parse(cpu?.time ?? ""),
             })),
         );
+}
+
+/** The processor time of a container between two samples, in thousandths of a core. */
+function millicores(first: Sample, later: readonly Sample[]): number {
+    const last = later.find(
+        ({ pod, container }) => pod === first.pod && container === first.container,
+    )!;
+    return (1000 * (last.spent - first.spent)) / (last.at - first.at);
 }
 
 function report({ print }: Run, samples: readonly Sample[][]): void {
@@ -135,5 +154,12 @@ function report({ print }: Run, samples: readonly Sample[][]): void {
                 `database ${(database / MIB).toFixed(1)} MiB, RATIO ${(agents / database).toFixed(4)}`,
         );
     }
+    const [agent, server] = [isAgent, isDatabase].map((isCounted) =>
+        median(samples[0]!.filter(isCounted).map((first) => millicores(first, samples.at(-1)!))),
+    );
+    print(
+        `processor time of one member: agent sidecar ${agent!.toFixed(1)} mCPU, ` +
+            `database ${server!.toFixed(1)} mCPU, RATIO ${(agent! / server!).toFixed(2)}`,
+    );
     print(`medians of ${samples.length} samples, load average ${load().toFixed(1)}`);
 }

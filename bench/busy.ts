@@ -1,0 +1,75 @@
+// Benchmark: a MySQL group on a machine whose processors are taken by other processes. Members then miss one another's heartbeats, and the
+// group falls apart. Quorum's cluster and raw group replication run side by side, through the same minute.
+import { execa } from "execa";
+import { setTimeout as sleep } from "node:timers/promises";
+import { compare as rowsOf, Workload } from "../test/cluster/workload.js";
+import { BenchCluster } from "./cluster.js";
+import type { Contender } from "./contender.js";
+import { type Run, seconds, type Section } from "./measure.js";
+import { rawGroupReplication } from "./raw-group-replication.js";
+import { removeRaw } from "./raw.js";
+
+const PROCESSES = 100;
+const BUSY_SECONDS = 60;
+/** How long the benchmark waits for a cluster to become whole by itself. */
+const PATIENCE_SECONDS = 180;
+
+type Group = Contender & { readonly isWhole: () => Promise<boolean> };
+
+export const busy: Section = {
+    name: "busy",
+    title: `A MySQL group beside ${PROCESSES} busy processes`,
+    includes: [
+        `${PROCESSES} endless loops for ${BUSY_SECONDS} s, with the default priority, outside of the sandbox; they slow its control plane, too`,
+        "both: three members, and a client that writes one row every 20 ms; no person repairs anything",
+        "whole: every member is online in one group, and a write succeeds",
+    ],
+    run: async (run, atEnd) => {
+        const cluster = await BenchCluster.open("group");
+        atEnd(() => cluster.remove());
+        await removeRaw();
+        atEnd(() => removeRaw());
+        await cluster.form();
+        const pair: Group[] = [
+            { ...cluster.asContender(), isWhole: () => cluster.isWholeGroup() },
+            await rawGroupReplication(),
+        ];
+        for (let round = 1; round <= run.rounds; round++) {
+            await Promise.all(pair.map((each) => each.healthy()));
+            const ended = sleep(2000).then(() => keepBusy(run));
+            const lines = await Promise.all(pair.map((each) => outcome(each, ended)));
+            for (const line of lines) run.print(`round ${round}: ${line}`);
+        }
+    },
+};
+
+/** Resolves when the loops have ended. Each ends by itself, also if this process is killed. */
+async function keepBusy({ signal }: Run): Promise<void> {
+    const end = Math.round(Date.now() / 1000) + BUSY_SECONDS;
+    const loop = `while ((EPOCHSECONDS < ${end})); do :; done`;
+    const start = () => execa("bash", ["-c", loop], { cancelSignal: signal, stdio: "ignore" });
+    await Promise.all(Array.from({ length: PROCESSES }, start));
+}
+
+async function outcome(group: Group, ended: Promise<void>): Promise<string> {
+    const [client, hosts] = [await group.client(), await group.hosts()];
+    const load = Workload.start(client, hosts);
+    let after = 0;
+    let isWhole = false;
+    try {
+        await ended;
+        const [since, written] = [performance.now(), load.count()];
+        while (!isWhole && after < PATIENCE_SECONDS * 1000) {
+            await sleep(500);
+            isWhole = load.count() > written && (await group.isWhole().catch(() => false));
+            after = performance.now() - since;
+        }
+    } finally {
+        await load.stop();
+    }
+    const { ids, longestGap } = await load.stop();
+    const gap = `longest gap ${seconds(longestGap)}`;
+    if (!isWhole) return `${group.name}: NOT WHOLE ${seconds(after)} after the end, ${gap}`;
+    const { lost } = await rowsOf(client, hosts.write, ids);
+    return `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${lost.length} of ${ids.length} writes lost`;
+}
