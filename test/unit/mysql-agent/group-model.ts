@@ -33,7 +33,7 @@ interface View {
     readonly primary: string;
     /** The transactions that the group has ordered. */
     readonly log: string;
-    /** Whether it refuses every member that may have been in it before: the defect "Old incarnation found". */
+    /** Whether it refuses every member that may have been in it before: the defect "Old incarnation found" of a lonely primary. */
     readonly refuses: boolean;
 }
 
@@ -65,7 +65,7 @@ function install(members: readonly GroupMember[], old: View): void {
         .map(({ name }) => name)
         .sort()
         .join("");
-    const view = primary === undefined ? undefined : { ...old, names, primary };
+    const view = primary === undefined ? undefined : { ...old, names, primary, refuses: false };
     for (const member of members) Object.assign(member, view ? { view } : { view, state: "ERROR" });
     for (const member of online) member.log = old.log;
 }
