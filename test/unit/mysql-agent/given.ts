@@ -29,7 +29,7 @@ export function having(...texts: string[]): Pick<Server, "executed" | "held"> {
 }
 
 export const SERVER: Server = {
-    ...{ state: "OFFLINE", isReadOnly: true, cluster: ID, ...having(`${ID}:1-9`) },
+    ...{ state: "OFFLINE", view: [], isReadOnly: true, cluster: ID, ...having(`${ID}:1-9`) },
     ...{ purged: new Map(), channel: undefined, secondsBehind: 0, failure: undefined },
     copy: { state: "none", began: "-" },
 };

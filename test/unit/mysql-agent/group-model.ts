@@ -180,7 +180,11 @@ export function groupModel(decide: typeof decideInGroup): Model<GroupWorld> {
     const agents = new Agents<GroupMember, GroupWorld>({
         decide: (world, member, seen, isUnaware) =>
             decide({ ...seen, place: placeOf(world, member, isUnaware) }, member.memory),
-        serverOf: (world, member) => ({ ...serverOf(world, member), state: member.state }),
+        serverOf: (world, member) => ({
+            ...serverOf(world, member),
+            state: member.state,
+            view: member.view?.names.split("") ?? [],
+        }),
         mayBeUnaware: missesOne,
         perform,
         kill: (_, member) => {
@@ -242,7 +246,7 @@ export interface GroupStart {
     readonly online: string;
     /** The members that lack the last acknowledged transaction. */
     readonly behind?: string;
-    /** Planned members with an empty disk. */
+    /** Planned members that are not in the record. Their disks are empty, unless they are online. */
     readonly newcomers?: string;
     readonly isYoung?: boolean;
 }
@@ -257,7 +261,11 @@ export function groupWorld({
     const log = `${FORMED}x`;
     const view = { group: 0, names: online, primary: "a", log, refuses: false };
     const logOf = (name: string) =>
-        newcomers.includes(name) ? "" : behind.includes(name) ? FORMED : log;
+        newcomers.includes(name) && !online.includes(name)
+            ? ""
+            : behind.includes(name)
+              ? FORMED
+              : log;
     return {
         members: (members + newcomers).split("").map((name) => ({
             ...newMember(name, logOf(name)),

@@ -28,7 +28,7 @@ const placeOf = (isPrimary: boolean, ...states: GroupState[]): Place => ({
 const OUT = placeOf(false, "OFFLINE");
 const SECONDARY = placeOf(false, "ONLINE", "ONLINE", "ONLINE");
 const PRIMARY = placeOf(true, "ONLINE", "ONLINE", "ONLINE");
-const ONLINE: Server = { ...SERVER, state: "ONLINE" };
+const ONLINE: Server = { ...SERVER, state: "ONLINE", view: ["a", "b", "c"] };
 const LEADS = { primary: "a", address: "address of a" };
 const NEWCOMER = { members: ["b", "c"] };
 
@@ -339,6 +339,13 @@ describe("seeding", () => {
             "write the record {'members':['b','c','a'],'returning':['d=3']}",
             "mark the disk {'is':'none'}",
         ]);
+    });
+
+    test("a newcomer neither enters nor leads while no member of the record has it in its group", () => {
+        const elsewhere = { ...ONLINE, view: ["b"] };
+        expect(done(decide({ place: PRIMARY, record: NEWCOMER, b: elsewhere, c: null }))).toEqual(
+            [],
+        );
     });
 
     describe("a member that starts after another stack has taken over the data", () => {

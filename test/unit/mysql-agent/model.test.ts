@@ -74,6 +74,11 @@ describe.each<[string, GroupStart, shallower: number]>([
         { members: "a", online: "a", newcomers: "bc", isYoung: true },
         0,
     ],
+    [
+        "a group whose majority is not in the record yet",
+        { members: "a", online: "abc", newcomers: "bc" },
+        1,
+    ],
     ["a group that grows to five", { ...WHOLE, newcomers: "de" }, 3],
     ["a whole group of five", { members: "abcde", online: "abcde" }, 3],
 ])("%s keeps the promises", (title, start, shallower) => {
@@ -129,9 +134,9 @@ describe("the model finds an agent that", () => {
             LOST_WRITE,
         ],
         [
-            "lets a newcomer lead a group that no member of the record is in",
-            ["group.ts", "knownOf(seen).includes(name))) {", "true)) {"],
-            { members: "a", online: "a", newcomers: "b", isYoung: true },
+            "lets a newcomer enter the record unconfirmed, as the shell script did",
+            ["group.ts", "confirms(others.get(name))", "true"],
+            { members: "a", online: "abc", newcomers: "bc" },
             TWO_PRIMARIES,
         ],
         [

@@ -45,6 +45,7 @@ const LACKS_SOMETHING = "1008, 1032, 1049, 1051, 1054, 1091, 1146";
 const serverQuery = (maxLag: number) => `SELECT @@global.super_read_only AS isReadOnly,
     @@global.gtid_executed AS executed, @@global.gtid_purged AS purged,
     (SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid) AS state,
+    (SELECT JSON_ARRAYAGG(member_host) FROM performance_schema.replication_group_members) AS hosts,
     (SELECT table_comment FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'cluster') AS cluster,
     (SELECT received_transaction_set FROM performance_schema.replication_connection_status
         WHERE channel_name = 'group_replication_applier') AS ofGroup,
@@ -69,6 +70,7 @@ interface ServerRow {
     readonly executed: string;
     readonly purged: string;
     readonly state: GroupState | null;
+    readonly hosts: readonly string[] | null;
     readonly cluster: string | null;
     readonly ofGroup: string | null;
     readonly secondsBehind: number | null;
@@ -94,6 +96,7 @@ export async function serverOf(sql: Sql, { maxLag }: Pick<Pod, "maxLag">): Promi
     const [transaction, ...at] = row.failure?.split(" ") ?? [];
     return {
         state: row.state ?? "OFFLINE",
+        view: (row.hosts ?? []).map(memberAt),
         isReadOnly: row.isReadOnly === 1,
         cluster: row.cluster ?? "",
         executed: parseTransactions(row.executed),

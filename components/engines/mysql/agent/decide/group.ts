@@ -61,6 +61,19 @@ function online(seen: GroupSeen, memory: Memory): Outcome {
         const because = "the others have gone on without it";
         return { steps: [{ do: "restart", because }], memory: {} };
     }
+    if (!knownOf(seen).includes(seen.self)) {
+        // The others do not wait for a newcomer after an outage. So newcomers may be the rest of an old group, and not know it yet.
+        if (!seen.survey) return NEEDS_SURVEY;
+        const { others } = seen.survey;
+        const confirms = (other: Server | undefined) =>
+            other !== undefined && isOnline(other) && other.view.includes(seen.self);
+        if (!knownOf(seen).some((name) => confirms(others.get(name)))) {
+            return {
+                steps: [say("waits until a member of the record has it in its group")],
+                memory: {},
+            };
+        }
+    }
     const renewal: Step[] = seen.hasNewPassword ? [{ do: "renew the password" }] : [];
     // A newcomer enters the record before it leads, so that the others wait for it after an outage.
     const role = place.isPrimary ? lead(seen, memory) : { steps: [], memory: {} };

@@ -36,6 +36,8 @@ export interface Failure {
 export interface Server {
     /** Always OFFLINE with asynchronous replication. */
     readonly state: GroupState;
+    /** The members of its group, as it sees them. */
+    readonly view: readonly string[];
     readonly isReadOnly: boolean;
     /** The cluster whose data the server holds; empty for none. */
     readonly cluster: string;
