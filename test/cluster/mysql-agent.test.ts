@@ -43,7 +43,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         await trial.up();
         await sql(
             a,
-            `CREATE TABLE app.ticks (id INT AUTO_INCREMENT PRIMARY KEY, server INT);
+            `CREATE TABLE app.ticks (id INT AUTO_INCREMENT PRIMARY KEY, server BIGINT);
             CREATE DEFINER=app@'%' EVENT app.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO app.ticks (server) VALUES (@@server_id);
             CREATE DEFINER=app@'%' EVENT app.never ON SCHEDULE EVERY 1 SECOND DISABLE DO DROP TABLE app.ticks`,
         );
