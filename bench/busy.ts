@@ -1,6 +1,7 @@
 // Benchmark: a MySQL group on a machine whose processors are taken by other processes. Members then miss one another's heartbeats, and the
 // group falls apart. Quorum's cluster and raw group replication run side by side, through the same minute.
 import { execa } from "execa";
+import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { compare as rowsOf, Workload } from "../test/cluster/workload.js";
 import { BenchCluster } from "./cluster.js";
@@ -45,6 +46,7 @@ export const busy: Section = {
 
 /** Resolves when the loops have ended. Each ends by itself, also if this process is killed. */
 async function keepBusy({ signal }: Run): Promise<void> {
+    setMaxListeners(2 * PROCESSES, signal);
     const end = Math.round(Date.now() / 1000) + BUSY_SECONDS;
     const loop = `while ((EPOCHSECONDS < ${end})); do :; done`;
     const start = () => execa("bash", ["-c", loop], { cancelSignal: signal, stdio: "ignore" });
