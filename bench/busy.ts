@@ -21,7 +21,8 @@ export const busy: Section = {
     name: "busy",
     title: `A MySQL group beside ${PROCESSES} busy processes`,
     includes: [
-        `${PROCESSES} endless loops for ${BUSY_SECONDS} s, with the default priority, outside of the sandbox; they slow its control plane, too`,
+        `${PROCESSES} endless loops for ${BUSY_SECONDS} s, with the default priority, outside of the sandbox`,
+        "the loops also slow the control plane and this client, so the gaps are not the database's alone",
         "both: three members, and a client that writes one row every 20 ms; no person repairs anything",
         "whole: every member is online in one group, and a write succeeds",
     ],

@@ -1,5 +1,5 @@
-// The agent (agent/) as the one file that members' pods run. The npm package contains that file (build.ts). A checkout bundles it when it is
-// needed, and keeps the result until a source or a package changes.
+// The agent (agent/) as the one file that members' pods run. The npm package contains that file (build.ts). A checkout bundles it when it
+// is needed, and keeps the result until a source or a package changes.
 
 import type * as esbuild from "esbuild";
 import { createHash } from "crypto";

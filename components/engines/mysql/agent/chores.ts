@@ -1,4 +1,4 @@
-// Regular work that no failover waits for: certificates, scheduled events, binary logs, and the write Service of another Kubernetes cluster.
+// Regular work that no failover waits for: certificates, scheduled events, binary logs, and the write Service of other zones.
 
 import { readFileSync } from "node:fs";
 import { errorNumber, type Sql, withOther } from "./connection";

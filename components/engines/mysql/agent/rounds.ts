@@ -20,7 +20,7 @@ const GLANCE_SECONDS = 0.3;
 const RESTING_SECONDS = 3;
 /** The pause after a failed step, in seconds. A group may refuse a member for a long time. */
 const FAILED_SECONDS = 1;
-/** The time limit of a step's statements, in seconds, except for a copy. No round runs meanwhile. A failing join takes over a minute. */
+/** The time limit of a step's statements, in seconds, except for a copy. No round runs meanwhile. */
 const STATEMENT_SECONDS = 180;
 
 export class Rounds {

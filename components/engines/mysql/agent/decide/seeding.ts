@@ -7,8 +7,8 @@ import { mark, say, type Step } from "./steps";
 import { includes, isClosed } from "./transactions";
 
 /**
- * The most binary logs that an empty server replicates. With more, it gets a copy, which ends with a restart and takes longer. This much log
- * has some 20,000 small transactions, which are applied in the time of a copy.
+ * The most binary logs that an empty server replicates. With more, it gets a copy, which ends with a restart and takes longer. This much
+ * log has some 20,000 small transactions, which are applied in the time of a copy.
  */
 const YOUNG_BYTES = 8 * MIB;
 
