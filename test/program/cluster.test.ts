@@ -371,10 +371,12 @@ describe("every pod", () => {
                 });
                 expect(valueAt(container, "resources.requests.memory")).toBeTruthy();
                 expect(valueAt(container, "resources.limits.memory")).toBeTruthy();
+                const images: Partial<Record<string, string>> = {
+                    tools: "buildpack-deps:bookworm-curl",
+                    agent: "node:24.11.1-bookworm-slim",
+                };
                 expect(valueAt(container, "image")).toBe(
-                    valueAt(container, "name") === "tools"
-                        ? "buildpack-deps:bookworm-curl"
-                        : "mysql:9.7.1",
+                    images[valueAt(container, "name") as string] ?? "mysql:9.7.1",
                 );
             }
         }
@@ -504,7 +506,6 @@ ${["b", "c", "a"]
         (zone) => `~  update kubernetes:apps/v1:StatefulSet database-${zone}-0
        update metadata.annotations["quorum.dev/pod"]
        update spec.template.spec.containers[0].image
-       update spec.template.spec.containers[1].image
        update spec.template.spec.initContainers[1].image
 `,
     )
