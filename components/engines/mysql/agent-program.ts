@@ -13,19 +13,22 @@ export const AGENT_FILE = "agent.js";
 const ROOT = path.resolve(__dirname, "../../..");
 const SOURCES = path.join(__dirname, "agent");
 
+/** Git for Windows ends each line with CRLF. */
+const read = (file: string): string => readFileSync(file, "utf8").replaceAll("\r\n", "\n");
+
 /** The text of the program. It is the same on every machine, because another text would restart the members. */
 export function agentProgram(): string {
     const packaged = path.join(__dirname, AGENT_FILE);
-    if (existsSync(packaged)) return readFileSync(packaged, "utf8");
+    if (existsSync(packaged)) return read(packaged);
     const sources = readdirSync(SOURCES, { recursive: true, encoding: "utf8" })
         .filter((file) => file.endsWith(".ts"))
         .map((file) => path.join(SOURCES, file));
     const hash = createHash("sha256");
     for (const file of [__filename, path.join(ROOT, "package-lock.json"), ...sources.sort()]) {
-        hash.update(readFileSync(file));
+        hash.update(read(file));
     }
     const kept = path.join(ROOT, "node_modules/.cache/quorum", `agent-${hash.digest("hex")}.js`);
-    if (existsSync(kept)) return readFileSync(kept, "utf8");
+    if (existsSync(kept)) return read(kept);
     const program = bundle();
     try {
         mkdirSync(path.dirname(kept), { recursive: true });
@@ -61,7 +64,7 @@ function bundle(): string {
 /** The licence of a bundled package, as a comment. */
 function licenceOf(folder: string): string {
     const files = readdirSync(path.join(ROOT, folder)).filter((file) => /^licen[cs]e/i.test(file));
-    const texts = files.map((file) => readFileSync(path.join(ROOT, folder, file), "utf8"));
-    const lines = [folder.split("node_modules/").at(-1)!, ...texts.join("").split(/\r?\n/)];
+    const texts = files.map((file) => read(path.join(ROOT, folder, file)));
+    const lines = [folder.split("node_modules/").at(-1)!, ...texts.join("").split("\n")];
     return lines.map((line) => `// ${line}\n`).join("");
 }
