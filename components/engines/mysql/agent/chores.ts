@@ -7,6 +7,7 @@ import type { ClusterRecord } from "./decide/record";
 import type { Space } from "./decide/seen";
 import { includes, parseTransactions, type Transactions } from "./decide/transactions";
 import type { RecordClient } from "./kubernetes";
+import { messageOf } from "./log";
 import { addressOf, type Pod } from "./pod";
 import { bytesOf, logsOf, serverOf } from "./queries";
 
@@ -73,9 +74,7 @@ export async function tendEvents(sql: Sql, member: string, say: Say): Promise<vo
             await sql(`SET character_set_client=${charset}, collation_connection=${collation}`);
             await sql(
                 `ALTER DEFINER=${account} EVENT ${event} ${isDisabled ? "DISABLE" : "ENABLE"}`,
-            ).catch((error: unknown) =>
-                say(`event ${event} stays disabled: ${(error as Error).message}`),
-            );
+            ).catch((error: unknown) => say(`event ${event} stays disabled: ${messageOf(error)}`));
         }
         for (const statement of LIST_DISABLED) await sql(statement);
     } catch (error) {

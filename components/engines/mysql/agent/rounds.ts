@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type HeldConnection, type Sql, withOwn } from "./connection";
 import { decideAsync } from "./decide/async";
-import { decideInGroup, lacksMajority } from "./decide/group";
+import { decideInGroup, isIn, lacksMajority } from "./decide/group";
 import type { ClusterRecord } from "./decide/record";
 import type { Memory, Place, Seen } from "./decide/seen";
 import { type Decision, NEEDS_SURVEY, type Outcome, type Step } from "./decide/steps";
@@ -77,9 +77,13 @@ export class Rounds {
         // A write must not rest on a place that is older than the record.
         const seen = { ...(await this.look()), place: await placeOf(sql) };
         const decision = await this.decide(decideInGroup, seen, sql);
-        const isIn = ["ONLINE", "RECOVERING"].includes(seen.place.state);
         const isIdle = decision.steps.every((step) => step.do === "say");
-        if (isIn && isIdle && seen.record.cluster !== "" && !lacksMajority(seen.place)) {
+        if (
+            isIn(seen.place) &&
+            isIdle &&
+            seen.record.cluster !== "" &&
+            !lacksMajority(seen.place)
+        ) {
             this.resting = seen.place;
         }
         return decision;

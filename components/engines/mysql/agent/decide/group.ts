@@ -22,7 +22,7 @@ const MAJORITY_SECONDS = 3;
 /** How long a primary may be alone in its group while all other members could join, in seconds. A join takes some seconds. */
 const ALONE_SECONDS = 120;
 
-const isIn = ({ state }: Pick<Server, "state">): boolean =>
+export const isIn = ({ state }: Pick<Server, "state">): boolean =>
     state !== "OFFLINE" && state !== "ERROR";
 const isOnline = ({ state }: Pick<Server, "state">): boolean => state === "ONLINE";
 
