@@ -232,12 +232,12 @@ export class Namespace {
 
     /**
      * Removes all members, also those that a killed run left and no stack knows. Otherwise the deletion of their claims would wait for the
-     * pods forever.
+     * pods forever. The data is not needed, so the members get no time to hand over or to close the database.
      */
     public async removeMembers(): Promise<void> {
-        await this.kubectl(
-            ...["delete", "statefulsets", "--all", "--ignore-not-found", "--wait=false"],
-        );
+        const all = ["--all", "--ignore-not-found", "--wait=false"];
+        await this.kubectl("delete", "statefulsets", ...all, "--cascade=orphan");
+        await this.kubectl("delete", "pods", ...all, "--grace-period=1");
     }
 
     /** Removes the namespace and what its database has left: the namespace for storage, and the data on the nodes' disks. */
