@@ -14,7 +14,10 @@ import { GIVES_PASSWORD, perform, type ServerStep } from "./perform";
 import { addressOf, now, passwordOf, type Pod } from "./pod";
 import { placeOf, serverOf, surveyOf } from "./queries";
 
-/** The time between two looks at the server's place in its group, in seconds. It adds to the time without writes after a failover. */
+/**
+ * The time between two looks at the server's place in its group, and between two attempts to reach a server that is down, in seconds. It
+ * adds to the time without writes after a failover or a restart.
+ */
 const GLANCE_SECONDS = 0.3;
 /** The time between two reads of the record while that place stays the same and nothing is to do, in seconds. */
 const RESTING_SECONDS = 3;
@@ -48,9 +51,10 @@ export class Rounds {
     /** Runs a round. Resolves to the seconds until the next one. */
     public async next(): Promise<number> {
         const { isGroup, interval } = this.pod;
-        const pause = isGroup ? GLANCE_SECONDS : interval;
+        let pause = GLANCE_SECONDS;
         try {
             const sql = await this.held.open();
+            if (!isGroup) pause = interval;
             const decision = await (isGroup ? this.inGroup(sql) : this.withoutGroup(sql));
             if (decision === undefined) return pause;
             this.memory = decision.memory;
