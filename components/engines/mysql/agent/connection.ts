@@ -12,7 +12,7 @@ export type Sql = <Row = never>(statement: string, seconds?: number) => Promise<
 const LIMIT = { own: 8, connect: 3, other: 5 };
 
 /** Session variables that quorum:settings may change for clients, as in scripts/sql.sh. The driver must not follow the character set. */
-const SESSION =
+export const SESSION =
     "SET time_zone='SYSTEM', sql_mode='TRADITIONAL', lc_messages='en_US', autocommit=ON, completion_type=NO_CHAIN, " +
     "transaction_read_only=OFF, max_execution_time=0, sql_big_selects=ON, session_track_system_variables=''";
 /** Without this, a new primary delays a session's queries until it has applied the backlog of the previous one. */

@@ -111,7 +111,7 @@ export async function perform(step: ServerStep, sql: Sql, pod: Pod, passwords: P
  * Prepares a server for its group, as scripts/group/group.sh does for the first one. MySQL's own protocol asks for a password and verifies
  * the other server. The default, XCOM, accepts every client that can reach its port.
  */
-const groupSettings = (pod: Pod, name: string): string[] => [
+export const groupSettings = (pod: Pod, name: string): string[] => [
     "STOP GROUP_REPLICATION",
     "STOP REPLICA",
     ...[
