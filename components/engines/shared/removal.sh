@@ -13,7 +13,7 @@
 is_deleted() { # ACCOUNT URL
   local answer
   if answer=$(kube_as "$1" GET "$2?pretty=false" 2>/dev/null); then
-    [[ $answer == *@('"deletionTimestamp":'|'"spec":{"replicas":0,')* ]]
+    [[ $answer == *'"deletionTimestamp":'* || $answer == *'"spec":{"replicas":0,'* ]]
   else
     [[ $answer == *'"code":404'* ]]
   fi
