@@ -26,7 +26,8 @@ test(
     },
 );
 
-const stacks = readdirSync(ROOT).filter((file) => /^Pulumi\..+\.yaml$/.test(file));
+/** An interrupted test or benchmark leaves a stack file, which is left out here as in .gitignore. */
+const stacks = readdirSync(ROOT).filter((file) => /^Pulumi\.(?!test-|bench).+\.yaml$/.test(file));
 
 test.each(stacks)("%s names the schema and is valid by it", (file) => {
     const text = readFileSync(path.join(ROOT, file), "utf8");
