@@ -1,5 +1,5 @@
 // The work of MySQL's agents that no other test on pods reaches: scheduled events, a member that lacks a row, binary logs, a server that
-// hangs, and an agent that hangs.
+// was killed or hangs, and an agent that hangs.
 import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../components/engines/mysql/agent/chores.js";
 import type { Sql } from "../../components/engines/mysql/agent/connection.js";
@@ -106,6 +106,22 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
             return (await query("SHOW BINARY LOGS")).length === 1;
         });
         await connection.end();
+    });
+
+    test("a killed server starts again although another process has the id in the lock of its socket", async () => {
+        const [killed] = await processesOf(await podOf(b), "mysqld");
+        await trial.inside(
+            b,
+            ...["bash", "-c", "sleep 600 &>/dev/null & echo $! >/run/mysqld/mysqld.sock.lock"],
+        );
+        await trial.inside(b, "bash", "-c", "echo a test >/run/mysqld/restart");
+        await eventually("another server", 60, async () => {
+            const servers = await processesOf(await podOf(b), "mysqld");
+            return servers.length === 1 && servers[0] !== killed;
+        });
+        await allIn();
+        const { containerStatuses } = (await podOf(b)).status;
+        expect(containerStatuses!.map(({ restartCount }) => restartCount)).toEqual([0, 0]);
     });
 
     test("a server that hangs is restarted by its agent, and an agent that hangs by the kubelet", async () => {

@@ -87,7 +87,9 @@ show_progress() { # PID
 }
 
 while true; do
-  rm -f "$ASKED" "$SERVER" "$PROGRESS"
+  # A killed server leaves the lock of its socket, with its process id. In a restarted container another process may have that id, and the
+  # server would refuse to start.
+  rm -f "$ASKED" "$SERVER" "$PROGRESS" "$SOCKET.lock"
   touch "$STARTING"
   choose_settings
   mkdir -p "$TEMPORARY"
