@@ -111,7 +111,7 @@ export const bytes = (what: string, example: string, bounds: readonly [string, s
 
 export const nonEmpty = z.string().min(1, "must not be empty");
 
-const NO_IMAGE = "must be an image reference, for example registry.example/mysql:9.7.1";
+const NO_IMAGE = "must be an image reference, for example registry.example/name:1.2.3";
 export const imageReference = z
     .string(NO_IMAGE)
     .refine((text) => readImage(text) !== undefined, NO_IMAGE);

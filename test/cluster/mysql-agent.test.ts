@@ -1,5 +1,5 @@
 // The work of MySQL's agents that no other test on pods reaches: scheduled events, a member that lacks a row, binary logs, a server that
-// was killed or hangs, and an agent that hangs.
+// was killed or hangs, an agent that hangs, and requests for new copies.
 import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../components/engines/mysql/agent/chores.js";
 import type { Sql } from "../../components/engines/mysql/agent/connection.js";
@@ -122,6 +122,54 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         await allIn();
         const { containerStatuses } = (await podOf(b)).status;
         expect(containerStatuses!.map(({ restartCount }) => restartCount)).toEqual([0, 0]);
+    });
+
+    test("requests for new copies of all members lose no row, and keep-data takes one back", async () => {
+        const agent = (member: string, ...command: string[]) =>
+            namespace.kubectl("exec", `${member}-0`, "-c", "agent", "--", ...command);
+        const ask = (member: string, ...words: string[]) =>
+            agent(member, "node", "/quorum/scripts/agent.js", ...words);
+        const filesOf = async (member: string) =>
+            (await agent(member, "ls", "/var/lib/mysql")).split("\n");
+        /** Restarts all members at once, as an outage does. */
+        const outage = async () => {
+            const before = await namespace.members();
+            const pods = [a, b, c].map((member) => `${member}-0`);
+            await namespace.kubectl("delete", "pods", ...pods, "--grace-period=1", "--wait=false");
+            await eventually("new pods to run", 180, async () => {
+                const running = [...(await namespace.members())].filter(
+                    ([name, { metadata, status }]) =>
+                        metadata.uid !== before.get(name)!.metadata.uid &&
+                        status.containerStatuses?.every(({ state }) => state?.running),
+                );
+                return running.length === 3;
+            });
+        };
+        const primary = await subject.leader(namespace);
+        const others = [a, b, c].filter((member) => member !== primary);
+        await sql(primary, "CREATE TABLE app.kept (n INT PRIMARY KEY); INSERT app.kept VALUES (7)");
+        await expect(ask(primary)).rejects.toThrow(/REFUSED: an agent seems to run in this pod/);
+
+        // The request of a member that was elected after the command.
+        await agent(primary, "touch", "/var/lib/mysql/copy-anew");
+        await eventually("the primary to withdraw its request", 30, async () =>
+            (await logOf(primary)).includes("the request for a new copy is withdrawn"),
+        );
+        expect(await filesOf(primary)).not.toContain("copy-anew");
+
+        // The worst case: the primary's agent has no time for that.
+        for (const member of others) await ask(member, "copy-anew");
+        await signalPod(await podOf(primary), "node|MainThread", "STOP");
+        await agent(primary, "touch", "/var/lib/mysql/copy-anew");
+        await outage();
+        for (const member of [a, b, c]) expect(await filesOf(member)).toContain("data.old");
+        expect(await ask(primary, "keep-data")).toContain("gets its previous data back");
+        await namespace.deletePod(primary);
+        await allIn();
+        for (const member of [a, b, c]) {
+            expect(await sql(member, "SELECT n FROM app.kept")).toBe("7");
+            expect(await filesOf(member)).not.toContain("data.old");
+        }
     });
 
     test("a server that hangs is restarted by its agent, and an agent that hangs by the kubelet", async () => {

@@ -1,6 +1,15 @@
 // The scripts of MySQL's members and jobs. Each test defines the answers of the servers and clients.
 import { execa } from "execa";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+    mkdirSync,
+    mkdtempSync,
+    readdirSync,
+    readFileSync,
+    rmSync,
+    statSync,
+    utimesSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
@@ -16,22 +25,53 @@ const CLUSTER: Answers[number] = ["*", "table_comment", ID];
 const changedBy = (patches: string): string[] =>
     [...patches.matchAll(/quorum\.dev\/([a-z-]+)/g)].map(([, name]) => name!);
 
-test("a requested copy removes the data at the next start of the pod", async () => {
-    const disk = mkdtempSync(path.join(tmpdir(), "quorum-disk-"));
-    mkdirSync(path.join(disk, "data"));
-    writeFileSync(path.join(disk, "copy-anew"), "");
-    for (const file of ["sql.sh", "initialise.sh", "../../shared/connect.sh"]) {
-        const text = readFileSync(path.join(SCRIPTS, file), "utf8");
-        writeFileSync(
-            path.join(disk, path.basename(file)),
-            text.replace(/\/(var\/lib\/mysql|tmp)\b/g, disk).replace("mysqld --no", "exit #"),
-        );
+describe("at the next start of the pod", () => {
+    /** Runs initialise.sh up to the making of an empty server. Resolves to the files on the disk, without the script's own. */
+    async function initialised(files: Record<string, string>, { ageSeconds = 0, freeMib = 9000 }) {
+        const lab = mkdtempSync(path.join(tmpdir(), "quorum-disk-"));
+        const disk = path.join(lab, "disk");
+        for (const [name, text] of Object.entries(files)) {
+            const file = path.join(disk, name);
+            mkdirSync(path.dirname(file), { recursive: true });
+            writeFileSync(file, text);
+            const written = Date.now() / 1000 - ageSeconds;
+            utimesSync(file, written, written);
+        }
+        for (const file of ["sql.sh", "initialise.sh", "../../shared/connect.sh"]) {
+            const text = readFileSync(path.join(SCRIPTS, file), "utf8")
+                .replace(/\/(var\/lib\/mysql|tmp)\b/g, (place) => (place === "/tmp" ? lab : disk))
+                .replace("mysqld --no", "exit #");
+            writeFileSync(path.join(lab, path.basename(file)), text);
+        }
+        writeFileSync(path.join(lab, "df"), `#!/bin/sh\necho ${freeMib}`, { mode: 0o755 });
+        const env = {
+            QUORUM_CLUSTER: "my",
+            QUORUM_MEMBER: "my-a-0",
+            PATH: `${lab}:${process.env["PATH"] ?? ""}`,
+        };
+        await execa("bash", [path.join(lab, "initialise.sh")], { env, reject: false });
+        const left = readdirSync(disk, { recursive: true, encoding: "utf8" })
+            .filter((name) => name !== "quorum-member" && statSync(path.join(disk, name)).isFile())
+            .map((name) => [name, readFileSync(path.join(disk, name), "utf8")] as const);
+        rmSync(lab, { recursive: true });
+        return Object.fromEntries(left);
     }
-    const env = { QUORUM_CLUSTER: "my", QUORUM_MEMBER: "my-a-0" };
-    await execa("bash", [path.join(disk, "initialise.sh")], { env, reject: false });
-    expect(existsSync(path.join(disk, "data"))).toBe(false);
-    expect(readFileSync(path.join(disk, "seeded-for"), "utf8")).toBe("copying -");
-    rmSync(disk, { recursive: true });
+    const DATA = { "data/table": "rows" };
+    const COPYING = { "seeded-for": "copying -" };
+    const ASIDE = { "data.old/table": "rows", ...COPYING };
+    const EMPTY = { "data/table": "" };
+    const [COPY, KEEP] = [{ "copy-anew": "" }, { "keep-data": "" }];
+
+    test.each([
+        ["a request for a copy sets the data aside", { ...DATA, ...COPY }, {}, ASIDE],
+        ["a second request leaves that data alone", { ...ASIDE, ...EMPTY, ...COPY }, {}, ASIDE],
+        ["a full disk has no room for it", { ...DATA, ...COPY }, { freeMib: 100 }, COPYING],
+        ["an old request is dropped", { ...DATA, ...COPY }, { ageSeconds: 700 }, DATA],
+        ["keep-data puts the data back", { ...ASIDE, ...EMPTY, ...KEEP }, {}, DATA],
+        ["keep-data leaves a copy that was made since", { ...DATA, ...KEEP }, {}, DATA],
+    ])("%s", async (_, before, conditions, after) => {
+        expect(await initialised(before, conditions)).toEqual(after);
+    });
 });
 
 test.concurrent("scripts use sessions that quorum:settings does not change", async () => {

@@ -107,7 +107,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
             "is made by Bitnami, not by MySQL's vendor. Its programs, paths and users may be different, and Quorum was never tested with it: " +
             'leave quorum:image out, or name a copy of mysql:9.7.1. Once you have tested it: quorum:allowChanges ["image:bitnami/mysql:9.4"].',
         'image {"repository":"bitnami/mysql","tag":"9.4"}':
-            "must be an image reference, for example registry.example/mysql:9.7.1",
+            "must be an image reference, for example registry.example/name:1.2.3",
     },
     CloudNativePG: {
         "instances 3": write("replicas"),

@@ -2,7 +2,7 @@
 // hang, so calls for it never block the process.
 
 import { constants, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { readFile, rename, rm, statfs, writeFile } from "node:fs/promises";
+import { readFile, rename, rm, statfs, unlink, writeFile } from "node:fs/promises";
 import type { Marker, Space } from "./decide/seen";
 import type { Pod } from "./pod";
 
@@ -37,9 +37,36 @@ export async function setMarker(pod: Pod, marker: Marker): Promise<void> {
     await rename(`${file}.new`, file);
 }
 
-/** Makes initialise.sh delete the data at the next start of the pod. */
-export const requestCopy = ({ folders }: Pod): Promise<void> =>
-    writeFile(`${folders.disk}/copy-anew`, "");
+/** What a person can ask of initialise.sh for the next start of the pod: to set the data aside, or to put it back. */
+type Request = "copy-anew" | "keep-data";
+
+export const request = ({ folders }: Pod, what: Request): Promise<void> =>
+    writeFile(`${folders.disk}/${what}`, "");
+
+/** Resolves to false if there was no such request. */
+export async function withdraw({ folders }: Pod, what: Request): Promise<boolean> {
+    try {
+        await unlink(`${folders.disk}/${what}`);
+        return true;
+    } catch (error) {
+        if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+        throw error;
+    }
+}
+
+const oldData = ({ folders }: Pod): string => `${folders.disk}/data.old`;
+
+/** Whether initialise.sh has set the member's data aside. */
+export const hasOldData = (pod: Pod): boolean => existsSync(oldData(pod));
+
+/** Makes room for a copy. The folder is renamed first, so that a part of it is never put back. */
+export async function removeOldData(pod: Pod): Promise<void> {
+    const removed = `${oldData(pod)}.removed`;
+    await rm(removed, { recursive: true, force: true });
+    if (!hasOldData(pod)) return;
+    await rename(oldData(pod), removed);
+    await rm(removed, { recursive: true });
+}
 
 /** Makes serve.sh kill the server and start it again. Fails if the server's container does not run. */
 export function restartServer({ folders }: Pod, because: string): void {

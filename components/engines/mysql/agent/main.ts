@@ -3,6 +3,7 @@
 //
 //   node agent.js              the agent
 //   node agent.js copy-anew    requests a new copy of this member's data; its server need not be running
+//   node agent.js keep-data    takes that request back
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -14,7 +15,7 @@ import {
 } from "./chores";
 import { HeldConnection, type Sql, withOther, withOwn } from "./connection";
 import { CHECK_SECONDS } from "./decide/health";
-import { hasEnded, requestCopy, spaceOf } from "./files";
+import { hasEnded, hasOldData, request, spaceOf, withdraw } from "./files";
 import { RecordClient } from "./kubernetes";
 import { log, messageOf, RoundLog } from "./log";
 import { now, type Pod, podOf } from "./pod";
@@ -28,6 +29,8 @@ const CHORE_SECONDS = 10;
 const STATEMENT_SECONDS = 5;
 /** The seconds without an answer after which a stopping agent assumes that the server's container was killed. */
 const SILENT_SECONDS = 60;
+
+const COMMANDS = "the commands are copy-anew and keep-data";
 
 /** Repeats work for ever, with a pause after each round. An error ends only its round. */
 async function every(seconds: number, work: (say: RoundLog["say"]) => Promise<unknown>) {
@@ -79,7 +82,9 @@ async function run(pod: Pod): Promise<void> {
         process.exit(0);
     };
     for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => void stop());
-    answerProbes(pod, held, () => rounds.record);
+    await answerProbes(pod, held, () => rounds.record).catch((error: unknown) => {
+        throw new Error(`an agent seems to run in this pod (${messageOf(error)}); ${COMMANDS}`);
+    });
     const check = watchdog(pod, held);
     // A server that shuts down does not answer either.
     void every(CHECK_SECONDS, async () => rounds.isStopping || check());
@@ -87,8 +92,11 @@ async function run(pod: Pod): Promise<void> {
     for (;;) await sleep((await rounds.next()) * 1000);
 }
 
+const restartOf = ({ member, namespace }: Pod): string =>
+    `kubectl --namespace ${namespace} delete pod ${member}-0`;
+
 async function copyAnew(pod: Pod): Promise<void> {
-    const { member, namespace } = pod;
+    const { member } = pod;
     const { primary, cluster } = await (RecordClient.remote(pod) ?? RecordClient.local(pod)).read();
     if (primary === member) {
         throw new Error(`${member} leads. Name another one with quorum:primary first.`);
@@ -101,16 +109,35 @@ async function copyAnew(pod: Pod): Promise<void> {
             `the primary (${primary || "none"}) does not answer, or has no data: there is no server to copy from`,
         );
     }
-    await requestCopy(pod);
+    await request(pod, "copy-anew");
     console.log(
-        `${member} will get the primary's data. Restart its pod: kubectl --namespace ${namespace} delete pod ${member}-0`,
+        `The data of ${member} will be deleted and replaced by a copy from ${primary}, if its pod restarts within 10 minutes: ` +
+            `${restartOf(pod)}\nThe command keep-data takes this back.`,
     );
+}
+
+async function keepData(pod: Pod): Promise<void> {
+    const { member } = pod;
+    const wasPending = await withdraw(pod, "copy-anew");
+    if (hasOldData(pod)) {
+        await request(pod, "keep-data");
+        console.log(
+            `${member} gets its previous data back when its pod restarts: ${restartOf(pod)}`,
+        );
+    } else if (wasPending) {
+        console.log(`${member} keeps its data.`);
+    } else {
+        throw new Error(
+            `${member} has no request for a new copy, and no previous data on its disk`,
+        );
+    }
 }
 
 async function main([command, ...more]: readonly string[]): Promise<void> {
     if (command === undefined) return run(podOf(process.env));
     if (command === "copy-anew" && more.length === 0) return copyAnew(podOf(process.env));
-    throw new Error("the only command is copy-anew");
+    if (command === "keep-data" && more.length === 0) return keepData(podOf(process.env));
+    throw new Error(COMMANDS);
 }
 
 main(process.argv.slice(2)).then(

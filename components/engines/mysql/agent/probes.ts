@@ -1,6 +1,7 @@
 // The kubelet's probes, and the watch over a server that hangs. The kubelet does not probe the server's life: it would have to ask the
 // agent, and would kill a healthy server whenever the agent is away.
 
+import { once } from "node:events";
 import { createServer } from "node:http";
 import type { HeldConnection } from "./connection";
 import { CHECK_SECONDS, hangs, longer, type Silence, unreadiness } from "./decide/health";
@@ -10,18 +11,21 @@ import { log, messageOf } from "./log";
 import { now, type Pod } from "./pod";
 import { serverOf } from "./queries";
 
-/** Answers `/ready` for the member, and `/alive` for the agent itself. The kubelet shows no text of an answer, so the log has it. */
-export function answerProbes(
+/**
+ * Answers `/ready` for the member, and `/alive` for the agent itself. The kubelet shows no text of an answer, so the log has it. Rejects if
+ * the port is in use.
+ */
+export async function answerProbes(
     pod: Pod,
     held: HeldConnection,
     record: () => ClusterRecord | undefined,
-): void {
+): Promise<void> {
     let said: string | undefined;
     const ready = async (): Promise<string> => {
         const [own, space] = [await serverOf(await held.open(), pod), await spaceOf(pod)];
         return unreadiness({ ...pod, record: record(), own, space }) ?? "";
     };
-    createServer((request, response) => {
+    const server = createServer((request, response) => {
         if (request.url !== "/ready") {
             response.writeHead(request.url === "/alive" ? 200 : 404).end();
             return;
@@ -34,6 +38,7 @@ export function answerProbes(
                 response.writeHead(why ? 503 : 200).end(why);
             });
     }).listen(pod.probePort, "0.0.0.0");
+    await once(server, "listening");
 }
 
 /** Returns one check of the server. A server that refuses the login, or has too many connections, does not hang. */

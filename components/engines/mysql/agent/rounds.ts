@@ -7,7 +7,7 @@ import { decideInGroup, isIn, lacksMajority } from "./decide/group";
 import type { ClusterRecord } from "./decide/record";
 import type { Memory, Place, Seen } from "./decide/seen";
 import { type Decision, NEEDS_SURVEY, type Outcome, type Step } from "./decide/steps";
-import { markerOf, restartServer, setMarker, spaceOf } from "./files";
+import { markerOf, removeOldData, restartServer, setMarker, spaceOf, withdraw } from "./files";
 import { ConflictError, RecordClient } from "./kubernetes";
 import { messageOf, RoundLog } from "./log";
 import { GIVES_PASSWORD, perform, type ServerStep } from "./perform";
@@ -105,6 +105,9 @@ export class Rounds {
         const [space, marker] = await Promise.all([spaceOf(pod), markerOf(pod)]);
         this.askedAt = now();
         const record = (this.record = await this.client.read());
+        if (record.primary === pod.member && (await withdraw(pod, "copy-anew"))) {
+            this.log.say(`${pod.member} leads now: the request for a new copy is withdrawn`);
+        }
         const hasNewPassword = passwordOf(pod, "replication") !== this.givenPassword;
         const { isStopping } = this;
         const self = pod.member;
@@ -153,6 +156,8 @@ export class Rounds {
             replication: passwordOf(pod, "replication"),
             clone: passwordOf(pod, "clone"),
         };
+        // A copy is decided only after its donor has answered with the cluster's data.
+        if (step.do === "copy") await removeOldData(pod);
         await withOwn(pod, async (sql) => {
             // A decision is about one process of the server. This fails if the server has restarted since, perhaps on an empty disk.
             await looked("DO 0");

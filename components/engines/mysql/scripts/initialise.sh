@@ -11,16 +11,29 @@ if [[ -e $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; then
   exit 1
 fi
 printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" >"$OWNER"
-# The request of `agent.js copy-anew`. The file is removed last, so after an interruption the removal of the data begins again.
-readonly COPY_ANEW=/var/lib/mysql/copy-anew
-if [[ -e $COPY_ANEW ]]; then
-  echo "The data of $QUORUM_MEMBER is removed: the agent copies the primary's."
-  rm -rf "$DATA"
+
+# The requests of `agent.js copy-anew` and `agent.js keep-data`. Their files are removed last, so after an interruption the work continues.
+readonly COPY_ANEW=/var/lib/mysql/copy-anew KEEP_DATA=/var/lib/mysql/keep-data OLD=/var/lib/mysql/data.old SEEDED=/var/lib/mysql/seeded-for
+# The command has checked the other members. After this many seconds that check says nothing.
+readonly REQUEST_SECONDS=600
+# An empty server takes about 200 MiB.
+has_room_for_both() { (($(df --block-size=1M --output=avail /var/lib/mysql | tail -n 1) >= 512)); }
+if [[ -e $COPY_ANEW ]] && (($(date +%s) - $(stat --format=%Y "$COPY_ANEW") > REQUEST_SECONDS)); then
+  echo "The request for a new copy is older than $REQUEST_SECONDS seconds: $QUORUM_MEMBER keeps its data."
+elif [[ -e $COPY_ANEW ]]; then
   # Makes the agent copy the data. In a young cluster it would otherwise replicate everything (agent/decide/seeding.ts), and the logs may
   # lack what is missing here.
-  printf 'copying -' >/var/lib/mysql/seeded-for
-  rm -f "$COPY_ANEW"
+  printf 'copying -' >"$SEEDED"
+  if [[ -d $DATA && ! -d $OLD ]] && has_room_for_both; then mv "$DATA" "$OLD"; fi
+  rm -rf "$DATA"
+  echo "$QUORUM_MEMBER starts empty, and its agent copies the primary's data."
+  [[ ! -d $OLD ]] || echo "The previous data stays in $OLD until that copy begins."
+elif [[ -e $KEEP_DATA && -d $OLD ]]; then
+  rm -rf "$DATA" "$SEEDED"
+  mv "$OLD" "$DATA"
+  echo "$QUORUM_MEMBER has its previous data again."
 fi
+rm -f "$COPY_ANEW" "$KEEP_DATA"
 if [[ -d $DATA ]]; then
   exit 0
 fi
