@@ -85,13 +85,11 @@ const ofMembers = (spec: ClusterSpec): Condition => ({
     message: `only pods, claims and StatefulSets of members of ${spec.name} may be deleted`,
 });
 
-/** The job's rights: to change the record, to remove members, and what the engine's job needs in addition. */
-export function membershipAccess({ engine, facts }: Definition): AccessRule[] {
+/** The job's rights to remove members. It needs them in every Kubernetes cluster. */
+export function retiringAccess({ facts }: Definition): AccessRule[] {
     // No names: the plan does not say which members leave.
     const deleting = { apiGroup: "", verbs: ["delete"], only: [ofMembers(facts.spec)] };
     return [
-        recordAccess(facts),
-        ...(engine.jobAccess?.(facts) ?? []),
         // The job restarts the pod of a leaving member, which then stays out of the cluster (shared/admission.sh).
         { ...deleting, resource: "pods" },
         // Pulumi deletes StatefulSets too, except those that it does not know.
@@ -99,6 +97,13 @@ export function membershipAccess({ engine, facts }: Definition): AccessRule[] {
         ...(deletesClaims(facts.spec) ? [{ ...deleting, resource: "persistentvolumeclaims" }] : []),
     ];
 }
+
+/** The job's rights: to change the record, to remove members, and what the engine's job needs in addition. */
+export const membershipAccess = (cluster: Definition): AccessRule[] => [
+    recordAccess(cluster.facts),
+    ...(cluster.engine.jobAccess?.(cluster.facts) ?? []),
+    ...retiringAccess(cluster),
+];
 
 /** Hash of the membership job's plan. The cluster record has the hash of the newest job. */
 export const membershipHash = (cluster: Definition): string =>

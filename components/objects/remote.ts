@@ -10,8 +10,8 @@ import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
 import { copyCredentials } from "./credentials";
-import { deletesClaims } from "./disk";
 import { registerFiles } from "./files";
+import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
 import type { Platform, ZoneCluster } from "./platform";
 import { registerMirror } from "./record";
@@ -91,7 +91,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
     }
 }
 
-/** Registers the account of the jobs. They copy certificates there, and delete the claims of retired members if Pulumi does not. */
+/** Registers the account of the jobs. They copy certificates there, and remove members. */
 function registerJobsToken(cluster: Cluster): AccountToken {
     const { engine, spec } = cluster;
     const { certificates, membership } = objectNames(spec);
@@ -99,9 +99,7 @@ function registerJobsToken(cluster: Cluster): AccountToken {
         ...(engine.certificates
             ? [{ apiGroup: "", resource: "secrets", names: [certificates], verbs: ["patch"] }]
             : []),
-        ...(deletesClaims(spec)
-            ? [{ apiGroup: "", resource: "persistentvolumeclaims", verbs: ["delete"] }]
-            : []),
+        ...retiringAccess(cluster),
     ]);
 }
 

@@ -210,7 +210,7 @@ describe("the record", () => {
         ]);
     });
 
-    test("has jobs that reach the other clusters only for certificates and for the claims of members that left", () => {
+    test("has jobs that reach the other clusters only for certificates and to remove members", () => {
         expect(mountsOf(named(first, "Job", "database-membership"), 0)).toContain(
             "/quorum/remotes",
         );
@@ -235,6 +235,8 @@ describe("the record", () => {
                 resourceNames: ["orders-certificates"],
                 verbs: ["patch"],
             },
+            { apiGroups: [""], resources: ["pods"], verbs: ["delete"] },
+            { apiGroups: ["apps"], resources: ["statefulsets"], verbs: ["delete"] },
             { apiGroups: [""], resources: ["persistentvolumeclaims"], verbs: ["delete"] },
         ]);
     });
