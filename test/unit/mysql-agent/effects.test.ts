@@ -131,9 +131,9 @@ test("the marker on the disk has the form that initialise.sh and earlier release
         "../../../components/engines/mysql/scripts/initialise.sh",
         import.meta.url,
     );
-    const [, text, file] = /printf '(.*)' >\/var\/lib\/mysql\/(.*)/.exec(
-        readFileSync(script, "utf8"),
-    )!;
+    const source = readFileSync(script, "utf8");
+    const [, text] = /printf '(.*)' >"\$SEEDED"/.exec(source)!;
+    const [, file] = /SEEDED=\/var\/lib\/mysql\/(\S+)/.exec(source)!;
     writeFileSync(path.join(folder, file!), text!);
     expect(await markerOf(POD)).toEqual({ is: "copying", previous: "-" });
     await setMarker(POD, { is: "seeded", for: ID });
