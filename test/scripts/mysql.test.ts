@@ -37,13 +37,20 @@ describe("at the next start of the pod", () => {
             const written = Date.now() / 1000 - ageSeconds;
             utimesSync(file, written, written);
         }
-        for (const file of ["sql.sh", "initialise.sh", "../../shared/connect.sh"]) {
+        for (const file of [
+            "sql.sh",
+            "initialise.sh",
+            "../../shared/connect.sh",
+            "../../shared/disk.sh",
+        ]) {
             const text = readFileSync(path.join(SCRIPTS, file), "utf8")
                 .replace(/\/(var\/lib\/mysql|tmp)\b/g, (place) => (place === "/tmp" ? lab : disk))
                 .replace("mysqld --no", "exit #");
             writeFileSync(path.join(lab, path.basename(file)), text);
         }
-        writeFileSync(path.join(lab, "df"), `#!/bin/sh\necho ${freeMib}`, { mode: 0o755 });
+        writeFileSync(path.join(lab, "df"), `#!/bin/sh\necho ${freeMib * 2 ** 20}`, {
+            mode: 0o755,
+        });
         const env = {
             QUORUM_CLUSTER: "my",
             QUORUM_MEMBER: "my-a-0",

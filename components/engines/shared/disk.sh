@@ -6,6 +6,11 @@ readonly LOOK_INTERVAL=10
 
 # Prints the free and the total bytes of the disk.
 space() { df --block-size=1 --output=avail,size "${DISK:?}" | tail -n 1; }
+has_free() { # BYTES
+  local free _
+  read -r free _ < <(space) || return
+  ((free >= $1))
+}
 
 # Prints the least free space for writes, in bytes: a fiftieth of the disk, but at least 16 MiB and at most 1 GiB. 16 MiB is one segment of
 # PostgreSQL's log. MySQL's tablespaces grow by 4 MiB at a time, but the log of one transaction can be larger.

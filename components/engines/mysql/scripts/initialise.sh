@@ -3,8 +3,9 @@
 # binary log, so a new member has executed no transaction of its own.
 set -euo pipefail
 source "${BASH_SOURCE%/*}/sql.sh"
+source "${BASH_SOURCE%/*}/disk.sh"
 
-readonly DATA=/var/lib/mysql/data NEW=/var/lib/mysql/data.new OWNER=/var/lib/mysql/quorum-member
+readonly DISK=/var/lib/mysql DATA=/var/lib/mysql/data NEW=/var/lib/mysql/data.new OWNER=/var/lib/mysql/quorum-member
 
 if [[ -e $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; then
   echo "This disk belongs to $(<"$OWNER"), and this is $QUORUM_CLUSTER/$QUORUM_MEMBER: not started." >&2
@@ -17,7 +18,7 @@ readonly COPY_ANEW=/var/lib/mysql/copy-anew KEEP_DATA=/var/lib/mysql/keep-data O
 # The command has checked the other members. After this many seconds that check says nothing.
 readonly REQUEST_SECONDS=600
 # An empty server takes about 200 MiB.
-has_room_for_both() { (($(df --block-size=1M --output=avail /var/lib/mysql | tail -n 1) >= 512)); }
+has_room_for_both() { has_free $((512 << 20)); }
 if [[ -e $COPY_ANEW ]] && (($(date +%s) - $(stat --format=%Y "$COPY_ANEW") > REQUEST_SECONDS)); then
   echo "The request for a new copy is older than $REQUEST_SECONDS seconds: $QUORUM_MEMBER keeps its data."
 elif [[ -e $COPY_ANEW ]]; then

@@ -73,11 +73,7 @@ binlog_bytes() {
 }
 
 # Succeeds when the server has enough free space to start.
-can_start() {
-  local free _
-  read -r free _ < <(space) || return
-  ((free >= 16 << 20))
-}
+can_start() { has_free $((16 << 20)); }
 
 # The agent removes the file STARTING when the server answers. Until then it judges the start by the server's processor time (fields 14 and
 # 15 of /proc/PID/stat), which it cannot see from its own container.
