@@ -2,7 +2,7 @@
 // hang, so calls for it never block the process.
 
 import { constants, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { readFile, rename, rm, statfs, unlink, writeFile } from "node:fs/promises";
+import { access, readFile, rename, rm, statfs, unlink, writeFile } from "node:fs/promises";
 import type { Marker, Space } from "./decide/seen";
 import type { Pod } from "./pod";
 
@@ -57,13 +57,17 @@ export async function withdraw({ folders }: Pod, what: Request): Promise<boolean
 const oldData = ({ folders }: Pod): string => `${folders.disk}/data.old`;
 
 /** Whether initialise.sh has set the member's data aside. */
-export const hasOldData = (pod: Pod): boolean => existsSync(oldData(pod));
+export const hasOldData = (pod: Pod): Promise<boolean> =>
+    access(oldData(pod)).then(
+        () => true,
+        () => false,
+    );
 
 /** Makes room for a copy. The folder is renamed first, so that a part of it is never put back. */
 export async function removeOldData(pod: Pod): Promise<void> {
     const removed = `${oldData(pod)}.removed`;
     await rm(removed, { recursive: true, force: true });
-    if (!hasOldData(pod)) return;
+    if (!(await hasOldData(pod))) return;
     await rename(oldData(pod), removed);
     await rm(removed, { recursive: true });
 }

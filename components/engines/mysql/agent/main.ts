@@ -119,7 +119,7 @@ async function copyAnew(pod: Pod): Promise<void> {
 async function keepData(pod: Pod): Promise<void> {
     const { member } = pod;
     const wasPending = await withdraw(pod, "copy-anew");
-    if (hasOldData(pod)) {
+    if (await hasOldData(pod)) {
         await request(pod, "keep-data");
         console.log(
             `${member} gets its previous data back when its pod restarts: ${restartOf(pod)}`,
