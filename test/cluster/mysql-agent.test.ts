@@ -126,7 +126,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
 
     test("requests for new copies of all members lose no row, and keep-data takes one back", async () => {
         const agent = (member: string, ...command: string[]) =>
-            namespace.kubectl("exec", `${member}-0`, "-c", "agent", "--", ...command);
+            namespace.inside(member, "agent", ...command);
         const ask = (member: string, ...words: string[]) =>
             agent(member, "node", "/quorum/scripts/agent.js", ...words);
         const filesOf = async (member: string) =>

@@ -31,7 +31,7 @@ faults(mysqlGroup, ROUNDS, (story) => {
         const names = [...(await namespace.members()).keys()];
         const member = names.find((name) => name !== leader)!;
         const agent = (name: string, ...command: string[]) =>
-            kubectl(["-n", namespace.name, "exec", `${name}-0`, "-c", "agent", "--", ...command]);
+            namespace.inside(name, "agent", ...command);
         const copyAnew = ["node", "/quorum/scripts/agent.js", "copy-anew"];
         await expect(agent(leader, ...copyAnew)).rejects.toThrow(/REFUSED: .* leads/);
         await agent(member, "sh", "-c", "head -c 65536 /dev/urandom >/var/lib/mysql/data/ibdata1");
