@@ -229,12 +229,15 @@ export class PerZone {
         member: string,
         { ids }: Pick<Report, "ids">,
     ): Promise<{ lost: number[]; doubled: number[] }> {
-        let found = { lost: [...ids], doubled: [] as number[] };
+        let found: { lost: number[]; doubled: number[] } | undefined;
         await eventually(`${member} to have every acknowledged write`, 60, async () => {
             found = await compare(client, this.addresses[member]!, ids);
             return found.lost.length === 0;
-        }).catch(() => undefined);
-        return found;
+        }).catch((error: unknown) => {
+            // A member that never answered has not shown that it lacks rows.
+            if (!found) throw error;
+        });
+        return found!;
     }
 }
 
