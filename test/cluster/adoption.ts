@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubectl, kubeconfigPath, zoneDown, zoneUp } from "../../sandbox/index.js";
 import type { Subject } from "./conformance.js";
 import { apply, eventually, Namespace } from "./kubernetes.js";
+import { missingRows } from "./missing-rows.js";
 import {
     clear,
     discard,
@@ -148,11 +149,9 @@ export function adoption(
             await namespace.ready(3, 240);
             const reader = await client();
             for (const [name, { status }] of await namespace.members()) {
-                let lost: readonly number[] = [];
-                await eventually(`${name} to have every acknowledged row`, 60, async () => {
-                    ({ lost } = await compare(reader, status.podIP!, acknowledged));
-                    return lost.length === 0;
-                }).catch(() => undefined);
+                const { lost } = await missingRows(name, 60, () =>
+                    compare(reader, status.podIP!, acknowledged),
+                );
                 expect(lost, `rows that ${name} lacks`).toEqual([]);
             }
         };

@@ -13,6 +13,7 @@ import {
     type Pod,
     watchReadiness,
 } from "./kubernetes.js";
+import { missingRows } from "./missing-rows.js";
 import { memberOf, SANDBOX, type Place } from "./place.js";
 import { skip, testUnless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
@@ -20,7 +21,6 @@ import {
     differenceOf,
     sleep,
     type CountingClient,
-    type Difference,
     type EngineClient,
     type Hosts,
     type Report,
@@ -143,11 +143,9 @@ export function conformance(
             let lost = 0;
             let doubled = 0;
             for (const [name, pod] of await namespace.members()) {
-                let found: Difference = { lost: [], doubled: [] };
-                await eventually(`${name} to have every write`, 30, async () => {
-                    found = differenceOf(await client.ids(pod.status.podIP!), acknowledged);
-                    return found.lost.length === 0;
-                }).catch(() => undefined);
+                const found = await missingRows(name, 30, async () =>
+                    differenceOf(await client.ids(pod.status.podIP!), acknowledged),
+                );
                 lost += found.lost.length;
                 doubled += found.doubled.length;
             }

@@ -13,6 +13,7 @@ import {
 } from "../../sandbox/index.js";
 import type { Subject } from "./conformance.js";
 import { eventually, Namespace, signalControlPlane, signalPod } from "./kubernetes.js";
+import { missingRows } from "./missing-rows.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded, type Config } from "./stack.js";
 import { compare, sleep, Workload, type EngineClient, type Hosts } from "./workload.js";
 
@@ -126,12 +127,10 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
     await namespace.ready(3);
     let lost = 0;
     for (const [name, pod] of await namespace.members()) {
-        let missing: number[] = [];
-        await eventually(`${name} to have every write`, 30, async () => {
-            missing = (await compare(client, pod.status.podIP!, acknowledged)).lost;
-            return missing.length === 0;
-        }).catch(() => undefined);
-        lost += missing.length;
+        const missing = await missingRows(name, 30, () =>
+            compare(client, pod.status.podIP!, acknowledged),
+        );
+        lost += missing.lost.length;
     }
     console.log(
         `${subject.title}, ${fault}: ${report.acknowledged} writes acknowledged, ${report.failed} failed, ${lost} lost, ` +

@@ -17,6 +17,7 @@ import { cloudDirectory } from "../../sandbox/places.js";
 import type { Subject } from "./conformance.js";
 import { PROJECT } from "./gke.js";
 import { eventually, isReady, MEMBERS, type Pod } from "./kubernetes.js";
+import { missingRows } from "./missing-rows.js";
 import { Stack, succeeded, type Config, type Result } from "./stack.js";
 import { compare, Workload, type EngineClient, type Report } from "./workload.js";
 
@@ -229,15 +230,7 @@ export class PerZone {
         member: string,
         { ids }: Pick<Report, "ids">,
     ): Promise<{ lost: number[]; doubled: number[] }> {
-        let found: { lost: number[]; doubled: number[] } | undefined;
-        await eventually(`${member} to have every acknowledged write`, 60, async () => {
-            found = await compare(client, this.addresses[member]!, ids);
-            return found.lost.length === 0;
-        }).catch((error: unknown) => {
-            // A member that never answered has not shown that it lacks rows.
-            if (!found) throw error;
-        });
-        return found!;
+        return missingRows(member, 60, () => compare(client, this.addresses[member]!, ids));
     }
 }
 
