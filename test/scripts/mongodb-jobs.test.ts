@@ -276,6 +276,7 @@ describe("a member that is planned again while it leaves", () => {
             "was retired by an older release",
             { "cluster-id": "x", members: "orders-a-0,orders-b-0", retired: "orders-c-0" },
         ],
+        ["was retired with the data of another cluster", { ...leaving, found: "orders-c-0=y" }],
     ])("starts with an empty disk if it %s", async (_, known) => {
         const env = { IN_SET: "orders-a-0,orders-b-0", TIMEOUT: "60" };
         const { all } = await run("membership.sh", known, env);

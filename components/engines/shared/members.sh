@@ -28,6 +28,7 @@ planned() { # MEMBERS
 entered() { # MEMBER
   list_has "$record_members" "$1" || echo "members=$(list_add "$record_members" "$1")"
   has_returned "$1"
+  has_other_data_no_more "$1"
 }
 
 # The member leaves: from its next start on it stays closed, whatever is on its disk.
@@ -44,6 +45,16 @@ stays() { printf '%s\n' "leaving=$(list_drop "$record_leaving" "$1")" "members=$
 comes_back() { # MEMBER
   printf '%s\n' "leaving=$(list_drop "$record_leaving" "$1")" "retired=$(list_drop "$record_retired" "$1")" \
     "returning=$(list_add "$(without_entry "$record_returning" "$1")" "$1=$record_version")"
+  has_other_data_no_more "$1"
+}
+
+# Removes the member's report of another cluster's data. If it stayed, a job would refuse the member whenever its database is not up yet.
+has_other_data_no_more() { # MEMBER
+  local found others
+  find_annotation found found
+  [[ -n $found ]] || return 0
+  others=$(without_entry "$found" "$1")
+  [[ $others == "$found" ]] || echo "found=$others"
 }
 
 has_returned() { # MEMBER
