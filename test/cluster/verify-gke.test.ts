@@ -26,7 +26,7 @@ test("every promise is kept, and nothing is left afterwards", async () => {
     console.log(all);
     expect(all).toContain("SANDBOX'S STAND-IN for Google Cloud");
     expect(all).toContain(GONE);
-    expect(all).toMatch(/\n14 passed, 0 failed, 4 skipped$/);
+    expect(all).toMatch(/\n15 passed, 0 failed, 4 skipped$/);
     expect(exitCode).toBe(0);
     expect(await standIn().leftovers()).toEqual([]);
 });
