@@ -331,7 +331,11 @@ describe("before members are restarted", () => {
             });
 
         test("is refused if all members run that release", async () => {
-            const { exitCode, log } = await after("echo 2026.1.1.1");
+            const { exitCode, log } = await check({
+                record: { ...RECORD, series: "2026.1.1.1" },
+                env: { SERIES: "2026.1.1.2" },
+                answers: { "api/v1/version": '{"version_number":"2026.1.1.1"}' },
+            });
             expect(exitCode).toBe(1);
             expect(log).toContain("REFUSED: the upgrade to 2026.1.1.1 was never finalized");
         });

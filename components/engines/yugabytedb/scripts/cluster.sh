@@ -78,8 +78,9 @@ all_replicated() {
 # Prints the release that a process runs, without its build. An upgrade within a series must be finalized, too (upgrade guide, "Finalize"),
 # so the record has releases as quorum.dev/series.
 release_at() { # ADDRESS WEB-PORT
-  "$TOOLS/curl" --silent --fail --max-time 5 "http://$1:$2/api/v1/version" | tr -d ' \n' |
-    sed -nE 's/.*"version_number":"([0-9]+(\.[0-9]+)+)".*/\1/p'
+  local answer
+  answer=$("$TOOLS/curl" --silent --fail --max-time 5 "http://$1:$2/api/v1/version" | tr -d ' \n') || return
+  sed -nE 's/.*"version_number":"([0-9]+(\.[0-9]+)+)".*/\1/p' <<<"$answer"
 }
 leaders_release() {
   local host
