@@ -50,7 +50,6 @@ const DISKS: Readonly<Record<string, string>> = {
     "regionalDisks.pd-balanced": "balanced-replicated",
     "regionalDisks.pd-ssd": "ssd-replicated",
     "regionalDisks.pd-standard": "hdd-replicated",
-    snapshots: "snapshot",
 };
 
 /** Rounds to billionths of a dollar, the unit of the catalogue. */

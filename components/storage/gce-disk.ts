@@ -1,10 +1,7 @@
 // The driver `gce-disk`: for each member a disk on Google Cloud, a PersistentVolume for it, and the claim.
 
 import { Disk as ZonalDisk } from "@pulumi/gcp/compute/disk";
-import { DiskResourcePolicyAttachment } from "@pulumi/gcp/compute/diskResourcePolicyAttachment";
 import { RegionDisk } from "@pulumi/gcp/compute/regionDisk";
-import { RegionDiskResourcePolicyAttachment } from "@pulumi/gcp/compute/regionDiskResourcePolicyAttachment";
-import { ResourcePolicy } from "@pulumi/gcp/compute/resourcePolicy";
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { CSI_DRIVER } from "../specification/keys/machine-families";
@@ -12,7 +9,6 @@ import { binaryQuantity, GIB } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
 import { type DiskPlan, diskPlanOf, regionOf } from "../plan/gke";
 import { cloudLabels, objectNames } from "../plan/names";
-import type { Member } from "../plan/topology";
 import type { Cluster } from "../objects/cluster";
 import { classForEver, type Storage } from "../objects/disk";
 import { registerBoundVolume } from "./bound-volume";
@@ -54,17 +50,12 @@ export function openGceDisks(cluster: Cluster): Storage {
         },
         { parent, ignoreChanges: classForEver(spec) },
     );
-    let schedule: ResourcePolicy | undefined;
     return {
         diskOf: (member, component) => {
             const own = cluster.ofMember(member).below(component);
             const plan = diskPlanOf(spec, member);
             const disk = registerDisk(own, plan);
             const size = binaryQuantity(plan.gib * GIB);
-            schedule ??= registerSchedule(cluster, member);
-            if (schedule) {
-                registerAttachment(own, plan, schedule, disk);
-            }
             return registerBoundVolume(own, member, {
                 source: { csi: { driver: CSI_DRIVER, volumeHandle: plan.id, fsType: "ext4" } },
                 dependsOn: [storageClass, disk],
@@ -125,51 +116,4 @@ function registerDisk({ spec, named, parent }: Cluster, plan: DiskPlan): pulumi.
               },
               { ...options, ignoreChanges: [...REGION_DISK_FOR_EVER, ...ofOthers] },
           );
-}
-
-/** Registers the schedule of snapshots, one for each Kubernetes cluster. All schedules are in one region, so each has a name of its own. */
-function registerSchedule(
-    { spec, named, parent }: Cluster,
-    { zone }: Member,
-): ResourcePolicy | undefined {
-    const snapshots = spec.storage.disk?.snapshots;
-    const cluster = spec.layout === "cluster-per-zone" ? `${spec.name}-${zone}` : spec.name;
-    return snapshots === undefined
-        ? undefined
-        : new ResourcePolicy(
-              named(`${spec.name}-snapshots`),
-              {
-                  name: `${cluster}-snapshots`,
-                  project: spec.gke!.project!,
-                  region: regionOf(spec.zones[0]!),
-                  snapshotSchedulePolicy: {
-                      schedule: { dailySchedule: { daysInCycle: 1, startTime: snapshots.at } },
-                      retentionPolicy: {
-                          maxRetentionDays: snapshots.keepDays,
-                          onSourceDiskDelete: "KEEP_AUTO_SNAPSHOTS",
-                      },
-                      snapshotProperties: { labels: diskLabels(spec) },
-                  },
-              },
-              // An existing schedule keeps its name.
-              { parent, ignoreChanges: ["name"] },
-          );
-}
-
-/** Attaches the schedule to a disk. It is not an input of the disk, because a change of that input would replace the disk. */
-function registerAttachment(
-    { spec, named, parent }: Cluster,
-    plan: DiskPlan,
-    schedule: ResourcePolicy,
-    disk: pulumi.Resource,
-): void {
-    const name = named(`${plan.name}-snapshots`);
-    const args = { name: schedule.name, disk: plan.name, project: spec.gke!.project! };
-    const options = { parent, dependsOn: [disk] };
-    if (plan.replicaZone === undefined) {
-        new DiskResourcePolicyAttachment(name, { ...args, zone: plan.zone }, options);
-    } else {
-        const region = regionOf(plan.zone);
-        new RegionDiskResourcePolicyAttachment(name, { ...args, region }, options);
-    }
 }

@@ -23,7 +23,6 @@ const PER_ZONE: Config = {
     layout: "cluster-per-zone",
     names: '{"domain":"db.example.com"}',
     access: '{"members":{"type":"LoadBalancer"}}',
-    storage: '{"disk":{"snapshots":{}}}',
 };
 const gke = (more: object) => ({ gke: JSON.stringify({ project: "acme-prod", ...more }) });
 

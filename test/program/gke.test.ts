@@ -67,7 +67,6 @@ describe("a program's requests to Google", () => {
                         iops: 6000,
                         throughput: 200,
                         kmsKey: "projects/p/locations/l/keyRings/r/cryptoKeys/k",
-                        snapshots: {},
                     },
                 }),
             },
@@ -78,7 +77,7 @@ describe("a program's requests to Google", () => {
                 replicas: "1",
                 zones: '["europe-west1-b"]',
                 gke: '{"project":"acme-prod","network":"shared","subnetwork":"shared","endpoint":"private"}',
-                storage: '{"disk":{"replicaZone":"europe-west1-c","snapshots":{}}}',
+                storage: '{"disk":{"replicaZone":"europe-west1-c"}}',
             },
         ],
         [
@@ -295,29 +294,6 @@ describe("a change of a running cluster", () => {
             { machines: '{"type":"n4-standard-4"}' },
             { machines: '{"type":"n4-standard-4"}', storage: '{"disk":{"iops":6000}}' },
             ["b", "c", "d"].map((zone) => `update Disk database-${zone}-0`),
-        ],
-        [
-            "snapshots: beside the disks",
-            {},
-            { storage: '{"disk":{"snapshots":{"at":"03:00"}}}' },
-            [
-                "create ResourcePolicy database-snapshots",
-                ...["b", "c", "d"].map(
-                    (zone) => `create DiskResourcePolicyAttachment database-${zone}-0-snapshots`,
-                ),
-            ],
-        ],
-        [
-            "snapshots of a disk in two zones: the same",
-            { ...ONE, storage: '{"disk":{"replicaZone":"europe-west1-c"}}' },
-            {
-                ...ONE,
-                storage: '{"disk":{"replicaZone":"europe-west1-c","snapshots":{"at":"03:00"}}}',
-            },
-            [
-                "create ResourcePolicy database-snapshots",
-                "create RegionDiskResourcePolicyAttachment database-b-0-snapshots",
-            ],
         ],
         ["another window", {}, gke('"window":"FR,SA 00:00-08:00"'), ["update Cluster kubernetes"]],
         ["a faster channel", {}, gke('"channel":"REGULAR"'), ["update Cluster kubernetes"]],

@@ -182,7 +182,6 @@ function plan(gib: number, zones: readonly string[]): CostItem[] {
         ...inZone,
         { region, kind: "managementFee", count: 1 },
         { region, kind: "nat", machines: 2 * zones.length, count: 1 },
-        { region, kind: "snapshots", count: 1 },
         { kind: "secret", count: 1 },
     ];
 }
@@ -226,7 +225,6 @@ This update changes: +68.00 a month; without price: 2 items come, 2 items go
 Without price:
   load balancer: sources contradict each other: 0.01 an hour for each forwarding rule, or 0.025 for the first five of a project together. quorum:prices.loadBalancer.usd sets it.
 Paid by use, not in the total:
-  what snapshots hold in europe-west1 (0.05 a GiB-month)
   traffic between zones (0.01 a GiB)
   what NAT carries (0.045 a GiB)
   what load balancers carry
@@ -307,11 +305,10 @@ describe("a cost that depends on use", () => {
         [
             [B, { ...B, region: "us-east1", zone: "us-east1-b" }].map((at) => ({
                 ...at,
-                kind: "snapshots",
+                kind: "secret",
+                count: 0,
             })),
             [
-                "what snapshots hold in europe-west1 (0.05 a GiB-month)",
-                "what snapshots hold in us-east1 (0.05 a GiB-month)",
                 "traffic between zones (0.01 a GiB)",
                 "traffic between regions",
                 "traffic to the internet",
@@ -397,7 +394,6 @@ describe("any plan", () => {
                 "loadBalancer" as const,
                 "managementFee" as const,
                 "secret" as const,
-                "snapshots" as const,
             ),
         }),
     );

@@ -84,7 +84,7 @@ describe("the user's prices", () => {
     });
 
     test("may be text, as `pulumi config set --path` writes them", () => {
-        expect(accept({ snapshots: { usd: "0.08" } }).snapshots!.usd).toBe(0.08);
+        expect(accept({ dnsZone: { usd: "0.08" } }).dnsZone!.usd).toBe(0.08);
     });
 
     test.each([
@@ -108,11 +108,8 @@ describe("the user's prices", () => {
             { loadBalancer: {} },
             "quorum:prices.loadBalancer.usd is missing: it is required (a number)",
         ],
-        [{ snapshots: { usd: -1 } }, "quorum:prices.snapshots.usd = -1: must not be negative"],
-        [
-            { snapshots: { usd: "cheap" } },
-            'quorum:prices.snapshots.usd = "cheap": must be a number',
-        ],
+        [{ dnsZone: { usd: -1 } }, "quorum:prices.dnsZone.usd = -1: must not be negative"],
+        [{ dnsZone: { usd: "cheap" } }, 'quorum:prices.dnsZone.usd = "cheap": must be a number'],
         [
             { nat: { usd: 1, date: "1.5.2026" } },
             'quorum:prices.nat.date = "1.5.2026": must be a day such as "2026-11-30", in quotes',
@@ -176,7 +173,6 @@ describe("npm run prices", { timeout: 60_000 }, () => {
                     "balanced-replicated": costs("regionalDisks.pd-balanced", "month"),
                     "ssd-replicated": costs("regionalDisks.pd-ssd", "month"),
                     "hdd-replicated": costs("regionalDisks.pd-standard", "month"),
-                    snapshot: costs("snapshots", "month"),
                 },
                 network: { ip: { unused: costs("addresses.unused", "hour") } },
             },

@@ -30,7 +30,6 @@ export const COST_KINDS = [
     "node",
     "bootDisk",
     "disk",
-    "snapshots",
     "address",
     "loadBalancer",
     "managementFee",
@@ -76,8 +75,6 @@ export type CostItem = Counted &
         | { readonly kind: "address"; readonly use: AddressUse }
         /** A gateway, with the number of machines that use it. */
         | { readonly kind: "nat"; readonly machines: number }
-        /** A schedule of snapshots. It has no sum, because the size of the snapshots is not known. */
-        | { readonly kind: "snapshots" }
         | { readonly kind: "loadBalancer" | "managementFee" | "dnsZone" | "secret" }
     );
 
@@ -182,8 +179,6 @@ function partsOf(item: CostItem): Part[] {
             return [part("private DNS zone", "dnsZone")];
         case "secret":
             return [part("secret", "secret")];
-        case "snapshots":
-            return [];
     }
 }
 
@@ -283,18 +278,7 @@ const sumOf = (lines: readonly CostLine[]): CostSum => ({
 function byUseOf(items: readonly CostItem[], prices: PriceTable): ByUse[] {
     const zones = new Set(items.flatMap(({ zone }) => zone ?? []));
     const regions = [...new Set(items.flatMap(({ region }) => region ?? []))].sort();
-    const has = (kind: CostKind, among = items) => among.some((item) => item.kind === kind);
-    const snapshots = regions
-        .filter((region) =>
-            has(
-                "snapshots",
-                items.filter((item) => item.region === region),
-            ),
-        )
-        .map((region) => ({
-            what: `what snapshots hold in ${region}`,
-            price: priceOf(prices, "snapshots", region),
-        }));
+    const has = (kind: CostKind) => items.some((item) => item.kind === kind);
     const traffic: (ByUse | false)[] = [
         zones.size > 1 && {
             what: "traffic between zones",
@@ -305,7 +289,7 @@ function byUseOf(items: readonly CostItem[], prices: PriceTable): ByUse[] {
         has("loadBalancer") && { what: "what load balancers carry" },
         { what: "traffic to the internet" },
     ];
-    return [...snapshots, ...traffic.filter((named) => named !== false)];
+    return traffic.filter((named) => named !== false);
 }
 
 /** One line that an update changes. */

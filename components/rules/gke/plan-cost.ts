@@ -35,7 +35,6 @@ export function costItemsOf(spec: ClusterSpec, plan: GkePlan): CostItem[] {
                 ? { ...each, type, iops: disk?.iops, throughput: disk?.throughput }
                 : { ...each, type, regional: true };
         }),
-        ...(disk?.snapshots ? [{ kind: "snapshots", region, count: 1 } as const] : []),
         ...balancerItems(spec, region),
         { kind: "managementFee", region, count: plan.clusters.length },
         {

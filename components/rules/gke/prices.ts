@@ -39,7 +39,6 @@ export type PriceKey =
     | `${"iops" | "throughput"}.hyperdisk-balanced`
     | `addresses.${AddressUse}`
     | `traffic.${"nat" | "zones"}`
-    | "snapshots"
     | "loadBalancer"
     | "managementFee"
     | "nat"

@@ -23,28 +23,21 @@ function problems(input: unknown): Problem[] {
 /** The keys of `storage.disk` that cannot change: another value would replace the disk, and its data with it. */
 const FOR_EVER = ["type", "kmsKey", "replicaZone"] as const;
 
+const IN_PLACE =
+    "the speed of every member's disk changes in place; nothing is restarted. Google accepts one such change every four hours.";
+
 const diskRule: Rule = (old, wanted, circumstances) => {
     const [before, after] = [old.storage.disk ?? {}, wanted.storage.disk ?? {}];
     const forEver = FOR_EVER.some((key) => before[key] !== after[key]);
     return forEver
         ? immutable("storage.disk", EMPTY_DISKS)(old, wanted, circumstances)
-        : announced("storage.disk", inPlace(before, after))(old, wanted, circumstances);
+        : announced("storage.disk", IN_PLACE)(old, wanted, circumstances);
 };
 
 /** The change rules of the driver's key. */
 export const GCE_DISK_RULES: RulesOf<"storage.disk"> = {
-    "storage.disk": ["speed and snapshots in place; the rest is refused", diskRule],
+    "storage.disk": ["speed in place; the rest is refused", diskRule],
 };
-
-type DiskKeys = Partial<NonNullable<ClusterSpec["storage"]["disk"]>>;
-
-/** Describes a change of the other keys, which applies to disks in use. */
-function inPlace(before: DiskKeys, after: DiskKeys): string {
-    const faster = before.iops !== after.iops || before.throughput !== after.throughput;
-    return faster
-        ? "the speed of every member's disk changes in place; nothing is restarted. Google accepts one such change every four hours."
-        : "from now on, the disks' snapshots follow the new schedule; existing snapshots stay.";
-}
 
 /** The driver `gce-disk`. */
 export const gceDiskStorage: StorageDriver = {

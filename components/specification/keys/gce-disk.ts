@@ -6,22 +6,6 @@ import { DISK_TYPES } from "./machine-families";
 /** Google's limits for a hyperdisk-balanced: IOPS, and throughput in MiB/s. */
 const MAX_IOPS = 160_000;
 const MAX_THROUGHPUT = 2_400;
-/** Largest number of days for which Google keeps a scheduled snapshot. */
-const MAX_SNAPSHOT_DAYS = 65_535;
-
-const snapshotsSchema = z.strictObject({
-    /** Time of the daily snapshot, a full hour in UTC. */
-    at: z
-        .string()
-        .regex(/^([01]\d|2[0-3]):00$/, "must be a full hour in UTC, for example 02:00")
-        .default("02:00"),
-    /** Days to keep a snapshot. The snapshots of a deleted disk stay. */
-    keepDays: z
-        .int("must be a whole number")
-        .min(1, "must be at least 1")
-        .max(MAX_SNAPSHOT_DAYS, `must be at most ${MAX_SNAPSHOT_DAYS}`)
-        .default(7),
-});
 
 const diskSchema = z.strictObject({
     /**
@@ -66,11 +50,6 @@ const diskSchema = z.strictObject({
             "must be a key's full name: projects/P/locations/L/keyRings/R/cryptoKeys/K",
         )
         .optional(),
-    /**
-     * A daily snapshot of each disk. Each disk is copied separately, so the snapshots are no copy of the whole cluster at one
-     * instant.
-     */
-    snapshots: snapshotsSchema.optional(),
     /**
      * A second zone with a copy of the member's disk. For `replicas: 1` only.
      *

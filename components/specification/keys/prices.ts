@@ -77,8 +77,6 @@ export const pricesSchema = z.strictObject({
     iops: pricesOf(["hyperdisk-balanced"]).optional(),
     /** Disk type -> monthly price of one MiB/s, beyond those included with the disk. */
     throughput: pricesOf(["hyperdisk-balanced"]).optional(),
-    /** Monthly price of one GiB of snapshots. */
-    snapshots: priceSchema.optional(),
     /** Hourly price of one load balancer, which is one forwarding rule. */
     loadBalancer: priceSchema.optional(),
     /** Use of an address (internal, load balancer, NAT, or reserved but unused) -> its hourly price. */
