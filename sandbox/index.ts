@@ -37,6 +37,13 @@ export {
     type SandboxNode,
 } from "./cluster/plan.js";
 export { disturbNetwork, healNetwork, type NetworkFault } from "./cluster/network-faults.js";
+export {
+    bucketDirectory,
+    SANDBOX_STORE,
+    startObjectStore,
+    stopObjectStore,
+    storeKeys,
+} from "./cluster/object-store.js";
 export { imageFor } from "./images/index.js";
 export { BUSYBOX_IMAGE } from "./images/base.js";
 export { TOOLS_IMAGE } from "./images/tools.js";

@@ -11,7 +11,9 @@ import {
     writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
+import { SANDBOX_STORE } from "./cluster/object-store.js";
 import { CLOUD_ZONES, FIRST, kubeconfigOf } from "./cluster/plan.js";
 import { run } from "./command.js";
 import { SandboxError } from "./failure.js";
@@ -113,6 +115,15 @@ function addonSettings(addon: string, config: Config): Config | undefined {
     return Object.keys(settings).length > 0 ? settings : undefined;
 }
 
+/** Settings of the add-on backup. The default store is the sandbox's own. */
+function backupSettings(config: Config): Config | undefined {
+    const { store = SANDBOX_STORE, ...rest } = (config["quorum:backup"] ?? {}) as Config;
+    const isNeeded =
+        addonsOf(config).includes("backup") || !isDeepStrictEqual(store, SANDBOX_STORE);
+    const settings = { ...rest, ...(isNeeded && { store }) };
+    return Object.keys(settings).length > 0 ? settings : undefined;
+}
+
 const addonsOf = (config: Config): string[] => {
     const addons = config["quorum:addons"];
     return Array.isArray(addons) ? addons.map(String) : [];
@@ -166,6 +177,7 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
         Object.assign(result, ON_GKE);
     }
     for (const [key, image] of Object.entries(HELPER_IMAGES)) result[`quorum:${key}`] ??= image;
+    result["quorum:backup"] = backupSettings(result);
     const addons = ADDONS.map((addon) => [`quorum:${addon}`, addonSettings(addon, result)]);
     const all = Object.entries({ ...result, ...(Object.fromEntries(addons) as Config) });
     return Object.fromEntries(all.filter(([, value]) => value !== undefined));

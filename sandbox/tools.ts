@@ -53,7 +53,8 @@ export type ToolName =
     | "coredns"
     | "kine"
     | "kine-yugabytedb"
-    | "kubeconform";
+    | "kubeconform"
+    | "versitygw";
 
 interface ChangedModule {
     /** MODULE@VERSION */
@@ -190,6 +191,13 @@ const TOOLS: readonly Tool[] = [
         requires: [],
         install: true,
         usually: "10 s",
+    },
+    {
+        name: "versitygw",
+        version: "1.8.0",
+        binaries: { versitygw: "github.com/versity/versitygw/cmd/versitygw" },
+        requires: ["github.com/versity/versitygw@v1.8.0"],
+        usually: "2 min",
     },
 ];
 

@@ -7,6 +7,7 @@ import { closeLoops } from "../cloud/disks/loop.js";
 import { succeeds } from "../command.js";
 import { SandboxError } from "../failure.js";
 import { ensureImages, isMade } from "../images.js";
+import { backup } from "../images/backup.js";
 import { IN_EVERY_SANDBOX, RECIPES } from "../images/index.js";
 import type { ImageRecipe } from "../images/recipe.js";
 import { cloudDirectory, stateDirectory } from "../places.js";
@@ -44,6 +45,7 @@ import {
 } from "./network.js";
 import { isSwitchedOff, makeNode, nodeIsRunning, powerOnNode } from "./node.js";
 import { bringImages } from "./node-images.js";
+import { objectStoreRuns, startObjectStore, stopObjectStore } from "./object-store.js";
 import {
     FIRST,
     kubeconfigOf,
@@ -64,7 +66,10 @@ import { underLock, type Step } from "./turn.js";
 async function tearDown(sandbox: Sandbox): Promise<void> {
     // The cloud stops first, because it would create new nodes.
     await stopCloud();
-    if (sandbox.number === FIRST.number) await stopKineApiServers();
+    if (sandbox.number === FIRST.number) {
+        await stopKineApiServers();
+        await stopObjectStore();
+    }
     for (const node of nodesOf(sandbox)) await powerOffPart(node);
     await powerOffPart(sandbox.hub);
     // Kills the remaining processes, also those that no record names. Containers are in the groups of their nodes.
@@ -78,7 +83,7 @@ async function tearDown(sandbox: Sandbox): Promise<void> {
 
 function removeState(sandbox: Sandbox): void {
     for (const name of [
-        ...["nodes", "nodes.json", "hub", "kine", "pki"],
+        ...["nodes", "nodes.json", "hub", "kine", "object-store", "pki"],
         ...["kubeconfigs", "kubeconfig", "kubeadm.yaml", "dark"],
         // These describe objects of a cluster that no longer exists.
         ...["pulumi", "cloud", "machines", "started.json"],
@@ -182,13 +187,14 @@ export async function startSandbox(
         if (runs !== undefined && (isDark(sandbox) || (await hubNetworkStands(sandbox)))) {
             if (!isDeepStrictEqual(runs, form)) throw otherForm(runs);
             await heal(form, wanted, step);
-            return;
+        } else {
+            // Images that are built already cost little now, and much when running nodes need them later.
+            const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isMade(recipe));
+            step("prepare the nodes' container store");
+            await ensureStore(all);
+            await startNew(form, all, step);
         }
-        // Images that are built already cost little now, and much when running nodes need them later.
-        const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isMade(recipe));
-        step("prepare the nodes' container store");
-        await ensureStore(all);
-        await startNew(form, all, step);
+        if (sandbox.number === FIRST.number && wanted.includes(backup)) await startObjectStore();
     }, step);
 }
 
@@ -234,10 +240,12 @@ export async function sandboxStatus(): Promise<PartStatus[]> {
     const started = startedSandboxes();
     const parts = await Promise.all((started.length > 0 ? started : [FIRST]).map(partsOf));
     const hasCloud = sandboxesOnCloud().length > 0;
+    const store = objectStoreRuns();
     const state = (runs: boolean): PartStatus["state"] => (runs ? "running" : "dead");
     return [
         ...parts.flat(),
         ...(hasCloud ? [{ name: "cloud", state: state(cloudIsRunning()) }] : []),
+        ...(store === undefined ? [] : [{ name: "object store", state: state(store) }]),
         ...kineApiServers().map(({ cluster, runs }) => ({
             name: `Kine ${cluster}`,
             state: state(runs),

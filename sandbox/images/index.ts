@@ -1,6 +1,7 @@
 // The images that the sandbox can build, and those that each engine or add-on needs.
 
 import type { ToolName } from "../tools.js";
+import { backup, RCLONE_IMAGE } from "./backup.js";
 import { base } from "./base.js";
 import { cockroachdb } from "./cockroachdb.js";
 import { kaiwudb } from "./kaiwudb.js";
@@ -26,17 +27,22 @@ export const RECIPES: readonly ImageRecipe[] = [
     node,
     pooler,
     yugabytedb,
+    backup,
 ];
 
 /** The images in every sandbox: one for the sandbox's own pods, and one from which all clusters' pods take their tools. */
 export const IN_EVERY_SANDBOX: readonly ImageRecipe[] = [base, tools];
 
 /** The values of the keys that name images beside the members' own. */
-export const HELPER_IMAGES = { toolsImage: TOOLS_IMAGE, agentImage: NODE_IMAGE } as const;
+export const HELPER_IMAGES = {
+    toolsImage: TOOLS_IMAGE,
+    agentImage: NODE_IMAGE,
+    rcloneImage: RCLONE_IMAGE,
+} as const;
 
 /** A recipe, and those of the other containers in its pods. */
 export const withSidecars = (recipe: ImageRecipe): ImageRecipe[] =>
-    recipe === mysql ? [mysql, node] : [recipe];
+    recipe === mysql || recipe === backup ? [recipe, node] : [recipe];
 
 /** Engine or add-on -> its recipe. Names that are not listed have no sandbox image. */
 const RECIPE_OF: Readonly<Record<string, ImageRecipe>> = {
@@ -48,15 +54,17 @@ const RECIPE_OF: Readonly<Record<string, ImageRecipe>> = {
     mongodb,
     pooler,
     yugabytedb,
+    backup,
 };
 
-/** The add-ons that have a sandbox image. */
+/** The add-ons that name their image in a key of their own. */
 export const ADDONS = ["kine", "pooler"] as const;
 
-/** The tools whose binaries these recipes copy. */
+/** The tools whose binaries these recipes copy, and the object store for backups. */
 export function toolsFor(recipes: readonly ImageRecipe[]): ToolName[] {
     return [
         ...(recipes.includes(kine) ? (["kine"] as const) : []),
+        ...(recipes.includes(backup) ? (["versitygw"] as const) : []),
         // Simulators contain etcd.
         ...(recipes.some(({ root }) => root.kind === "program") ? (["etcd"] as const) : []),
     ];
