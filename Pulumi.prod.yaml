@@ -17,10 +17,13 @@ config:
   storage:
     size: 100Gi
     onDelete: keep
-    disk:
-      snapshots:
-        at: "02:00"
-        keepDays: 7
+  # The bucket and the Secret with its HMAC keys are yours: docs/backup.md.
+  addons: [backup]
+  backup:
+    store:
+      bucket: acme-prod-backups
+      endpoint: https://storage.googleapis.com
+      secret: default/object-store
   resources:
     cpu: "2"
     memory: 12Gi

@@ -3,9 +3,10 @@
 
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
+import { ARCHIVE_FILE, archiveProgram } from "./components/engines/archive/bundle";
 import { AGENT_FILE, agentProgram } from "./components/engines/mysql/agent-program";
 import { withComments } from "./describe-keys";
 
@@ -30,9 +31,13 @@ const spec = join(values.outDir, "components/specification/spec.d.ts");
 writeFileSync(spec, withComments(readFileSync(spec, "utf8")));
 cpSync("components", join(values.outDir, "components"), {
     recursive: true,
-    filter: (file) => !file.endsWith(".ts") && file !== join(MYSQL, "agent"),
+    filter: (file) =>
+        !file.endsWith(".ts") && ![join(MYSQL, "agent"), join(MYSQL, "archive")].includes(file),
 });
 writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
+for (const folder of [MYSQL, join("components", "engines", "postgresql")]) {
+    writeFileSync(join(values.outDir, folder, ARCHIVE_FILE), archiveProgram(resolve(folder)));
+}
 
 // This file makes the package a Pulumi plugin. It is not checked in, because `pulumi plugin install` refuses a folder that has both
 // Pulumi.yaml and PulumiPlugin.yaml.

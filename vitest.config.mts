@@ -44,6 +44,15 @@ const ROTATION = {
     all: { QUORUM_ROTATED: "new-group,new-async,new-pgsql" },
 };
 
+/** Backup and restore: one way through on one engine in `cluster`, and everything on all three in `backup`. */
+const BACKUP = {
+    file: "test/cluster/backup.test.ts",
+    more: ["test/cluster/backup-{outages,origins}.test.ts"],
+    all: {
+        QUORUM_BACKED_UP: process.env["QUORUM_BACKED_UP"] ?? "postgresql,mysql-group,mysql-async",
+    },
+};
+
 /** Zones lose power, which affects all clusters. */
 const TORTURE = ["test/cluster/torture.test.ts"];
 
@@ -149,6 +158,7 @@ export default defineConfig({
                     exclude: [
                         ...SIMULATED,
                         ...ENGINES,
+                        ...BACKUP.more,
                         ...FAULTS,
                         ...TORTURE,
                         ...VERIFY,
@@ -213,6 +223,16 @@ export default defineConfig({
                     include: [...ENGINES, ADOPTION.file, ROTATION.file],
                     env: { ...ADOPTION.often, ...ROTATION.all },
                     testTimeout: 900_000,
+                    hookTimeout: 900_000,
+                    ...ONE_AT_A_TIME,
+                },
+            },
+            {
+                test: {
+                    name: "backup",
+                    include: [BACKUP.file, ...BACKUP.more],
+                    env: BACKUP.all,
+                    testTimeout: 1_800_000,
                     hookTimeout: 900_000,
                     ...ONE_AT_A_TIME,
                 },

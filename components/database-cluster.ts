@@ -32,7 +32,10 @@ import { type Place, placeOf } from "./objects/remote";
 import { registerRotation } from "./objects/rotation";
 import { openStorage } from "./storage";
 import { ADDONS } from "./addons";
+import { type BackupOutput, withBackupCommands } from "./addons/backup";
+import { registerFollower, withFollowerCommand } from "./addons/follower";
 import type { KineOutput } from "./addons/kine";
+import { registerOrigin } from "./addons/origin";
 import type { PoolerOutput } from "./addons/pooler";
 import { checkDefaultProvider } from "./platforms/default-provider";
 import type { OpenedConfiguration } from "./platforms/open";
@@ -72,6 +75,7 @@ export type DatabaseClusterArgs = Omit<SpecWithOutputs, "name"> & {
 
 /** Outputs of the add-ons. */
 export interface AddonOutputs {
+    backup?: BackupOutput;
     kine?: KineOutput;
     pooler?: PoolerOutput;
 }
@@ -108,7 +112,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
      * Mount the Secret `<cluster>-binding` there.
      */
     public readonly connection: pulumi.Output<string>;
-    /** Command lines for a client, for the state of the members, and for a port-forward. */
+    /** Command lines for a client, for the state of the members, for a port-forward, and for backups. */
     public readonly commands: pulumi.Output<Record<string, string>>;
     /** Outputs of the add-ons, by the add-on's name. */
     public readonly addons: AddonOutputs;
@@ -138,14 +142,16 @@ export class DatabaseCluster extends pulumi.ComponentResource {
             tellRefusedPods({ connection, namespace: spec.namespace, prefixes });
         }
         const { founded, places, ...foundation } = layFoundation(cluster, request);
-        const membership: Membership = new Membership(founded, {
+        const served = { record: foundation.record.metadata.uid, connection };
+        const filled = founded.after(registerOrigin(founded, request.found, served));
+        const membership: Membership = new Membership(filled, {
             record: foundation.record,
             running: guard.running,
             guard: guard.ofMembers,
             connection,
             placeOf: (line) => members.get(memberIn(line, facts.members)!) ?? membership,
         });
-        const members = registerMembers(founded, places, membership, request);
+        const members = registerMembers(filled, places, membership, request);
 
         // Everything that uses a password is registered after the job that changes passwords.
         const formed = [membership, ...members.values()];
@@ -160,8 +166,9 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         }
         const client = new ClientPod(founded.after(database));
         registerReached(founded.after([...database, client]), request.reached);
+        registerFollower(founded, { ...served, database });
         this.addons = Object.fromEntries(
-            spec.addons.map((addon) => [addon, ADDONS[addon](founded, database)]),
+            spec.addons.map((addon) => [addon, ADDONS[addon](founded, { ...served, database })]),
         );
 
         this.spec = spec;
@@ -173,7 +180,9 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         this.memberDetails = ready.apply(() => memberOutputs(this.members, places));
         this.endpoints = ready.apply(() => endpointsOf(cluster, foundation.access));
         this.credentials = pulumi.output(objectNames(spec).credentials);
-        this.commands = client.template.id.apply(() => commandsOf(engine, facts));
+        this.commands = client.template.id.apply(() =>
+            withBackupCommands(cluster, withFollowerCommand(cluster, commandsOf(engine, facts))),
+        );
         this.registerOutputs({
             namespace: this.namespace,
             memberDetails: this.memberDetails,
@@ -216,6 +225,7 @@ function requestOf(name: string, args: DatabaseClusterArgs | OpenedConfiguration
         kubernetes,
         guard,
         running: guard.running,
+        found: running,
         hasPasswords: running?.hasPasswords,
         isPoliced: hasPolicy(running),
         parts: { engine, facts, files, surroundings },

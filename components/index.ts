@@ -7,6 +7,7 @@ export type { Finding } from "./rules/rule";
 export type { Binding } from "./objects/binding";
 export { DatabaseCluster, type AddonOutputs, type DatabaseClusterArgs } from "./database-cluster";
 export type { MemberOutput } from "./objects/outputs";
+export type { BackupOutput } from "./addons/backup";
 export type { KineOutput } from "./addons/kine";
 export type { PoolerOutput } from "./addons/pooler";
 export { existingPlatform, existingPlatforms } from "./platforms/existing";

@@ -44,9 +44,18 @@ const BACKGROUND = "program";
 const ON_CLUSTERS = [["sandbox", "cluster"], ["torture"], ["laptop"], ["cloud"]];
 /**
  * These run only when they are named, because they take long: every key of platform gke, three Kubernetes clusters side by side, more kinds
- * of clusters, all tests of the real engines, repeated faults, all tests of the simulated engines, and `make verify` with each engine.
+ * of clusters, all tests of the real engines and of their backups, repeated faults, all tests of the simulated engines, and `make verify` with each engine.
  */
-const ON_REQUEST = ["keys", "side-by-side", "shapes", "engines", "faults", "simulators", "verify"];
+const ON_REQUEST = [
+    "keys",
+    "side-by-side",
+    "shapes",
+    "engines",
+    "backup",
+    "faults",
+    "simulators",
+    "verify",
+];
 
 /** The tests of a cluster depend on each other, so the first failure ends the project. */
 const OPTIONS: Readonly<Record<string, string[]>> = {

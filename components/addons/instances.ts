@@ -5,11 +5,22 @@ import type * as pulumi from "@pulumi/pulumi";
 import { createHash } from "crypto";
 import type { AddonName, ClusterSpec } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
+import type { Connection } from "../running/connection";
 import type { Cluster } from "../objects/cluster";
 import { inZones, LOST_NODE, placement, podMetadata, podSecurity, probe } from "../objects/pod";
 
 /** The user `nobody` of most images. */
 const NOBODY = 65534;
+
+/** The database cluster that an add-on serves. */
+export interface Served {
+    /** The resources of the running database. */
+    readonly database: readonly pulumi.Resource[];
+    /** The UID of the cluster record. */
+    readonly record: pulumi.Output<string>;
+    /** How the program reads the log of a job, to show its progress. */
+    readonly connection?: Connection | undefined;
+}
 
 /** An add-on of a cluster. All of its objects are made from this value. */
 export interface ClusterAddOn {

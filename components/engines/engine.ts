@@ -175,6 +175,15 @@ export interface KinePart {
 export const KINE_DATABASE = "kine";
 export const KINE_USER = "kine";
 
+/** How an engine is backed up and restored: the add-on backup, and `origin`. */
+export interface BackupPart {
+    /** The text of the program: engines/archive, with the engine's own folder `archive`. */
+    readonly program: () => string;
+    /** What the container needs in which that program runs the database's tools. */
+    readonly tools: (facts: PodFacts) => Pick<ContainerPlan, "env" | "files">;
+    readonly requests: { readonly cpu: string; readonly memory: string };
+}
+
 /** Certificates that a job of Quorum makes for the members, in the Secret `<cluster>-certificates`. */
 export interface CertificatesPart {
     /** Keys of the Secret that members and jobs may read; never the CA's private key. */
@@ -330,6 +339,8 @@ export interface Engine {
     readonly jobAccess?: (facts: JobFacts) => readonly AccessRule[];
     /** The clients' protocol. The password of the application's user is the Secret's key `app-password`. */
     readonly protocol: Protocol;
+    /** Left out when Quorum cannot back the engine up. Then the add-on and `origin` are refused. */
+    readonly backup?: BackupPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */
     readonly kine?: KinePart;
     /** Whether the add-on `pooler` (PgBouncer) is supported: the engine's scripts pause PgBouncer before a leading member stops. */

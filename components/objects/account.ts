@@ -13,10 +13,11 @@ export interface Account {
 
 /** Registers a service account, and its role if it has any rights. */
 export function registerAccount(
-    { named, options }: Cluster,
+    cluster: Cluster,
     metadata: Metadata,
     rules: readonly AccessRule[],
 ): Account {
+    const { named, options } = cluster;
     const account = new k8s.core.v1.ServiceAccount(
         named(`${metadata.name}-account`),
         { metadata, automountServiceAccountToken: false },
@@ -26,13 +27,25 @@ export function registerAccount(
     if (rules.length === 0) {
         return { name, dependencies: [account] };
     }
+    const binding = registerRole(cluster, metadata.name, metadata, { name }, rules);
+    return { name, dependencies: [account, binding] };
+}
+
+/** Gives an account of the cluster rights in the namespace of `metadata`. Returns the binding. */
+export function registerRole(
+    { spec, named, options }: Cluster,
+    resource: string,
+    metadata: Metadata,
+    { name }: Pick<Account, "name">,
+    rules: readonly AccessRule[],
+): pulumi.Resource {
     const role = new k8s.rbac.v1.Role(
-        named(`${metadata.name}-role`),
+        named(`${resource}-role`),
         { metadata, rules: rules.map(policyRule) },
         options,
     );
-    const binding = new k8s.rbac.v1.RoleBinding(
-        named(`${metadata.name}-role`),
+    return new k8s.rbac.v1.RoleBinding(
+        named(`${resource}-role`),
         {
             metadata,
             roleRef: {
@@ -40,11 +53,10 @@ export function registerAccount(
                 kind: "Role",
                 name: role.metadata.name,
             },
-            subjects: [{ kind: "ServiceAccount", name, namespace: metadata.namespace }],
+            subjects: [{ kind: "ServiceAccount", name, namespace: spec.namespace }],
         },
         options,
     );
-    return { name, dependencies: [account, binding] };
 }
 
 /** What a pod in another Kubernetes cluster needs to use a service account of this one. */

@@ -26,6 +26,7 @@ import { ADDONS } from "./addons";
 import { crossChecks } from "./cross-checks";
 import { imageProblems } from "./images";
 import { layoutProblems } from "./layouts";
+import { originProblems } from "./origin";
 import { PLATFORMS } from "./platforms";
 import { STORAGE_DRIVERS } from "./storage";
 
@@ -47,7 +48,7 @@ const ANY_NAME = "database";
 /** Keys whose rules do not depend on the number of members. Their problems are reported even if `replicas` is wrong. */
 const INDEPENDENT_OF_REPLICAS = [
     ...["image", "resources", "settings", "licence", "credentials", "privileged", "pod", "addons"],
-    ...["replication", "durability", "finalizeUpgrade", "database", "timeSeriesDatabase"],
+    ...["replication", "durability", "finalizeUpgrade", "database", "timeSeriesDatabase", "origin"],
 ];
 
 /**
@@ -218,6 +219,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...membershipProblems(spec, engine, plan),
         ...choiceProblems(spec, engine),
         ...spec.addons.flatMap((name) => ADDONS[name].engineProblems(spec, engine)),
+        ...originProblems(spec, engine),
         ...layoutProblems(spec, engine),
         ...limitProblems(spec),
         ...accessProblems(spec, engine, plan),

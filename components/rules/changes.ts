@@ -11,9 +11,11 @@ import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
 import { ACCESS_RULES } from "./access";
 import { ADDONS } from "./addons";
+import { recentBaseRule } from "./addons/backup";
 import { DISK_RULES } from "./disks";
 import { addressesRule, GKE_RULES } from "./gke/changes";
 import { homeRule } from "./layouts";
+import { originRule } from "./origin";
 import { awayRule } from "./reality";
 import { roomRule } from "./room";
 import {
@@ -54,7 +56,14 @@ export function findChanges(
 ): Finding[] {
     const ofKeys = Object.values(RULES).flatMap(([, rule]) => rule ?? []);
     const ofAll = [kubernetesRule, homeRule, addressesRule];
-    const rules = new Set([...ofAll, ...ofKeys, combinationRule, awayRule, roomRule]);
+    const rules = new Set([
+        ...ofAll,
+        ...ofKeys,
+        combinationRule,
+        recentBaseRule,
+        awayRule,
+        roomRule,
+    ]);
     const [before, after] = [planned(old), planned(wanted)];
     // Without data, a cluster can still change everything except its identity. Its members need room in any case.
     const always = new Set([kubernetesRule, roomRule, ...IDENTITY.map((key) => RULES[key][1])]);
@@ -614,6 +623,7 @@ export const RULES: RulesOf<Key> = {
     finalizeUpgrade: ["finalizes an upgrade; cannot be taken back", finalizeRule],
     toolsImage: [RESTARTS, restarting("toolsImage")],
     agentImage: ["restarts the members of MySQL, one by one", agentImageRule],
+    rcloneImage: ["replaces the receiver of backups"],
     imagePullPolicy: [
         RESTARTS,
         restarting("imagePullPolicy", (_, { imagePullPolicy }) =>
@@ -665,10 +675,12 @@ export const RULES: RulesOf<Key> = {
     ],
     "credentials.rotate": ["new passwords, without a restart", rotateRule],
     addons: ["removing one is announced", addonsRule],
+    ...ADDONS.backup.changes,
     ...ADDONS.kine.changes,
     ...ADDONS.pooler.changes,
     ...ACCESS_RULES,
     prices: ["changes only the printed costs"],
+    origin: ["refused, except for a cutover; removing it changes no data", originRule],
     adopt: ["no effect on a running cluster", adoptRule],
     allowChanges: ["reports which entries were used, and which were not needed", allowChangesRule],
 };

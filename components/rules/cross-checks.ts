@@ -5,6 +5,7 @@ import { at, zonesIn } from "../specification/input";
 import type { Problem } from "../specification/problems";
 import { ADDON_NAMES, defaultDriver, DRIVER_NAMES, PLATFORM_NAMES } from "../specification/spec";
 import { ADDONS } from "./addons";
+import { originChecks } from "./origin";
 import { PLATFORMS } from "./platforms";
 import { STORAGE_DRIVERS } from "./storage";
 
@@ -61,6 +62,7 @@ export function crossChecks(input: unknown): Problem[] {
         problems.push({ path: "allowChanges", value: allowed, reason: "names a change twice" });
     }
     problems.push(...platformChecks(input), ...storageChecks(input), ...addonChecks(input));
+    problems.push(...originChecks(input));
     return problems;
 }
 

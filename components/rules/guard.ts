@@ -14,6 +14,7 @@ import { type AcceptedSpec, reviveSpec } from "./accept";
 import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
 import { doubtOf } from "./images";
+import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
 import { driftOf, occupied, startOf, unadoptedMembers } from "./reality";
@@ -149,10 +150,11 @@ export function remarksOn(
         const refused = refusedBeginning(wanted, isSet, running, stack);
         return refused.length > 0
             ? refused.map((finding) => said("error", describe(finding), finding))
-            : // For a new cluster, preview announces the zones that Quorum has chosen, and the access from outside.
+            : // For a new cluster, preview announces the zones that Quorum has chosen, the access from outside, and the origin.
               [
                   ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
                   ...openings(wanted),
+                  ...beginningOf(wanted),
               ].map((text) => said("info", text));
     }
     // Pulumi's engine drops the outputs of a component when its update begins. They only exist if the update has completed.

@@ -13,6 +13,7 @@ const DERIVED_DEFAULTS: ReadonlySet<string> = new Set([
     "layout",
     "name",
     "namespace",
+    "origin",
     "storage.driver",
 ]);
 /** If one of these keys changes, the original defaults do not fit, and a change rule refuses the change. */
@@ -35,10 +36,11 @@ export function withOriginalDefaults(
     if (!DECISIVE.every(same)) {
         return input;
     }
-    const { kine, pooler, image, version, ...others } = specification;
+    const { backup, kine, pooler, image, version, ...others } = specification;
     const addons = (wanted["addons"] ?? []) as readonly string[];
     return fill(wanted, asked, {
         ...others,
+        ...(addons.includes("backup") && { backup }),
         ...(addons.includes("kine") && { kine }),
         ...(addons.includes("pooler") && { pooler }),
         // Version and image belong together: if one changes, the old value of the other is not kept.

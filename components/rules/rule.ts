@@ -68,6 +68,7 @@ interface Parts extends Pick<
     | "pod"
     | "licence"
     | "credentials"
+    | "backup"
     | "kine"
     | "pooler"
     | "names"

@@ -14,6 +14,8 @@ export interface ProgressArgs {
     readonly labels: Readonly<Record<string, string>>;
     /** The resource beside which a line is shown. */
     readonly placeOf: (line: string) => pulumi.Resource;
+    /** Whether the job's last line is its result, which stays in the update's output. Default: false. */
+    readonly keepsLastLine?: boolean;
 }
 
 /**
@@ -43,20 +45,21 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
     return {
         beforeCreate: [lookLater],
         afterCreate: [
-            () => {
+            async () => {
                 clearTimeout(timer);
                 timer = undefined;
+                const last = args.keepsLastLine && (await logLines(args, "Succeeded"))?.at(-1);
+                if (last) await pulumi.log.info(last, args.placeOf(last)).catch(() => undefined);
             },
         ],
     };
 }
 
-/** Reads the lines that the newest running job has printed so far. */
-async function logLines({
-    connection,
-    namespace,
-    labels,
-}: ProgressArgs): Promise<string[] | undefined> {
+/** Reads the lines that the newest job in this phase has printed so far. */
+async function logLines(
+    { connection, namespace, labels }: ProgressArgs,
+    phase = "Running",
+): Promise<string[] | undefined> {
     const labelSelector = Object.entries(labels)
         .map((label) => label.join("="))
         .join(",");
@@ -67,7 +70,7 @@ async function logLines({
         const startOf = ({ metadata }: (typeof items)[number]) =>
             Number(metadata?.creationTimestamp);
         const newest = items
-            .filter(({ status }) => status?.phase === "Running")
+            .filter(({ status }) => status?.phase === phase)
             .sort((one, other) => startOf(other) - startOf(one))[0];
         const log =
             newest && (await api.readNamespacedPodLog({ namespace, name: newest.metadata!.name! }));

@@ -13,6 +13,8 @@ import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
+import { readStatus, type Status } from "../engines/archive/status";
+import { backupNames } from "../engines/archive/task";
 import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
 import { type Inventory, readInventory } from "./inventory";
 import { missingRights } from "./rights";
@@ -35,8 +37,10 @@ export interface Running {
     readonly hasPasswords?: boolean;
     /** Names of its Services. */
     readonly services?: readonly string[];
-    /** Purposes of the jobs that still run (their label `component`). Client pods are left out, because they change nothing. */
+    /** Purposes of the jobs that still run (their label `component`). Clients and backups are left out: they change nothing. */
     readonly jobs: readonly string[];
+    /** The status of the archive. Only read with the add-on backup, and left out before the add-on exists. */
+    readonly backup?: Status;
     /** Whether the login may create an admission policy. Default: false. */
     readonly takesPolicies?: boolean;
     /**
@@ -181,6 +185,11 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
             unlessRefused(core.listNamespacedLimitRange({ namespace })),
             unlessRefused(core.listNamespacedResourceQuota({ namespace })),
         ]);
+    const status =
+        spec.backup &&
+        (await unlessRefused(
+            core.readNamespacedConfigMap({ namespace, name: backupNames(spec.name).status }),
+        ));
     const isNew = statefulSets.items.length === 0;
     const left =
         isNew && !spec.createNamespace ? await core.listNamespacedConfigMap(ours) : undefined;
@@ -189,6 +198,7 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
         ...(slice && { record: ownAnnotations(slice.metadata?.annotations ?? {}) }),
         ...(kept?.data && { reached: readReached(kept.data) }),
+        ...(status && { backup: readStatus(status.data ?? {}) }),
         ...(secrets && { hasPasswords: secrets.items.length > 0 }),
         members: statefulSets.items.map((each) =>
             memberOf(
@@ -211,7 +221,7 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
         jobs: jobs.items
             .filter(({ status }) => (status?.active ?? 0) > 0)
             .map(({ metadata }) => metadata?.labels?.["app.kubernetes.io/component"] ?? "")
-            .filter((component) => component !== "client"),
+            .filter((component) => !["client", "backup"].includes(component)),
         ...(isNew && { missingRights: await missingRights(config, spec) }),
         least: leastOf(ranges?.items ?? []),
         limitsCpu: (ranges?.items ?? []).some(({ spec }) =>

@@ -12,6 +12,7 @@ const TEXT_KEYS: ReadonlySet<string> = new Set([
     "image",
     "toolsImage",
     "agentImage",
+    "rcloneImage",
     "imagePullPolicy",
     "layout",
     "platform",

@@ -25,8 +25,8 @@ export const OTHER_TOOLS: OtherWords = {
         "access.clients.sourceRanges": "allowedSourceRanges loadBalancerSourceRanges",
     },
     without: {
-        "backup backups backupRetentionPeriod backupWindow enableLogicalBackup pitr":
-            "Quorum makes no backups: make them with the engine's own tools",
+        "backups snapshots backupRetentionPeriod backupWindow enableLogicalBackup pitr":
+            'Backups are an add-on: quorum:addons ["backup"], with quorum:backup.store (docs/backup.md)',
         "monitoring metrics pmm exporter disableExporter prometheus serviceMonitor":
             "Quorum installs no exporter. The command in the output commands.status shows the members' state",
         "tls ssl certificates sslSecretName security":
@@ -55,7 +55,7 @@ export const OTHER_TOOLS: OtherWords = {
         "proxy haproxy proxysql router":
             "No proxy is needed: the Service for writes follows the primary",
         "bootstrap initdb initdbScripts databaseInitSQL clone standby snapshotIdentifier":
-            "A new database is empty: fill it with a client (docs/connect.md)",
+            "A new database is empty, unless quorum:origin names an archive, a cluster or a server (docs/backup.md, docs/migrate.md)",
         "existingClaim accessModes walStorage":
             "Each member has one disk, which quorum:storage describes",
         "securityContext podSecurityContext containerSecurityContext runAsUser volumePermissions":

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { allowanceSchema } from "./allowances";
 import { accessSchema, namesSchema } from "./keys/access";
+import { backupSchema, originSchema, RCLONE_IMAGE } from "./keys/backup";
 import { dynamicKeys } from "./keys/dynamic";
 import { gceDiskKeys } from "./keys/gce-disk";
 import { defaultSystemMachine, gkeSchema, machinesSchema } from "./keys/gke";
@@ -57,7 +58,7 @@ export const DRIVER_NAMES = ["dynamic", "local", "gce-disk"] as const;
 export type DriverName = (typeof DRIVER_NAMES)[number];
 
 /** What runs beside the database. */
-export const ADDON_NAMES = ["kine", "pooler"] as const;
+export const ADDON_NAMES = ["backup", "kine", "pooler"] as const;
 export type AddonName = (typeof ADDON_NAMES)[number];
 
 /** From this number of members on, writes wait for a majority by default, because two of three survive the loss of one. */
@@ -230,10 +231,15 @@ export const specSchema = z.strictObject({
      */
     toolsImage: imageReference.default(TOOLS_IMAGE),
     /**
-     * Image in which the agent beside each MySQL server runs. It must have `node`, release 20 or newer, on its PATH. Other engines do not
-     * use it. The default is one of Docker's official images.
+     * Image in which the agent beside each MySQL server runs, and the program that backs up and restores. It must have `node`, release 20
+     * or newer, and `tar` on its PATH. The default is one of Docker's official images.
      */
     agentImage: imageReference.default(AGENT_IMAGE),
+    /**
+     * Image from which backups and restores take rclone, their client of the object store. It must have a shell, a statically linked
+     * `rclone`, and `/etc/ssl/certs/ca-certificates.crt`. The default is the image of rclone's makers.
+     */
+    rcloneImage: imageReference.default(RCLONE_IMAGE),
     /** When nodes pull images from the registry, as in Kubernetes. */
     imagePullPolicy: z.enum(["Always", "IfNotPresent", "Never"]).default("IfNotPresent"),
     /** Number of members. */
@@ -368,13 +374,16 @@ export const specSchema = z.strictObject({
         .max(MAX_TIMEOUT, `must be at most ${MAX_TIMEOUT} seconds, a week`)
         .default(1800),
     /**
-     * What runs beside the database. `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
+     * What runs beside the database. `backup`: archives MySQL and PostgreSQL in an object store, so that a new cluster can start
+     * from any past time (`origin`). `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
      * database of this cluster. Removing the add-on stops Kine and keeps that database. `pooler`: PgBouncer in front of
      * PostgreSQL. During a planned switchover, its clients keep their connections and lose no transaction.
      *
      * @example ["pooler"]
      */
     addons: z.array(z.enum(ADDON_NAMES)).default([]),
+    /** Settings of the add-on `backup`. */
+    backup: backupSchema.optional(),
     /** Settings of the add-on `kine`. */
     kine: kineSchema.optional(),
     /** Settings of the add-on `pooler`. */
@@ -383,6 +392,8 @@ export const specSchema = z.strictObject({
     access: accessSchema.prefault({}),
     /** The members' DNS names outside of Kubernetes. */
     names: namesSchema.prefault({}),
+    /** Where the first data of a new cluster comes from, for MySQL and PostgreSQL. Without it, the cluster starts empty. */
+    origin: originSchema.optional(),
     /** Takes over what an earlier stack kept (`storage.onDelete: keep`): namespace, claims and credentials. */
     adopt: z.boolean().default(false),
     /**

@@ -39,6 +39,7 @@ describe("at the next start of the pod", () => {
         }
         for (const file of [
             "sql.sh",
+            "accounts.sh",
             "initialise.sh",
             "../../shared/connect.sh",
             "../../shared/disk.sh",

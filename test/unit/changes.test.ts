@@ -170,6 +170,7 @@ describe("every key", () => {
             "pod",
             "licence",
             "credentials",
+            "backup",
             "kine",
             "pooler",
             "access",

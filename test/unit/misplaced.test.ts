@@ -100,7 +100,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
             "Quorum installs no exporter. The command in the output commands.status shows the members' state",
         ),
         'initdbScripts {"a.sql":"..."}': none(
-            "A new database is empty: fill it with a client (docs/connect.md)",
+            "A new database is empty, unless quorum:origin names an archive, a cluster or a server (docs/backup.md, docs/migrate.md)",
         ),
         "fullnameOverride orders": write("name"),
         "image bitnami/mysql:9.4":
@@ -125,8 +125,8 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         'monitoring {"enablePodMonitor":true}': none(
             "Quorum installs no exporter. The command in the output commands.status shows the members' state",
         ),
-        'backup {"barmanObjectStore":{}}': none(
-            "Quorum makes no backups: make them with the engine's own tools",
+        'backups {"barmanObjectStore":{}}': none(
+            'Backups are an add-on: quorum:addons ["backup"], with quorum:backup.store (docs/backup.md)',
         ),
     },
     Percona: {

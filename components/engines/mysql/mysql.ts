@@ -7,6 +7,7 @@ import { MIB, parseQuantity } from "../../specification/quantity";
 import { type CompleteSpec, replicationOf } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
+import { archiveProgram } from "../archive/bundle";
 import {
     type ContainerPlan,
     type Engine,
@@ -493,6 +494,12 @@ export const mysql: Engine = {
         parameters: () => ({}),
         // https://dev.mysql.com/doc/refman/9.7/en/connecting-using-uri-or-key-value-pairs.html
         verifying: (authority) => ({ "ssl-mode": "VERIFY_IDENTITY", "ssl-ca": authority }),
+    },
+    backup: {
+        program: () => archiveProgram(__dirname),
+        tools: () => ({}),
+        // The receiver's empty server.
+        requests: { cpu: "10m", memory: "192Mi" },
     },
     kine,
 };

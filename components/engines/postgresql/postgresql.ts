@@ -13,6 +13,7 @@ import {
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { clusterLabels } from "../../plan/names";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
+import { archiveProgram } from "../archive/bundle";
 import {
     type AccessRule,
     type Condition,
@@ -38,6 +39,7 @@ import {
     SPEAKER,
 } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
+import { ARCHIVE_SLOT } from "./archive/slot";
 
 const SQL: Port = { name: "postgresql", port: 5432, scope: "client" };
 /** Patroni's REST API: for probes, members, the membership job and metrics. */
@@ -191,6 +193,7 @@ export function clusterSettings(spec: ClusterSpec): Record<string, unknown> {
         synchronous_mode_strict: quorum,
         // The replicas that must have a write: together with the primary, a majority.
         synchronous_node_count: Math.max(1, Math.floor(spec.replicas / 2)),
+        slots: spec.backup ? { [ARCHIVE_SLOT]: { type: "physical" } } : null,
         postgresql: { parameters: { ...spec.settings, ...walSettings(spec.storage.size) } },
     };
 }
@@ -450,6 +453,7 @@ function membership(facts: JobFacts): ContainerPlan {
             ...environment(facts),
             HOME: "/tmp",
             SETTINGS: JSON.stringify(clusterSettings(spec)),
+            ...(spec.origin && { ORIGIN: "true" }),
             ...(spec.settings && {
                 TUNED: JSON.stringify(spec.settings),
                 MEMORY: `${Math.floor(parseQuantity(spec.resources.memory) / MIB)}`,
@@ -650,6 +654,17 @@ export const postgresql: Engine = {
             sslmode: "verify-full",
             sslrootcert: authority,
         }),
+    },
+    backup: {
+        program: () => archiveProgram(__dirname),
+        tools: ({ spec }) => ({
+            files: { "/etc/passwd": "passwd" },
+            env: {
+                LC_ALL: "C.UTF-8",
+                QUORUM_PROGRAMS: `/usr/lib/postgresql/${majorOf(spec.version)}/bin`,
+            },
+        }),
+        requests: { cpu: "10m", memory: "64Mi" },
     },
     kine,
     isPooled: true,

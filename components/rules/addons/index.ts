@@ -2,8 +2,9 @@
 
 import type { AddonName } from "../../specification/spec";
 import type { AddOn } from "./addon";
+import { backup } from "./backup";
 import { kine } from "./kine";
 import { pooler } from "./pooler";
 
 /** The rules of each add-on. */
-export const ADDONS = { kine, pooler } satisfies Readonly<Record<AddonName, AddOn>>;
+export const ADDONS = { backup, kine, pooler } satisfies Readonly<Record<AddonName, AddOn>>;

@@ -1,7 +1,7 @@
 // Keys of the platform `gke`: the Kubernetes cluster that Quorum creates on Google Cloud, and its machines.
 
 import { z } from "zod";
-import { bytes, gcpName } from "../schema";
+import { asTime, bytes, gcpName } from "../schema";
 
 /** Google's release channels, from the newest releases to the longest support. */
 export const CHANNELS = ["RAPID", "REGULAR", "STABLE", "EXTENDED"] as const;
@@ -100,13 +100,13 @@ export const gkeSchema = z.strictObject({
                  *
                  * @example 2026-12-20T00:00:00Z
                  */
-                from: instant,
+                from: asTime(instant),
                 /**
                  * End of the exclusion, in UTC.
                  *
                  * @example 2027-01-03T00:00:00Z
                  */
-                until: instant,
+                until: asTime(instant),
             }),
         )
         .max(MAX_EXCLUSIONS, `must be at most ${MAX_EXCLUSIONS}`)

@@ -3,6 +3,7 @@
 # binary log, so a new member has executed no transaction of its own.
 set -euo pipefail
 source "${BASH_SOURCE%/*}/sql.sh"
+source "${BASH_SOURCE%/*}/accounts.sh"
 source "${BASH_SOURCE%/*}/disk.sh"
 
 readonly DISK=/var/lib/mysql DATA=/var/lib/mysql/data NEW=/var/lib/mysql/data.new OWNER=/var/lib/mysql/quorum-member
@@ -46,21 +47,7 @@ without_passwords() { sed "s/ near '.*//"; }
 rm -rf "$NEW"
 mkdir -m 0750 "$NEW"
 umask 077
-cat >/tmp/accounts.sql <<SQL
-SET sql_log_bin=0;
-ALTER USER root@localhost IDENTIFIED BY '$(secret root-password)';
-CREATE USER quorum@'%' IDENTIFIED BY '$(secret admin-password)' REQUIRE SSL;
-GRANT ALL ON *.* TO quorum@'%' WITH GRANT OPTION;
-CREATE USER replication@'%' IDENTIFIED BY '$(secret replication-password)' REQUIRE SSL;
-GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN, GROUP_REPLICATION_STREAM ON *.* TO replication@'%';
-CREATE USER clone@'%' IDENTIFIED BY '$(secret clone-password)' REQUIRE SSL;
-GRANT BACKUP_ADMIN, CONNECTION_ADMIN, REPLICATION CLIENT ON *.* TO clone@'%';
-GRANT SELECT ON performance_schema.* TO clone@'%';
-SQL
-# Loads the named time zones, as the vendor's entry point does. An image may have none.
-if command -v mysql_tzinfo_to_sql >/dev/null && [[ -d /usr/share/zoneinfo ]]; then
-  { echo 'USE mysql; SET autocommit=0;'; mysql_tzinfo_to_sql /usr/share/zoneinfo 2>/dev/null; echo 'COMMIT;'; } >>/tmp/accounts.sql
-fi
+first_statements >/tmp/accounts.sql
 # lower_case_table_names is fixed at initialisation: a server does not start with another value.
 names=$(sed -n 's/^lower_case_table_names = "\(.*\)"$/--lower-case-table-names=\1/p' /quorum/configuration/settings.cnf 2>/dev/null || true)
 mysqld --no-defaults --initialize-insecure ${names:+"$names"} --datadir="$NEW" --init-file=/tmp/accounts.sql --log-error-verbosity=1 \

@@ -16,7 +16,8 @@ source "${BASH_SOURCE%/*}/pooler.sh"
 source "${BASH_SOURCE%/*}/settings.sh"
 
 # From the plan, in addition to what the procedure needs: PRIMARY (the preferred leader), SETTINGS (Patroni's, as JSON), TUNED (those of
-# quorum:settings, as JSON), MEMORY (a member's, in MB), GIVEN_UP (members that are lost for good, comma separated).
+# quorum:settings, as JSON), MEMORY (a member's, in MB), GIVEN_UP (members that are lost for good, comma separated), ORIGIN (set
+# when a job has filled the first disk; that job refuses a disk with other data).
 : "${PRIMARY:?}" "${QUORUM_DATABASE:?}" "${SETTINGS:?}"
 
 # Time for an election by Patroni: its lock lasts 20 s, and a member that comes back replays its log first.
@@ -61,7 +62,9 @@ any_member_answers() {
 verb_form_on() {
   await "$1 did not form the cluster" leads_or_has_data "$1"
   identity=$(found_on "$1")
-  if [[ -n $identity ]]; then
+  if [[ -n $identity && -n ${ORIGIN:-} ]]; then
+    log "$1 has the data of quorum:origin"
+  elif [[ -n $identity ]]; then
     refuse_unless_adopted "$1" "$identity"
   else
     await "$1 does not say which database it has" says_identity "$1"

@@ -8,6 +8,7 @@ input is no JSON: then no member has answered.
 """
 
 import json
+import re
 import sys
 
 
@@ -35,8 +36,9 @@ def waits_for_restart(member):
 
 
 def followers(leader):
-    """Names of the members that replicate from this leader."""
-    return [member_of(each["application_name"]) for each in leader.get("replication") or []]
+    """Names of the members that replicate from this leader. Backups and other clients replicate too, under other names."""
+    names = [each["application_name"] for each in leader.get("replication") or []]
+    return [member_of(name) for name in names if re.search(r"-\d+-0$", name)]
 
 
 def members(answers):

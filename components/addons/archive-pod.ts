@@ -1,0 +1,257 @@
+// The pods that back up and restore. Each has the program (engines/archive) in one container, and the database's own tools in another. Only
+// the program may read Secrets, so the keys of the object store are in no container of the database's image.
+
+import * as k8s from "@pulumi/kubernetes";
+import type * as pulumi from "@pulumi/pulumi";
+import { parseQuantity, MIB } from "../specification/quantity";
+import { ARCHIVE_FILE, runnerScript } from "../engines/archive/bundle";
+import { objectsOf } from "../engines/archive/cluster";
+import { partBytes } from "../engines/archive/store";
+import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../engines/archive/task";
+import type { AccessRule, ContainerPlan } from "../engines/engine";
+import { resources } from "../engines/requests";
+import { type Account, registerRole } from "../objects/account";
+import type { Cluster } from "../objects/cluster";
+import { planHash } from "../objects/job";
+import {
+    container,
+    LAST_WORDS,
+    LOST_NODE,
+    placement,
+    podMetadata,
+    podSecurity,
+    volumes,
+} from "../objects/pod";
+
+type Container = k8s.types.input.core.v1.Container;
+type PodSpec = k8s.types.input.core.v1.PodSpec;
+
+/** The name of the program's container. */
+const PROGRAM = "archive";
+const PROGRAM_REQUESTS = { cpu: "10m", memory: "96Mi" };
+/** The memory limit of Node.js and rclone together, without the parts of an upload. */
+const PROGRAM_MEMORY = 512 * MIB;
+
+/** The time limit of a job, in seconds. */
+export const LONGEST_SECONDS = 24 * 3600;
+
+/** The command line of the program. */
+const programCommand = (role: Role) => ["node", `${FOLDERS.program}/${ARCHIVE_FILE}`, role];
+
+/** The command line by which a person asks the program in a Deployment. */
+export const askingCommand = (
+    { namespace }: Pick<Reference, "namespace">,
+    deployment: string,
+    role: Role,
+): string =>
+    `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- ${programCommand(role).join(" ")}`;
+
+/** What the pods of the add-on, or of the origin, have in common. */
+export interface Crew {
+    readonly cluster: Cluster;
+    /** Value of the label `app.kubernetes.io/component`. */
+    readonly component: string;
+    readonly task: Omit<Task, "cluster">;
+    readonly account: Account;
+    /** The UID of the cluster record. */
+    readonly record: pulumi.Input<string>;
+    readonly program: Program;
+}
+
+interface Program {
+    readonly configMap: k8s.core.v1.ConfigMap;
+    readonly checksum: string;
+}
+
+export function registerProgram(cluster: Cluster, component: string): Program {
+    const name = `${cluster.spec.name}-${component}-program`;
+    const data = { [ARCHIVE_FILE]: cluster.engine.backup!.program(), "runner.sh": runnerScript() };
+    const metadata = cluster.metadata(name, component);
+    return {
+        configMap: new k8s.core.v1.ConfigMap(
+            cluster.named(name),
+            { metadata, data },
+            cluster.options,
+        ),
+        checksum: planHash(data),
+    };
+}
+
+const reading = (resource: string, names: readonly string[], apiGroup = ""): AccessRule => ({
+    apiGroup,
+    resource,
+    names,
+    verbs: ["get"],
+});
+
+/** What a pod reads to connect to a cluster (engines/archive/cluster.ts). */
+export function clientAccess(cluster: Pick<Reference, "name">): AccessRule[] {
+    const { credentials, certificates, reached, record } = objectsOf(cluster);
+    return [
+        reading("secrets", [credentials]),
+        reading("configmaps", [certificates, reached]),
+        reading("endpointslices", [record], "discovery.k8s.io"),
+    ];
+}
+
+/** Gives the crew's account rights in a namespace that may be another one than the cluster's. */
+export function registerGuest(
+    { cluster, component, account }: Pick<Crew, "cluster" | "component" | "account">,
+    namespace: string,
+    rules: (role: string) => readonly AccessRule[],
+): pulumi.Resource {
+    const own = `${cluster.spec.name}-${component}`;
+    const name = guestRole({ namespace: cluster.spec.namespace, name: own });
+    const metadata = { ...cluster.metadata(name, component), namespace };
+    return registerRole(cluster, `${own}-guest`, metadata, account, rules(name));
+}
+
+/** Lets the crew's account read a Secret of the user. */
+export const registerSecretAccess = (
+    crew: Pick<Crew, "cluster" | "component" | "account">,
+    secret: Reference | undefined,
+): pulumi.Resource[] =>
+    secret
+        ? [registerGuest(crew, secret.namespace, () => [reading("secrets", [secret.name])])]
+        : [];
+
+export interface ArchivePod {
+    readonly role: Role;
+    /** The volume for data and logs. Left out for a pod that only reads the status. */
+    readonly work?: Omit<k8s.types.input.core.v1.Volume, "name">;
+    /** The folder of that volume that is mounted. Default: all of it. */
+    readonly subPath?: string;
+    /** Default: the pod runs anywhere, and is not restarted. */
+    readonly spec?: Partial<PodSpec>;
+}
+
+export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1.PodTemplateSpec {
+    const { cluster, component, account, program, task } = crew;
+    const { engine, spec } = cluster;
+    const { own, tools } = plansOf(cluster, pod.role);
+    const shared = [
+        { name: "program", mountPath: FOLDERS.program, readOnly: true },
+        ...(pod.work ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }] : []),
+    ];
+    const rclone = { name: "rclone", mountPath: FOLDERS.rclone };
+    const usesStore = pod.work !== undefined && (task.backup ?? task.origin?.from === "archive");
+    const limit = PROGRAM_MEMORY + 3 * partBytes(parseQuantity(spec.storage.size));
+    const main = mounting(container(cluster, own), [...shared, rclone]);
+    return {
+        metadata: podMetadata(
+            { ...cluster.labels(component), "quorum.dev/task": pod.role },
+            {
+                "quorum.dev/checksum": program.checksum,
+                "kubectl.kubernetes.io/default-container": PROGRAM,
+            },
+        ),
+        spec: {
+            restartPolicy: "Never",
+            serviceAccountName: account.name,
+            automountServiceAccountToken: false,
+            enableServiceLinks: false,
+            ...placement(spec, { tolerations: LOST_NODE }),
+            securityContext: podSecurity(engine.user),
+            initContainers: [
+                ...(usesStore
+                    ? [mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone])]
+                    : []),
+                ...(pod.work ? [toolsContainer(cluster, tools, shared)] : []),
+            ],
+            containers: [
+                {
+                    ...main,
+                    ...LAST_WORDS,
+                    resources: resources(spec, PROGRAM_REQUESTS, `${Math.ceil(limit / MIB)}Mi`),
+                    env: [...(main.env as []), ...environmentOf(crew)],
+                },
+            ],
+            volumes: [
+                ...volumes(cluster, [own, tools]),
+                { name: "program", configMap: { name: program.configMap.metadata.name } },
+                { name: "rclone", emptyDir: {} },
+                ...(pod.work ? [{ name: "work", ...pod.work }] : []),
+            ],
+            ...pod.spec,
+        },
+    };
+}
+
+/** The official image of Node.js has no certificates of public CAs, so they come along. */
+const LAY_RCLONE: ContainerPlan = {
+    name: "rclone",
+    command: [
+        "sh",
+        "-c",
+        `cp "$(command -v rclone)" /etc/ssl/certs/ca-certificates.crt ${FOLDERS.rclone}`,
+    ],
+};
+
+function plansOf(
+    { engine, facts, spec }: Cluster,
+    role: Role,
+): Record<"own" | "tools", ContainerPlan> {
+    const tools = engine.backup!.tools(facts);
+    const scratch = { run: FOLDERS.run };
+    return {
+        own: {
+            name: PROGRAM,
+            image: spec.agentImage,
+            command: programCommand(role),
+            env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
+            api: true,
+            scratch,
+        },
+        tools: {
+            ...tools,
+            name: engine.container,
+            command: ["bash", `${FOLDERS.program}/runner.sh`],
+            env: { ...tools.env, HOME: FOLDERS.run, TMPDIR: FOLDERS.run },
+            scratch,
+        },
+    };
+}
+
+/** A sidecar: it ends with the program. A large transaction, or the user's query, may need as much memory as on a member. */
+const toolsContainer = (
+    cluster: Cluster,
+    plan: ContainerPlan,
+    mounts: readonly k8s.types.input.core.v1.VolumeMount[],
+): Container => ({
+    ...mounting(container(cluster, plan), mounts),
+    restartPolicy: "Always",
+    resources: resources(
+        cluster.spec,
+        cluster.engine.backup!.requests,
+        cluster.spec.resources.memory,
+    ),
+});
+
+const mounting = (
+    plain: Container,
+    mounts: readonly k8s.types.input.core.v1.VolumeMount[],
+): Container => ({
+    ...plain,
+    volumeMounts: [...(plain.volumeMounts as []), ...mounts],
+});
+
+function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
+    const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
+    const fixed = engine.choices.settings?.permanent ?? {};
+    const permanent = Object.fromEntries(Object.entries(settings).filter(([key]) => key in fixed));
+    const cluster = {
+        name,
+        namespace,
+        clusterDomain,
+        engine: engine.name,
+        version,
+        database,
+        permanent,
+    };
+    // Kubernetes would expand what follows a `$`.
+    const text = JSON.stringify({ cluster, ...task } satisfies Task).replaceAll("$", "\\u0024");
+    return [
+        { name: "QUORUM_TASK", value: text },
+        { name: "QUORUM_ARCHIVE", value: record },
+    ];
+}

@@ -1,0 +1,95 @@
+// The objects around the pods of archive-pod.ts, which the add-on backup and the origin both have.
+
+import * as k8s from "@pulumi/kubernetes";
+import type { AccessRule } from "../engines/engine";
+import type { Connection } from "../running/connection";
+import { progressHooks } from "../running/progress";
+import type { Cluster, Metadata } from "../objects/cluster";
+import { REPLACED_WHEN_FAILED } from "../objects/pod";
+import { type ArchivePod, archivePod, type Crew, LONGEST_SECONDS } from "./archive-pod";
+
+/** Registers a job that `pulumi up` waits for. Its log is shown meanwhile. */
+export function registerArchiveJob(
+    crew: Crew,
+    name: string,
+    pod: ArchivePod,
+    connection: Connection | undefined,
+): k8s.batch.v1.Job {
+    const { cluster, component } = crew;
+    const { namespace } = cluster.spec;
+    const labels = cluster.labels(component);
+    const hooks =
+        connection &&
+        progressHooks({
+            connection,
+            namespace,
+            labels: { ...labels, "quorum.dev/task": pod.role },
+            placeOf: () => cluster.parent,
+            keepsLastLine: true,
+        });
+    return new k8s.batch.v1.Job(
+        cluster.named(name),
+        {
+            metadata: { namespace, labels, annotations: REPLACED_WHEN_FAILED },
+            spec: {
+                backoffLimit: 0,
+                activeDeadlineSeconds: LONGEST_SECONDS,
+                template: archivePod(crew, pod),
+            },
+        },
+        {
+            ...cluster.options,
+            // The job of a killed update may still run, and two of them must not write to one disk.
+            deleteBeforeReplace: true,
+            customTimeouts: { create: `${LONGEST_SECONDS}s` },
+            ...(hooks && { hooks }),
+        },
+    );
+}
+
+export function registerDeployment(crew: Crew, name: string, replicas: number, pod: ArchivePod) {
+    const { cluster, component } = crew;
+    const matchLabels = {
+        "app.kubernetes.io/instance": cluster.spec.name,
+        "quorum.dev/task": pod.role,
+    };
+    return new k8s.apps.v1.Deployment(
+        cluster.named(name),
+        {
+            metadata: {
+                ...cluster.metadata(name, component),
+                // The receiver, or a person, may have become the owner of `replicas`.
+                annotations: {
+                    "pulumi.com/patchForce": "true",
+                    ...(replicas === 0 && { "pulumi.com/skipAwait": "true" }),
+                },
+            },
+            spec: {
+                replicas,
+                revisionHistoryLimit: 1,
+                strategy: {
+                    type: "RollingUpdate",
+                    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
+                },
+                selector: { matchLabels },
+                template: archivePod(crew, { ...pod, spec: { restartPolicy: "Always" } }),
+            },
+        },
+        cluster.options,
+    );
+}
+
+/** Registers the ConfigMap into which pods write their status. */
+export function registerStatus(cluster: Cluster, metadata: Metadata) {
+    const options = { ...cluster.options, ignoreChanges: ["data"] };
+    const access: AccessRule = {
+        apiGroup: "",
+        resource: "configmaps",
+        names: [metadata.name],
+        verbs: ["get", "patch"],
+    };
+    return {
+        resource: new k8s.core.v1.ConfigMap(cluster.named(metadata.name), { metadata }, options),
+        access,
+    };
+}

@@ -1,0 +1,176 @@
+// The add-on backup: a receiver that archives the log, and jobs that take bases, verify the archive and raise alarms. Members keep their
+// pods. engines/archive has the program that all of them run.
+
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { periodOf, storeOf } from "../plan/backup";
+import { objectNames } from "../plan/names";
+import { runNow } from "../engines/archive/status";
+import { backupNames, urlOf } from "../engines/archive/task";
+import { registerAccount } from "../objects/account";
+import type { Cluster } from "../objects/cluster";
+import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
+import {
+    type ArchivePod,
+    archivePod,
+    askingCommand,
+    clientAccess,
+    type Crew,
+    LONGEST_SECONDS,
+    registerProgram,
+    registerSecretAccess,
+} from "./archive-pod";
+import type { Served } from "./instances";
+
+const COMPONENT = "backup";
+
+/** When the alarms are checked. A failed check is a failed Job, which every monitoring of Kubernetes sees. */
+const CHECK_SCHEDULE = "*/10 * * * *";
+/** How long a failed job stays, in seconds. Its scratch disk stays as long. */
+const FAILED_SECONDS = 24 * 3600;
+/** How late a job may start, in seconds. Without a limit, a CronJob that has missed 100 runs starts no more. */
+const LATE_SECONDS = 3600;
+
+/** The outputs of the add-on backup. */
+export interface BackupOutput {
+    /** The value of `origin.archive` for a cluster that starts from this one's archive: `CLUSTER/UID`. */
+    archive: pulumi.Output<string>;
+    /** Where the archive is: `s3://BUCKET/PREFIX/CLUSTER/UID`. */
+    url: pulumi.Output<string>;
+}
+
+/** The add-on backup in Pulumi's tree. */
+export class Backup extends pulumi.ComponentResource {
+    /** The outputs are known once the archive can be restored. */
+    public readonly output: BackupOutput;
+
+    public constructor(cluster: Cluster, running: Served) {
+        const name = `${cluster.spec.name}-${COMPONENT}`;
+        super("quorum:index:Backup", cluster.named(name), {}, { parent: cluster.parent });
+        this.output = registerBackup(cluster.below(this), running);
+        this.registerOutputs();
+    }
+}
+
+function registerBackup(cluster: Cluster, { database, record, connection }: Served): BackupOutput {
+    const { spec } = cluster;
+    const settings = spec.backup!;
+    const names = backupNames(spec.name);
+    const crew = registerCrew(cluster, { database, record });
+    const work = scratchOf(cluster);
+    // The receiver needs no right to create a job for a base out of turn: it scales this Deployment, and nothing else.
+    const extra = registerDeployment(crew, names.extraBase, 0, { role: "extra-base", work });
+    const receiving = { ...crew, cluster: crew.cluster.after([extra]) };
+    const receiver = registerDeployment(receiving, names.receiver, 1, {
+        role: "receive",
+        work: { emptyDir: {} },
+    });
+    const waiting = { ...crew, cluster: crew.cluster.after([receiver]) };
+    const first = registerArchiveJob(
+        waiting,
+        `${names.check}-first`,
+        { role: "first-check" },
+        connection,
+    );
+    const scheduled = { ...crew, cluster: crew.cluster.after([first]) };
+    registerSchedule(scheduled, names.base, settings.schedule, { role: "base", work });
+    registerSchedule(scheduled, names.verification, settings.verify.schedule, {
+        role: "verify",
+        work,
+    });
+    registerSchedule(scheduled, names.check, CHECK_SCHEDULE, { role: "check" });
+    const archive = pulumi.all([record, first.id]).apply(([uid]) => `${spec.name}/${uid}`);
+    return { archive, url: archive.apply((path) => urlOf(storeOf(spec, settings.store), path)) };
+}
+
+function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "connection">): Crew {
+    const { spec } = cluster;
+    const { schedule, keepDays, verify } = spec.backup!;
+    const names = backupNames(spec.name);
+    const store = storeOf(spec, spec.backup!.store);
+    const metadata = cluster.metadata(names.status, COMPONENT);
+    const status = registerStatus(cluster, metadata);
+    const account = registerAccount(cluster, metadata, [
+        ...clientAccess(spec),
+        status.access,
+        {
+            apiGroup: "apps",
+            resource: "deployments/scale",
+            names: [names.extraBase],
+            verbs: ["patch"],
+        },
+    ]);
+    const access = registerSecretAccess({ cluster, component: COMPONENT, account }, store.secret);
+    const periods = { base: periodOf(schedule)!, verification: periodOf(verify.schedule)! };
+    return {
+        cluster: cluster.after([...database, status.resource, ...account.dependencies, ...access]),
+        component: COMPONENT,
+        task: { backup: { store, keepDays, periods, query: verify.query } },
+        account,
+        record,
+        program: registerProgram(cluster, COMPONENT),
+    };
+}
+
+/** The disk of a base or a verification. Kubernetes creates it with the pod, and deletes it with the pod. */
+function scratchOf({ spec, surroundings }: Cluster): NonNullable<ArchivePod["work"]> {
+    const { storage } = spec;
+    const members =
+        storage.provisioner === undefined
+            ? storage.className && surroundings.given(storage.className)
+            : objectNames(spec).storageClass;
+    const { size = storage.size, className = members } = spec.backup!.scratch ?? {};
+    if (storage.driver === "local" && className === undefined)
+        return { emptyDir: { sizeLimit: size } };
+    const claim = {
+        accessModes: ["ReadWriteOnce"],
+        storageClassName: className,
+        resources: { requests: { storage: size } },
+    };
+    return { ephemeral: { volumeClaimTemplate: { spec: claim } } };
+}
+
+function registerSchedule(crew: Crew, name: string, schedule: string, pod: ArchivePod): void {
+    const { cluster } = crew;
+    const metadata = cluster.metadata(name, COMPONENT);
+    new k8s.batch.v1.CronJob(
+        cluster.named(name),
+        {
+            metadata,
+            spec: {
+                schedule,
+                timeZone: "Etc/UTC",
+                concurrencyPolicy: "Forbid",
+                startingDeadlineSeconds: LATE_SECONDS,
+                // The status has the result. A finished pod would keep its scratch disk.
+                successfulJobsHistoryLimit: 0,
+                failedJobsHistoryLimit: 1,
+                jobTemplate: {
+                    metadata: { labels: metadata.labels },
+                    spec: {
+                        // A base fails when its donor restarts. Another verification would restore another time, and hide the failure.
+                        backoffLimit: pod.role === "base" ? 2 : 0,
+                        activeDeadlineSeconds: pod.work ? LONGEST_SECONDS : LATE_SECONDS,
+                        ttlSecondsAfterFinished: FAILED_SECONDS,
+                        template: archivePod(crew, pod),
+                    },
+                },
+            },
+        },
+        cluster.options,
+    );
+}
+
+/** The commands of a cluster with those of the add-on. The status of the members is followed by that of the archive. */
+export function withBackupCommands({ spec }: Cluster, commands: Record<string, string>) {
+    if (!spec.backup) return commands;
+    const names = backupNames(spec.name);
+    const backup = askingCommand(spec, names.receiver, "report");
+    return {
+        ...commands,
+        status: `${commands["status"]!} && echo && ${backup}`,
+        backup,
+        backupNow: runNow(spec, names.base),
+        verifyNow: runNow(spec, names.verification),
+    };
+}

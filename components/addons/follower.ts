@@ -1,0 +1,64 @@
+// With `origin.server`: the follower, which keeps the cluster replicating from that server until the cutover (engines/archive/follower.ts).
+
+import * as pulumi from "@pulumi/pulumi";
+import { originOf } from "../plan/backup";
+import type { ServerOrigin } from "../engines/archive/task";
+import { registerAccount } from "../objects/account";
+import type { Cluster } from "../objects/cluster";
+import { askingCommand, clientAccess, registerProgram, registerSecretAccess } from "./archive-pod";
+import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
+import type { Served } from "./instances";
+
+const COMPONENT = "follower";
+
+/** Registers the follower, if the cluster's origin is a server. */
+export function registerFollower(cluster: Cluster, served: Served): void {
+    const origin = originOf(cluster.spec);
+    if (origin?.from === "server") new Follower(cluster, origin, served);
+}
+
+class Follower extends pulumi.ComponentResource {
+    public constructor(
+        parent: Cluster,
+        origin: ServerOrigin,
+        { database, record, connection }: Served,
+    ) {
+        const name = `${parent.spec.name}-${COMPONENT}`;
+        super("quorum:index:Follower", parent.named(name), {}, { parent: parent.parent });
+        const cluster = parent.below(this);
+        const metadata = cluster.metadata(name, COMPONENT);
+        const status = registerStatus(cluster, metadata);
+        const account = registerAccount(cluster, metadata, [
+            ...clientAccess(cluster.spec),
+            status.access,
+        ]);
+        const guest = { cluster, component: COMPONENT, account };
+        const access = registerSecretAccess(guest, origin.secret);
+        const crew = {
+            ...guest,
+            cluster: cluster.after([
+                ...database,
+                status.resource,
+                ...account.dependencies,
+                ...access,
+            ]),
+            task: { origin },
+            record,
+            program: registerProgram(cluster, COMPONENT),
+        };
+        const follower = registerDeployment(crew, name, 1, {
+            role: "follow",
+            work: { emptyDir: {} },
+        });
+        const waiting = { ...crew, cluster: crew.cluster.after([follower]) };
+        registerArchiveJob(waiting, `${name}-check`, { role: "await-follower" }, connection);
+        this.registerOutputs();
+    }
+}
+
+/** The commands of a cluster, with the one that prints the lag. The status of the members is followed by it. */
+export function withFollowerCommand({ spec }: Cluster, commands: Record<string, string>) {
+    if (!spec.origin?.server) return commands;
+    const origin = askingCommand(spec, `${spec.name}-${COMPONENT}`, "following");
+    return { ...commands, status: `${commands["status"]!} && echo && ${origin}`, origin };
+}

@@ -1,0 +1,72 @@
+// A running database cluster, as its clients see it: addresses, passwords, and the CA. It is this pod's own cluster, or the origin of a copy.
+
+import { read, readSecret } from "./kubernetes";
+import type { Reference } from "./task";
+
+/** The objects that are read, by their kinds. plan/names.ts has the same names. */
+export const objectsOf = ({ name }: Pick<Reference, "name">) => ({
+    credentials: `${name}-credentials`,
+    certificates: `${name}-certificates`,
+    reached: `${name}-reached`,
+    record: `${name}-write`,
+});
+
+/** The parts of a cluster's specification that are used here. */
+export interface Specification {
+    readonly engine: string;
+    readonly version: string;
+    readonly database: string;
+    readonly layout: string;
+    readonly names: { readonly domain?: string };
+    readonly settings?: Readonly<Record<string, string>>;
+}
+
+export class Cluster {
+    private readonly domain: string;
+
+    public constructor(
+        private readonly reference: Reference,
+        clusterDomain: string,
+    ) {
+        this.domain = `${reference.namespace}.svc.${clusterDomain}`;
+    }
+
+    /** The host of the Service for writes. */
+    public get writeHost(): string {
+        return `${this.reference.name}.${this.domain}`;
+    }
+
+    /** The annotations of the cluster record (shared/record.sh). */
+    public async record(name: "members" | "cluster-id" | "forming"): Promise<string> {
+        const { metadata } = await read("endpointslices", this.object("record"));
+        return metadata.annotations?.[`quorum.dev/${name}`] ?? "";
+    }
+
+    /** The specification that the last update has reached. */
+    public async specification(): Promise<Specification> {
+        const { data } = await read("configmaps", this.object("reached"));
+        return JSON.parse(data!["specification.json"]!) as Specification;
+    }
+
+    public async memberHosts(): Promise<string[]> {
+        const { layout, names } = await this.specification();
+        const domain = layout === "cluster-per-zone" ? names.domain! : this.domain;
+        const members = (await this.record("members")).split(",").filter(Boolean);
+        return members.map((member) => `${member}.${domain}`);
+    }
+
+    /** Returns the passwords that the servers have now, by account: `admin`, `app` (objects/credentials.ts). */
+    public async passwords(): Promise<(account: string) => string> {
+        const secret = await readSecret(this.object("credentials"));
+        return (account) => secret[`servers.${account}-password`] ?? secret[`${account}-password`]!;
+    }
+
+    /** The certificate of the members' CA. */
+    public async authority(): Promise<string> {
+        return (await read("configmaps", this.object("certificates"))).data!["ca.crt"]!;
+    }
+
+    private object(kind: keyof ReturnType<typeof objectsOf>): Reference {
+        return { namespace: this.reference.namespace, name: objectsOf(this.reference)[kind] };
+    }
+}

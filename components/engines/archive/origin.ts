@@ -1,0 +1,150 @@
+// The origin job: it fills the disk of the member that forms a new cluster. The membership job and the other members go on from there.
+
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { Archive } from "./archive";
+import { findDonor } from "./base";
+import { formatRange, rangesOf, wayTo } from "./catalogue";
+import { Cluster } from "./cluster";
+import type { Opened } from "./database";
+import { send } from "./kubernetes";
+import { log, Refused } from "./log";
+import type { Pod } from "./pod";
+import { restore, restoredIn } from "./restore";
+import { sourceOf } from "./source";
+import { Store } from "./store";
+import { type DataKind, FOLDERS, guestRole, type OriginTask, type Reference } from "./task";
+import { formatDuration, formatTime, now, parseTime } from "./time";
+
+/** This file says where the data on the disk came from. */
+const MARK = `${FOLDERS.work}/quorum-origin`;
+
+export async function fillDisk(pod: Pod): Promise<void> {
+    const { task, cluster, database } = pod;
+    const [origin, start] = [task.origin!, now()];
+    const target = `${FOLDERS.work}/${database.dataFolder}`;
+    const mark = JSON.stringify([
+        process.env["QUORUM_ARCHIVE"],
+        { ...origin, cutover: undefined, memberIds: undefined },
+    ]);
+    const isFilled = existsSync(target) && existsSync(MARK) && readFileSync(MARK, "utf8") === mark;
+    if (isFilled || (await cluster.record("cluster-id")) !== "") {
+        log("the cluster has its data already");
+    } else if (existsSync(target) || (await cluster.record("forming")) !== "") {
+        throw new Refused(
+            "the first member's disk has other data already, and it is never overwritten. Remove this stack with its disks, or choose " +
+                "another quorum:name",
+        );
+    } else {
+        const server = await openOrigin(pod, origin);
+        await server.renew(await cluster.passwords());
+        await server.stop();
+        writeFileSync(MARK, mark);
+        // The data appears only when all of it is on the disk. After an interruption the job begins again.
+        execFileSync("sync", ["--file-system", MARK]);
+        renameSync(restoredIn(pod), target);
+        execFileSync("sync", ["--file-system", MARK]);
+        log(`the first member has its data, after ${formatDuration(now() - start)}`);
+    }
+    rmSync(pod.folder, { recursive: true });
+    if (origin.from === "cluster") await giveUpAccess(task.cluster, origin.cluster);
+}
+
+async function openOrigin(pod: Pod, origin: OriginTask): Promise<Opened> {
+    switch (origin.from) {
+        case "archive":
+            return fromArchive(pod, origin);
+        case "cluster":
+            return fromCluster(pod, origin.cluster);
+        case "server":
+            return pod.database.migration.copy(
+                await sourceOf(pod.task),
+                restoredIn(pod),
+                await pod.cluster.passwords(),
+            );
+    }
+}
+
+/** Refuses data that this cluster's members could not serve, with all reasons. */
+function refuseOtherKind({ task, database }: Pod, what: string, found: DataKind): void {
+    const own = task.cluster;
+    if (found.engine !== own.engine) {
+        throw new Refused(`${what} has data of ${found.engine}: set quorum:engine to that`);
+    }
+    const version = database.cannotOpen(found.version);
+    const reasons = [
+        ...(version === undefined ? [] : [`${version}: set quorum:version ${found.version}`]),
+        ...(found.database === own.database
+            ? []
+            : [`its application's database is ${found.database}: set quorum:database to that`]),
+        ...Object.entries(database.permanent).flatMap(([name, standard]) => {
+            const [theirs, ours] = [found, own].map((kind) => kind.permanent[name] ?? standard);
+            return theirs === ours ? [] : `it needs quorum:settings.${name} ${theirs!}`;
+        }),
+    ];
+    if (reasons.length > 0) throw new Refused(`${what} does not fit; ${reasons.join("; ")}`);
+}
+
+async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Opened> {
+    const { archive, catalogue } = await findArchive(origin);
+    const until = origin.time === undefined ? undefined : parseTime(origin.time);
+    const way = wayTo(catalogue, until);
+    if (!way) {
+        throw new Refused(
+            `${archive.store.url} does not reach ${origin.time!}. Choose a quorum:origin.time in ` +
+                `${rangesOf(catalogue).map(formatRange).join(" or ")}, or leave the key out for the newest`,
+        );
+    }
+    refuseOtherKind(pod, archive.store.url, way.base);
+    log(`restore ${archive.store.url} to ${formatTime(way.time)}`);
+    return restore(pod, archive, { ...way, until }, "quorum:storage.size");
+}
+
+/** A name without a UID is enough if only one archive of that name has a base. */
+async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
+    const [name, uid] = wanted.split("/") as [string, string?];
+    const ofName = new Store(store, name);
+    const found = [];
+    for (const each of uid === undefined ? await ofName.folders() : [uid]) {
+        const archive = new Archive(new Store(store, `${name}/${each}`));
+        const catalogue = await archive.catalogue();
+        if (catalogue.bases.length > 0) found.push({ id: `${name}/${each}`, archive, catalogue });
+    }
+    if (found.length === 1) return found[0]!;
+    const described = found.map(
+        ({ id, catalogue }) => `${id} (${rangesOf(catalogue).map(formatRange).join(", ")})`,
+    );
+    throw new Refused(
+        found.length === 0
+            ? `${new Store(store, wanted).url} has no base: check quorum:origin.archive and the store's bucket and prefix`
+            : `${ofName.url} has several archives. Set quorum:origin.archive to one of them: ${described.join("; ")}`,
+    );
+}
+
+async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
+    const { database, task } = pod;
+    const what = `cluster ${reference.namespace}/${reference.name}`;
+    const source = new Cluster(reference, task.cluster.clusterDomain);
+    const specification = await source.specification();
+    refuseOtherKind(pod, what, { ...specification, permanent: specification.settings ?? {} });
+    const { position } = await database.mark(source, source.writeHost);
+    const { replica, primary, isAlone } = await findDonor(pod, source, position);
+    const donor = replica ?? (isAlone ? primary : undefined);
+    if (donor === undefined) {
+        throw new Refused(
+            `no replica of ${what} has caught up, and its primary is spared: try again`,
+        );
+    }
+    log(
+        `copy the data of ${donor.split(".")[0]!}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
+    );
+    await database.copy(source, donor, restoredIn(pod));
+    return database.open(restoredIn(pod));
+}
+
+/** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */
+async function giveUpAccess(own: Reference, { namespace }: Reference): Promise<void> {
+    const name = guestRole({ namespace: own.namespace, name: `${own.name}-origin` });
+    // An earlier run may have deleted it, and with it the right to ask.
+    await send("DELETE", "rolebindings", { namespace, name }).catch(() => undefined);
+}

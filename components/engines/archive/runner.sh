@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# The database's container in a pod that backs up or restores. It runs the commands that the program in the other container asks for
+# (runner.ts). So the database's own tools do the work, and never see the keys of the object store.
+set -u
+cd "${QUORUM_RUN:-/quorum/run}" || exit
+PATH=${QUORUM_PROGRAMS:+$QUORUM_PROGRAMS:}$PATH
+trap 'exit 0' TERM INT
+
+rm -f requests
+mkfifo requests
+exec 3<>requests
+# By this value the program notices a restart of this container, which has ended all commands.
+date +%s%N >starting && mv starting started
+
+while read -r -u 3 id; do
+  (
+    mapfile -d '' command <"$id.command"
+    "${command[@]}" <"$id.in" >"$id.out" 2>"$id.err" 3>&- &
+    echo $! >"$id.pid"
+    wait $! 2>/dev/null
+    echo $? >"$id.ending" && mv "$id.ending" "$id.exit"
+  ) &
+done

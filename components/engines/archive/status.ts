@@ -1,0 +1,135 @@
+// The status of an archive, as the add-on's ConfigMap has it: a summary for people and for preview. The truth is in the store. Pure.
+
+import { formatBytes, formatRange, type Range } from "./catalogue";
+import { backupNames, type BackupTask, type Reference } from "./task";
+import { formatDuration, MINUTE, SECOND, secondBefore, type Time } from "./time";
+
+/** Something that went wrong. */
+export interface Trouble {
+    readonly since: Time;
+    readonly reason: string;
+}
+
+/** Each key of the ConfigMap has one writer, and names the URL of the archive that it is about. */
+export interface Status {
+    readonly receiver?: {
+        readonly archive: string;
+        /** When the receiver wrote this. */
+        readonly at: Time;
+        /** When the archive began. */
+        readonly began: Time;
+        readonly ranges: readonly Range[];
+        readonly isAnchored: boolean;
+        readonly bases: number;
+        readonly lastBase?: { readonly time: Time; readonly bytes: number } | undefined;
+        readonly bytes: number;
+        readonly failure?: Trouble | undefined;
+        readonly lastGap?: Trouble | undefined;
+    };
+    /** The last attempt to take a base. */
+    readonly base?: {
+        readonly archive: string;
+        readonly failure?: Trouble | undefined;
+        /** Why expired objects could not be deleted. */
+        readonly undeleted?: string | undefined;
+    };
+    /** The last verification. */
+    readonly verification?: {
+        readonly archive: string;
+        readonly at: Time;
+        readonly restoredTo?: Time | undefined;
+        readonly seconds: number;
+        readonly failure?: string | undefined;
+    };
+}
+
+/** Reads the ConfigMap's data. With `archive`, parts about another archive are left out. */
+export function readStatus(data: Readonly<Record<string, string>>, archive?: string): Status {
+    const parts = (["receiver", "base", "verification"] as const)
+        .filter((key) => key in data)
+        .map((key) => [key, JSON.parse(data[key]!) as { archive: string }] as const);
+    return Object.fromEntries(
+        parts.filter(([, part]) => archive === undefined || part.archive === archive),
+    );
+}
+
+/** The longest time without news from the receiver, and the oldest recovery point, that raise no alarm. A quiet archive grows every minute. */
+const PATIENCE = 3 * MINUTE;
+
+/** The command that runs one of the add-on's CronJobs now. */
+export const runNow = ({ namespace }: Reference, cronJob: string): string =>
+    `kubectl --namespace ${namespace} create job ${cronJob}-$(date +%s) --from=cronjob/${cronJob}`;
+
+interface Circumstances extends Pick<BackupTask, "periods"> {
+    readonly cluster: Reference;
+    readonly now: Time;
+}
+
+/** One sentence for each bound that is passed, with what to do. */
+export function alarmsOf(status: Status, { cluster, periods, now }: Circumstances): string[] {
+    const { receiver, base, verification } = status;
+    const names = backupNames(cluster.name);
+    const ago = (time: Time) => formatDuration(now - time);
+    const isOverdue = (time: Time, period: number) => now - time > 2 * period * SECOND + PATIENCE;
+    const look = (name: string) =>
+        `kubectl --namespace ${cluster.namespace} describe pods --selector quorum.dev/task=${name}`;
+    if (!receiver || now - receiver.at > PATIENCE) {
+        const since = receiver ? `for ${ago(receiver.at)}` : "yet";
+        return [`The receiver has not reported ${since}: look at it with ${look("receive")}`];
+    }
+    const { ranges, lastBase, failure, lastGap, isAnchored } = receiver;
+    const newest = ranges.at(-1)?.to;
+    const failed = base?.failure && base.failure.since > (lastBase?.time ?? 0) && base.failure;
+    const cause = failed ? ` (the last one failed: ${failed.reason})` : "";
+    const alarms = [
+        failure &&
+            now - failure.since > MINUTE / 2 &&
+            `The log has not been archived for ${ago(failure.since)}: ${failure.reason}. Correct that; the receiver continues by itself.`,
+        !failure &&
+            isAnchored &&
+            now - newest! > PATIENCE &&
+            `The archive is ${ago(newest!)} behind the database: give the receiver a faster way to the store, or more CPU.`,
+        !isAnchored &&
+            `${lastGap ? `The log has a gap, because ${lastGap.reason}` : "The log has no base yet"}. New writes are safe after the ` +
+                `next base, which is taken by itself${cause}: if it does not come, look at it with ${look("extra-base")}`,
+        isAnchored &&
+            (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
+            `The newest base is ${ago(lastBase!.time)} old${cause}: take one with ${runNow(cluster, names.base)}`,
+        base?.undeleted !== undefined &&
+            `Expired objects stay in the store: ${base.undeleted}. Allow the deletion, or raise quorum:backup.keepDays above the lock.`,
+        verification?.failure !== undefined &&
+            `The last verification failed: ${verification.failure}. Correct that, and repeat it with ${runNow(cluster, names.verification)}`,
+        isOverdue(verification?.at ?? receiver.began, periods.verification) &&
+            `No verification has run for ${ago(verification?.at ?? receiver.began)}: run one with ${runNow(cluster, names.verification)}`,
+    ];
+    return alarms.filter((alarm) => typeof alarm === "string");
+}
+
+/** The text of `commands.backup`. */
+export function reportOf(status: Status, circumstances: Circumstances): string {
+    const { receiver, verification } = status;
+    const when = (time: Time) =>
+        `${secondBefore(time)}, ${formatDuration(circumstances.now - time)} ago`;
+    const { ranges = [], lastBase, lastGap } = receiver ?? {};
+    const verified =
+        verification &&
+        (verification.failure === undefined
+            ? `restored to ${secondBefore(verification.restoredTo!)} and checked in ${verification.seconds} s`
+            : "FAILED");
+    const rows: (readonly [string, string | undefined])[] = [
+        ["Archive", receiver?.archive],
+        ["Newest reachable", ranges.length > 0 ? when(ranges.at(-1)!.to) : "nothing"],
+        ...ranges.map(
+            (range, at) => [at ? "  gap, then" : "Reachable", formatRange(range)] as const,
+        ),
+        ["Last gap", lastGap && `${when(lastGap.since)}: ${lastGap.reason}`],
+        ["Last base", lastBase ? `${when(lastBase.time)}, ${formatBytes(lastBase.bytes)}` : "none"],
+        ["Size", receiver && `${formatBytes(receiver.bytes)}; bases: ${receiver.bases}`],
+        ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
+    ];
+    return [
+        ...rows.flatMap(([name, value]) => (value === undefined ? [] : name.padEnd(19) + value)),
+        ...alarmsOf(status, circumstances).map((alarm) => `ALARM: ${alarm}`),
+        "",
+    ].join("\n");
+}

@@ -1,0 +1,107 @@
+// The task of a pod that backs up or restores: what the Pulumi program tells it, in the environment variable QUORUM_TASK.
+
+/** An object in Kubernetes. */
+export interface Reference {
+    readonly namespace: string;
+    readonly name: string;
+}
+
+/** A bucket of an object store. */
+export interface StoreSettings {
+    readonly bucket: string;
+    readonly prefix?: string | undefined;
+    readonly endpoint?: string | undefined;
+    readonly region?: string | undefined;
+    /** The Secret with the store's keys. Left out if the pod's identity has access. */
+    readonly secret?: Reference | undefined;
+}
+
+/** The properties of a database cluster that its data depends on. */
+export interface DataKind {
+    readonly engine: string;
+    readonly version: string;
+    readonly database: string;
+    /** The settings that are fixed when a server is initialised, without those that have their default. */
+    readonly permanent: Readonly<Record<string, string>>;
+}
+
+export interface BackupTask {
+    readonly store: StoreSettings;
+    readonly keepDays: number;
+    /** The longest time between two bases, and between two verifications, by their schedules. In seconds. */
+    readonly periods: { readonly base: number; readonly verification: number };
+    /** The user's query for verifications. */
+    readonly query?: string | undefined;
+}
+
+export interface ServerOrigin {
+    readonly from: "server";
+    readonly host: string;
+    readonly port: number;
+    readonly tls: "required" | "off";
+    readonly secret: Reference;
+    readonly cutover: boolean;
+    /** MySQL's server_id of each member. */
+    readonly memberIds: readonly number[];
+}
+
+export type OriginTask =
+    | ServerOrigin
+    | {
+          readonly from: "archive";
+          readonly store: StoreSettings;
+          readonly archive: string;
+          readonly time?: string | undefined;
+      }
+    | { readonly from: "cluster"; readonly cluster: Reference };
+
+export interface Task {
+    readonly cluster: Reference & DataKind & { readonly clusterDomain: string };
+    readonly backup?: BackupTask;
+    readonly origin?: OriginTask;
+}
+
+/** What a pod does. main.ts describes each. */
+export type Role =
+    | "receive"
+    | "base"
+    | "extra-base"
+    | "verify"
+    | "check"
+    | "first-check"
+    | "report"
+    | "origin"
+    | "follow"
+    | "await-follower"
+    | "following";
+
+/** The folders that both containers of a pod mount. */
+export const FOLDERS = {
+    /** The program and runner.sh. */
+    program: "/quorum/archive",
+    /** In memory: commands for the database's container, their output, sockets and passwords. */
+    run: "/quorum/run",
+    /** On a disk: data and logs. In the origin job it is the disk of the first member. */
+    work: "/quorum/work",
+    /** Only in the program's container: rclone and the certificates of public CAs. */
+    rclone: "/quorum/rclone",
+} as const;
+
+/** The names of the add-on's objects. */
+export const backupNames = (cluster: string) => ({
+    status: `${cluster}-backup`,
+    receiver: `${cluster}-backup-receiver`,
+    base: `${cluster}-backup-base`,
+    extraBase: `${cluster}-backup-extra-base`,
+    verification: `${cluster}-backup-verify`,
+    check: `${cluster}-backup-check`,
+});
+
+/** The name of the Role and the RoleBinding by which an account may read objects in another namespace. */
+export const guestRole = ({ namespace, name }: Reference): string => `${name}.${namespace}`;
+
+/** The URL of a path below a store's prefix, as messages and outputs show it. */
+export const urlOf = (
+    { bucket, prefix }: Pick<StoreSettings, "bucket" | "prefix">,
+    ...path: readonly string[]
+): string => `s3://${[bucket, ...(prefix ? [prefix] : []), ...path].join("/")}`;

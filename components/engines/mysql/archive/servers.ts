@@ -1,0 +1,163 @@
+// The client `mysql`, logins to the members, and private servers. Passwords are in files: none is ever an argument.
+
+import { randomBytes } from "node:crypto";
+import { existsSync, rmSync } from "node:fs";
+import type { Cluster } from "../../archive/cluster";
+import type { Process, Runner } from "../../archive/runner";
+import { type DataKind, FOLDERS } from "../../archive/task";
+import { waitFor } from "../../archive/wait";
+import { PRIVATE_ID } from "./relay";
+
+/** Runs statements, and resolves to the rows. Without `seconds` it waits as long as the server takes. */
+export type Sql = (statements: string, seconds?: number) => Promise<string[][]>;
+
+/** The time limit of a query that only reads variables, in seconds. */
+export const QUERY_SECONDS = 15;
+
+/** A number that orders release series: 804 for 8.4.3. */
+export const seriesOf = (version: string): number =>
+    version.split(".", 2).reduce((series, part) => series * 100 + parseInt(part), 0);
+
+export const quoted = (text: string): string => `'${text.replaceAll(/['\\]/g, "\\$&")}'`;
+export const named = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+
+/** Writes an option file for clients, and returns the option that names it. */
+export function optionFile(
+    runner: Runner,
+    name: string,
+    options: Readonly<Record<string, string | number>>,
+): string {
+    const lines = Object.entries(options).map(
+        ([key, value]) => `${key}="${`${value}`.replaceAll(/["\\]/g, "\\$&")}"\n`,
+    );
+    return `--defaults-file=${runner.file(`${name}.cnf`, `[client]\n${lines.join("")}`)}`;
+}
+
+export const clientOf =
+    (runner: Runner, login: string, ...options: readonly string[]): Sql =>
+    async (input, seconds) => {
+        const command = [
+            "mysql",
+            login,
+            "--batch",
+            "--raw",
+            "--skip-column-names",
+            "--connect-timeout=5",
+            "--default-character-set=utf8mb4",
+        ];
+        const output = await runner.run([...command, ...options], {
+            input,
+            ...(seconds && { seconds }),
+        });
+        return output
+            .split("\n")
+            .slice(0, -1)
+            .map((line) => line.split("\t"));
+    };
+
+/** Writes the certificate of a cluster's CA, and resolves to its path. */
+export const authorityOf = async (runner: Runner, cluster: Cluster): Promise<string> =>
+    runner.file("ca.crt", await cluster.authority());
+
+/** A client of a member's server, or of the one behind the Service for writes. */
+export async function memberAt(runner: Runner, cluster: Cluster, host: string): Promise<Sql> {
+    const password = (await cluster.passwords())("admin");
+    const verified = {
+        "ssl-mode": "VERIFY_IDENTITY",
+        "ssl-ca": await authorityOf(runner, cluster),
+    };
+    return clientOf(
+        runner,
+        optionFile(runner, "member", { host, user: "quorum", password, ...verified }),
+    );
+}
+
+/** Selects a set of GTIDs on one line. */
+export const gtids = (name: "executed" | "purged"): string =>
+    `REPLACE(@@global.gtid_${name}, '\\n', '')`;
+
+/** The account by which the program logs in to a private server. The data's own accounts have passwords that it does not know. */
+export const VISITOR = "quorum_visitor@localhost";
+
+/**
+ * The options of a private server. It writes no binary log, so its own statements get no GTID. It runs no scheduled event, and no
+ * replication that the original had. It may lose its last commits in a crash, because its work would begin again then.
+ */
+const PRIVATE = [
+    ...[
+        "--skip-networking",
+        "--mysqlx=OFF",
+        "--skip-log-bin",
+        "--skip-replica-start",
+        "--event-scheduler=OFF",
+    ],
+    ...[`--server-id=${PRIVATE_ID}`, "--gtid-mode=ON", "--enforce-gtid-consistency=ON"],
+    ...[
+        "--innodb-flush-log-at-trx-commit=0",
+        "--innodb-doublewrite=OFF",
+        "--innodb-buffer-pool-size=64M",
+    ],
+    ...["--innodb-log-buffer-size=16M", "--performance-schema=OFF", "--max-allowed-packet=1G"],
+    ...["--secure-file-priv=NULL", "--log-error-verbosity=1"],
+];
+
+export interface PrivateServer {
+    readonly sql: Sql;
+    /** The option by which clients log in. */
+    readonly login: string;
+    readonly process: Process;
+}
+
+export interface Workshop {
+    readonly runner: Runner;
+    readonly kind: DataKind;
+    /** A folder on a disk. */
+    readonly folder: string;
+}
+
+/** Starts a private server. A data directory that does not exist is initialised. */
+export async function startServer(
+    { runner, kind, folder }: Workshop,
+    data: string,
+    options: readonly string[] = [],
+): Promise<PrivateServer> {
+    const own = [
+        ...["mysqld", "--no-defaults", `--datadir=${data}`, `--tmpdir=${folder}`],
+        ...Object.entries(kind.permanent).map(([name, value]) => `--${name}=${value}`),
+    ];
+    if (!existsSync(data)) await runner.run([...own, "--initialize-insecure", ...PRIVATE]);
+    const [socket, pid] = [`${FOLDERS.run}/mysqld.sock`, `${FOLDERS.run}/mysqld.pid`];
+    for (const file of [socket, `${socket}.lock`, pid]) rmSync(file, { force: true });
+    const password = `${randomBytes(16).toString("hex")}-Aa1`;
+    const visit = [
+        `DROP USER IF EXISTS ${VISITOR};`,
+        `CREATE USER ${VISITOR} IDENTIFIED BY '${password}';`,
+        `GRANT ALL ON *.* TO ${VISITOR} WITH GRANT OPTION;\n`,
+    ];
+    const files = [
+        `--socket=${socket}`,
+        `--pid-file=${pid}`,
+        `--init-file=${runner.file("visit.sql", visit.join("\n"))}`,
+    ];
+    const process = runner.start([...own, ...files, ...PRIVATE, ...options]);
+    const login = optionFile(runner, "private", { socket, user: VISITOR.split("@")[0]!, password });
+    const sql = clientOf(runner, login);
+    await waitFor({ seconds: Infinity, every: 0.5 }, () => {
+        if (process.hasEnded()) throw process.failure();
+        return existsSync(pid) && sql("SELECT 1", QUERY_SECONDS).catch(() => undefined);
+    });
+    return { sql, login, process };
+}
+
+/** The fields of SHOW REPLICA STATUS for the default channel. */
+export async function replicaStatus({ runner }: Workshop, { login }: PrivateServer) {
+    const query = "SHOW REPLICA STATUS FOR CHANNEL ''";
+    const rows = await clientOf(
+        runner,
+        login,
+        "--vertical",
+        "--column-names",
+    )(query, QUERY_SECONDS);
+    const fields = rows.map(([line]) => /^\s*(\w+): (.*)$/.exec(line!)?.slice(1) ?? []);
+    return Object.fromEntries(fields) as Partial<Record<string, string>>;
+}

@@ -1,0 +1,180 @@
+// Opens a copy of the data with a private server, which replays the WAL.
+
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import type { Opened, Replay } from "../../archive/database";
+import { log } from "../../archive/log";
+import type { Process, Runner } from "../../archive/runner";
+import { type DataKind, FOLDERS } from "../../archive/task";
+import { formatTime } from "../../archive/time";
+import { waitFor } from "../../archive/wait";
+import { psql } from "./clients";
+import { isSegmentName, pointOf, SEGMENT } from "./wal";
+
+/** Patroni's configuration for a new cluster (postgresql.ts). */
+export const FORM = "/quorum/configuration/form.yml";
+
+export const socketOf = (database: string): string =>
+    `host=${FOLDERS.run} user=postgres dbname=${database}`;
+
+export type Settings = Readonly<Record<string, string | number>>;
+
+/**
+ * The settings of a private server. Without background workers it runs no scheduled job, and takes nothing from the slots of the
+ * original's subscriptions. The origin job flushes the disk at its end, and a verification throws the data away.
+ */
+const PRIVATE: Settings = {
+    listen_addresses: "",
+    unix_socket_directories: FOLDERS.run,
+    hot_standby: "off",
+    max_worker_processes: 0,
+    autovacuum: "off",
+    fsync: "off",
+    huge_pages: "off",
+    shared_buffers: "64MB",
+    max_wal_size: "256MB",
+    max_locks_per_transaction: 1024,
+    log_min_error_statement: "panic",
+    log_checkpoints: "off",
+};
+
+/** Starts a private server, and waits until it accepts writes or has ended. */
+export async function startServer(runner: Runner, data: string, more: Settings): Promise<Process> {
+    const settings = {
+        ...PRIVATE,
+        ...more,
+        hba_file: runner.file("pg_hba.conf", "local all postgres trust\n"),
+        ident_file: runner.file("pg_ident.conf", ""),
+    };
+    const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
+    const file = runner.file("postgresql.conf", lines.join(""));
+    const server = runner.start(["postgres", "-D", data, `--config_file=${file}`]);
+    const lock = `${data}/postmaster.pid`;
+    const isReady = () => fs.existsSync(lock) && /^ready/m.test(fs.readFileSync(lock, "utf8"));
+    await waitFor({ seconds: Infinity, every: 0.2 }, () => server.hasEnded() || isReady());
+    return server;
+}
+
+export async function open(runner: Runner, kind: DataKind, data: string, replay?: Replay) {
+    // ALTER SYSTEM of the original may name its archive, or its primary.
+    fs.writeFileSync(`${data}/postgresql.auto.conf`, "");
+    fs.rmSync(`${data}/standby.signal`, { force: true });
+    fs.writeFileSync(`${data}/recovery.signal`, "");
+    if (replay) completeSegments(data, replay);
+    const recovery = {
+        ...(await needsOf(runner, data)),
+        restore_command: replay ? `cp ${replay.folder}/%f %p 2>/dev/null` : "false",
+        recovery_target_timeline: replay ? pointOf(replay.position).history.at(-1)![0] : "current",
+        recovery_target_action: "promote",
+    };
+    const target = replay?.until !== undefined && {
+        recovery_target_time: formatTime(replay.until).replace("Z", "+00"),
+    };
+    let server = await startServer(runner, data, { ...recovery, ...target });
+    if (/recovery ended before configured recovery target/.test(server.errors())) {
+        // No commit in the WAL is later than the time, so all of it is wanted.
+        server = await startServer(runner, data, recovery);
+    }
+    if (server.hasEnded()) throw server.failure();
+    if (replay) refuseShortReplay(server.errors(), replay);
+    return opened(runner, kind, data, server);
+}
+
+/** PostgreSQL takes a damaged record for the end of the WAL, and opens without a word. */
+function refuseShortReplay(said: string, { position }: Replay): void {
+    const stop = /(?:invalid|incorrect|unexpected|contrecord)[^\n]*/.exec(said)?.[0];
+    const [, high, low] = /redo done at ([0-9A-F]+)\/([0-9A-F]+)/.exec(said) ?? [];
+    if (high === undefined || /recovery stopping (before|after)/.test(said)) return;
+    const last = parseInt(high, 16) * 2 ** 32 + parseInt(low!, 16);
+    // The last record may be a switch to the next file.
+    if (last + 2 * SEGMENT < pointOf(position).byte) {
+        throw new Error(
+            `the WAL cannot be replayed beyond ${high}/${low!}: ${stop ?? "it ends there"}`,
+        );
+    }
+}
+
+/** Gives the files of the log their full size. The log begins within a file, whose beginning is in the base. */
+function completeSegments(data: string, { folder, files }: Replay): void {
+    for (const name of files.filter(isSegmentName)) {
+        const [file, own] = [`${folder}/${name}`, `${data}/pg_wal/${name}`];
+        if (fs.existsSync(own)) {
+            const [merged, received] = [fs.readFileSync(own), fs.readFileSync(file)];
+            const start = received.findIndex((byte) => byte !== 0);
+            if (start !== -1) received.copy(merged, start, start);
+            fs.writeFileSync(file, merged);
+        }
+        fs.truncateSync(file, SEGMENT);
+    }
+}
+
+/** The settings without which the data cannot be recovered or read. */
+async function needsOf(runner: Runner, data: string): Promise<Settings> {
+    const control = await runner.run(["pg_controldata", data]);
+    const configuration = fs.readFileSync(`${data}/postgresql.conf`, "utf8");
+    return {
+        max_prepared_transactions: Math.max(
+            100,
+            Number(/max_prepared_xacts setting: *(\d+)/.exec(control)![1]),
+        ),
+        shared_preload_libraries:
+            /^shared_preload_libraries = '([^']*)'/m.exec(configuration)?.[1] ?? "",
+    };
+}
+
+export function opened(
+    runner: Runner,
+    { database }: DataKind,
+    data: string,
+    server: Process,
+): Opened {
+    const sql = (statements: string, name = "postgres") => psql(runner, socketOf(name), statements);
+    return {
+        check: async () => {
+            const all = ["--all", "--install-missing", "--heapallindexed"];
+            await runner.run([
+                "pg_amcheck",
+                ...all,
+                `--host=${FOLDERS.run}`,
+                "--username=postgres",
+            ]);
+        },
+        query: async (text) => (await sql(text, database)).split(/[|\n]/)[0]!,
+        renew: async (passwordOf) => {
+            const roles = {
+                postgres: "superuser",
+                replication: "replication",
+                rewind: "rewind",
+                quorum: "admin",
+                [database]: "app",
+            };
+            const values = Object.entries(roles).map(
+                ([role, account]) => `('${role}', '${verifierOf(passwordOf(account))}')`,
+            );
+            await sql(`SELECT format('ALTER ROLE %I PASSWORD %L', rolname, verifier)
+                FROM (VALUES ${values.join()}) AS given (name, verifier) JOIN pg_roles ON rolname = name \\gexec`);
+            const disabled = await sql(
+                "UPDATE pg_subscription SET subenabled = false WHERE subenabled RETURNING subname",
+            );
+            if (disabled)
+                log(
+                    `subscriptions are disabled, because the original may still use their slots: ${disabled.replaceAll("\n", ", ")}`,
+                );
+            // Patroni takes its settings from this file when a cluster has data and no ConfigMap.
+            const { bootstrap } = JSON.parse(fs.readFileSync(FORM, "utf8")) as {
+                bootstrap: { dcs: object };
+            };
+            fs.writeFileSync(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
+        },
+        stop: () => server.stop("INT"),
+    };
+}
+
+/** What PostgreSQL stores of a password (RFC 5803), as scripts/verifier.py. Statements contain it in place of the password. */
+export function verifierOf(password: string): string {
+    const [salt, rounds] = [randomBytes(16), 4096];
+    const salted = pbkdf2Sync(password, salt, rounds, 32, "sha256");
+    const keyOf = (name: string) => createHmac("sha256", salted).update(name).digest();
+    const stored = createHash("sha256").update(keyOf("Client Key")).digest("base64");
+    return `SCRAM-SHA-256$${rounds}:${salt.toString("base64")}$${stored}:${keyOf("Server Key").toString("base64")}`;
+}

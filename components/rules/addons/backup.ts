@@ -1,0 +1,113 @@
+// Rules for the add-on `backup`.
+
+import { allowance } from "../../specification/allowances";
+import { at } from "../../specification/input";
+import { backupSchema } from "../../specification/keys/backup";
+import type { Problem } from "../../specification/problems";
+import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
+import { periodOf } from "../../plan/backup";
+import { engineOf } from "../../engines";
+import { runNow } from "../../engines/archive/status";
+import { backupNames, urlOf } from "../../engines/archive/task";
+import { DAY, formatDuration, now } from "../../engines/archive/time";
+import type { Engine } from "../../engines/engine";
+import { announced, changeOf, found, type Rule, type RulesOf } from "../rule";
+import type { AddOn } from "./addon";
+
+function problems(input: unknown, isNamed: boolean): Problem[] {
+    const part = at(input, ["backup"]);
+    if (part === undefined) {
+        const reason =
+            "the add-on backup needs a bucket: pulumi config set --path quorum:backup.store.bucket NAME";
+        return isNamed ? [{ path: "backup.store.bucket", value: undefined, reason }] : [];
+    }
+    if (!isNamed) {
+        const reason =
+            'belongs to the add-on backup: add it (quorum:addons ["backup"]), or remove this key';
+        return [{ path: "backup", value: part, reason }];
+    }
+    return ["backup.schedule", "backup.verify.schedule"].flatMap((path) => {
+        const value = at(input, path.split("."));
+        const { data: schedule } = backupSchema.shape.schedule.safeParse(value);
+        // Kubernetes knows Sunday only as 0.
+        const isOne = (text: string) =>
+            periodOf(text) !== undefined && !/ \S*(?<!\/)7\S*$/.test(text);
+        const reason =
+            "has a value that its field does not take, or never comes. The fields: minute, hour, day, month, weekday (0 to 6)";
+        return schedule === undefined || isOne(schedule) ? [] : [{ path, value, reason }];
+    });
+}
+
+/** The engines whose data Quorum can back up and bring back, for messages. */
+export const withBackup = (): string =>
+    ENGINE_NAMES.filter((name) => engineOf(name).backup).join(" and ");
+
+function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
+    const reason = `is for ${withBackup()}: back ${engine.title} up with its vendor's tools (docs/backup.md, "Other engines")`;
+    return engine.backup
+        ? []
+        : [{ path: `addons.${spec.addons.indexOf("backup")}`, value: "backup", reason }];
+}
+
+const storeRule = announced("backup.store", ({ backup: before, name }, { backup: after }) => {
+    if (!after) return undefined;
+    const url = urlOf(after.store, name);
+    if (!before)
+        return `the log is archived in ${url} from now on, and the update waits for the first base. No member restarts.`;
+    return url === urlOf(before.store, name) && after.store.endpoint === before.store.endpoint
+        ? undefined
+        : `a new archive begins in ${url}. The previous one stays as it is, and nothing in it expires any more.`;
+});
+
+const keepRule: Rule = (old, wanted) => {
+    const [before, after] = [old.backup?.keepDays ?? 0, wanted.backup?.keepDays ?? Infinity];
+    return found(
+        after < before &&
+            changeOf("backup.keepDays", [old, wanted], {
+                severity: "refused",
+                reason: `the next base deletes the bases and the log that only times before the last ${after} days need.`,
+                override: allowance("backup", `${before}->${after}`),
+            }),
+    );
+};
+
+/** Refuses an upgrade without a recent base. An upgrade cannot always be taken back, and then the way back is a restore. */
+export const recentBaseRule: Rule = (old, wanted, { running }) => {
+    if (!running?.backup || !old.backup || !wanted.backup) return [];
+    if (old.version === wanted.version && old.image === wanted.image) return [];
+    const time = running.backup.receiver?.lastBase?.time;
+    const age = time === undefined ? Infinity : now() - time;
+    const state =
+        time === undefined
+            ? "the archive has no base"
+            : `the newest base is ${formatDuration(age)} old`;
+    const key = old.version === wanted.version ? "image" : "version";
+    return found(
+        age > DAY &&
+            changeOf(key, [old, wanted], {
+                severity: "refused",
+                reason: `${state}, and an upgrade needs one of the last day. Take one first: ${runNow(wanted, backupNames(wanted.name).base)}.`,
+                override: allowance("backup", wanted[key]),
+            }),
+    );
+};
+
+const changes: RulesOf<`backup.${keyof NonNullable<CompleteSpec["backup"]>}`> = {
+    "backup.store": [
+        "another bucket or prefix begins a new archive; the previous one stays",
+        storeRule,
+    ],
+    "backup.schedule": ["takes effect at once"],
+    "backup.keepDays": ["a lower number is refused until it is allowed", keepRule],
+    "backup.verify": ["takes effect with the next verification"],
+    "backup.scratch": ["takes effect with the next base or verification"],
+};
+
+/** The add-on `backup`. */
+export const backup = {
+    problems,
+    engineProblems,
+    changes,
+    removal:
+        "Backups end: NO LATER WRITE CAN BE RESTORED. The archive stays in the store, and nothing in it expires any more.",
+} satisfies AddOn & { changes: unknown };

@@ -1,0 +1,159 @@
+// Rules for `origin`: where the first data of a new cluster comes from.
+
+import { allowance } from "../specification/allowances";
+import { at } from "../specification/input";
+import type { Problem } from "../specification/problems";
+import type { CompleteSpec } from "../specification/spec";
+import { originOf } from "../plan/backup";
+import { urlOf } from "../engines/archive/task";
+import { formatDuration, formatTime, now, parseTime } from "../engines/archive/time";
+import type { Engine } from "../engines/engine";
+import { withBackup } from "./addons/backup";
+import { changeOf, type Circumstances, type Finding, found, type Rule, type Side } from "./rule";
+
+const KINDS = ["archive", "cluster", "server"];
+/** Key -> the kind of origin that it belongs to. */
+const DETAILS = { time: "archive", store: "archive", cutover: "server" };
+
+/** The problems of an unchecked input. */
+export function originChecks(input: unknown): Problem[] {
+    const origin = at(input, ["origin"]);
+    if (typeof origin !== "object" || origin === null || Array.isArray(origin)) return [];
+    const has = (key: string) => at(origin, [key]) !== undefined;
+    const problems: Problem[] = [];
+    const refuse = (path: string, reason: string) =>
+        problems.push({ path, value: at(input, path.split(".")), reason });
+    const [kind, ...others] = KINDS.filter(has);
+    if (kind === undefined) refuse("origin", `needs one of ${KINDS.join(", ")}`);
+    for (const other of others) {
+        refuse(`origin.${other}`, `is a second origin beside quorum:origin.${kind!}: remove one`);
+    }
+    for (const [key, owner] of Object.entries(DETAILS)) {
+        if (kind !== undefined && has(key) && !has(owner)) {
+            refuse(`origin.${key}`, `belongs to quorum:origin.${owner}: remove it`);
+        }
+    }
+    if (has("archive") && !has("store") && at(input, ["backup", "store"]) === undefined) {
+        refuse(
+            "origin.store",
+            "it says where the archive is, with the keys of quorum:backup.store",
+        );
+    }
+    const time = at(origin, ["time"]);
+    if (typeof time === "string" && parseTime(time) > now()) {
+        refuse(
+            "origin.time",
+            `has not come yet: it is ${formatDuration(parseTime(time) - now())} ahead. Check its offset`,
+        );
+    }
+    if (at(input, ["adopt"]) === true) {
+        refuse("adopt", "takes kept data over, and quorum:origin brings other data: remove one");
+    }
+    return problems;
+}
+
+/** The problems of an origin with this engine and this layout. */
+export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
+    const origin = originOf(spec);
+    if (!origin) return [];
+    const refuse = (reason: string) => [{ path: "origin", value: spec.origin, reason }];
+    if (!engine.backup) {
+        return refuse(
+            `is for ${withBackup()}: load data into ${engine.title} with its vendor's tools`,
+        );
+    }
+    if (spec.layout === "cluster-per-zone") {
+        return refuse("needs all members in one Kubernetes cluster: use layout multi-zone");
+    }
+    if (origin.from !== "cluster") return [];
+    return origin.cluster.name === spec.name && origin.cluster.namespace === spec.namespace
+        ? refuse("names this cluster itself: give the copy another quorum:name")
+        : spec.platform === "gke"
+          ? refuse(
+                "copies within one Kubernetes cluster, and platform gke creates a new one: use quorum:origin.archive",
+            )
+          : [];
+}
+
+/** What a new cluster starts with, for preview. Preview cannot read the store, so the job checks the rest before anything is formed. */
+export function beginningOf(spec: CompleteSpec): string[] {
+    const origin = originOf(spec);
+    if (!origin) return [];
+    const renewed =
+        "Quorum's accounts and the application's get new passwords; other accounts keep theirs.";
+    if (origin.from === "server") {
+        const end = origin.cutover
+            ? "until it refuses writes"
+            : "until quorum:origin.cutover is true";
+        return [
+            `starts as a copy of database ${spec.database} on ${origin.host}, with its users, and follows that server ${end}. Do not ` +
+                "write to the new cluster, or change the schema of the old one, before the cutover.",
+        ];
+    }
+    if (origin.from === "cluster") {
+        const { namespace, name } = origin.cluster;
+        return [
+            `starts as a copy of cluster ${namespace}/${name}, made from one of its replicas. ${renewed}`,
+        ];
+    }
+    const time = origin.time === undefined ? undefined : parseTime(origin.time);
+    const when =
+        time === undefined
+            ? "its newest reachable time"
+            : `${formatTime(time)}, ${formatDuration(now() - time)} ago: later writes do not come back`;
+    return [
+        `starts from the archive ${urlOf(origin.store, origin.archive)}, as the database was at ${when}. The archive is only read. ${renewed}`,
+    ];
+}
+
+/** While a cluster follows a server, the way to that server may change, and the cutover may come. */
+function followingFindings(old: Side, wanted: Side, { completed }: Circumstances): Finding[] {
+    const [before, after] = [old.origin!, wanted.origin];
+    const change = { path: "origin", old: before, new: after };
+    const cutover = { path: "origin.cutover", old: before.cutover, new: after?.cutover };
+    if (!after) {
+        const reason =
+            "the cluster still follows that server: set quorum:origin.cutover true first, and wait for that update.";
+        return found(
+            !(before.cutover && completed) && {
+                ...change,
+                severity: "refused",
+                reason,
+                override: allowance("unfinished", "origin"),
+            },
+        );
+    }
+    if (before.cutover && !after.cutover && completed) {
+        return [
+            {
+                ...cutover,
+                severity: "refused",
+                reason: "the replication has ended for good: remove quorum:origin.",
+            },
+        ];
+    }
+    const reason = `the replication from ${before.server!.host} ends for good, as soon as that server refuses writes and the lag is zero.`;
+    return found(!before.cutover && after.cutover && { ...cutover, severity: "announced", reason });
+}
+
+/** A cluster gets data from its origin once. After that the key may stay, or be removed. */
+export const originRule: Rule = (old, wanted, circumstances) => {
+    const { isFormed } = circumstances;
+    const [before, after] = [old.origin?.server, wanted.origin?.server];
+    const isSameServer = before?.host === after?.host && before?.port === after?.port;
+    if (isFormed && before && (isSameServer || !wanted.origin))
+        return followingFindings(old, wanted, circumstances);
+    if (!wanted.origin) return [];
+    const change = { path: "origin", old: old.origin, new: wanted.origin };
+    if (!isFormed) {
+        return beginningOf(wanted).map((reason) => ({ ...change, severity: "announced", reason }));
+    }
+    return found(
+        changeOf("origin", [old, wanted], {
+            severity: "refused",
+            reason:
+                "the cluster has data already, and it is never overwritten. Set the key in a new stack with another quorum:name " +
+                "(docs/backup.md), and remove it here.",
+        }),
+    );
+};

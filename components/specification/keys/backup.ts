@@ -1,0 +1,233 @@
+// Keys of the add-on `backup`, and of `origin`.
+
+import { z } from "zod";
+import { asTime, bytes, dnsName } from "../schema";
+
+/** Default of `rcloneImage`: the image of rclone's makers, pinned. */
+export const RCLONE_IMAGE = "rclone/rclone:1.75.2";
+
+/** Largest `keepDays`, as in Amazon RDS. The log of so many days has up to 300,000 objects, and the receiver holds their list in memory. */
+const MAX_KEEP_DAYS = 35;
+
+const LABEL = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
+
+/** `NAME`, or `NAMESPACE/NAME`. */
+const reference = (what: string, example: string) =>
+    z
+        .string()
+        .max(253, "must have at most 253 characters")
+        .regex(
+            new RegExp(`^(${LABEL}/)?${LABEL}(\\.${LABEL})*$`),
+            `must be ${what} as NAME or NAMESPACE/NAME, for example ${example}`,
+        );
+
+/** A schedule as Kubernetes reads it, with one minute: at most hourly. rules/addons/backup.ts checks the values of its fields. */
+const schedule = z
+    .string()
+    .regex(
+        /^[0-5]?\d( [\d*,/-]+){2}( ([\d*,/-]|[A-Za-z]{3})+){2}$/,
+        'must be five fields as in a CronJob, with one number for the minute, for example "17 2 * * *"',
+    );
+
+const storeSchema = z.strictObject({
+    /** The store's protocol. Google Cloud Storage speaks it at the endpoint `https://storage.googleapis.com`, with HMAC keys. */
+    type: z
+        .enum(
+            ["s3"],
+            "must be s3. For Google Cloud Storage, use the endpoint https://storage.googleapis.com",
+        )
+        .default("s3"),
+    /**
+     * Name of an existing bucket.
+     *
+     * @example example-backups
+     */
+    bucket: z
+        .string()
+        .regex(
+            /^[a-z0-9][-a-z0-9._]{1,61}[a-z0-9]$/,
+            "must be the name of a bucket, without s3:// and without a path: 3 to 63 lower-case letters, digits, '-' and '.'",
+        ),
+    /**
+     * The folder in the bucket. An archive is in `<prefix>/<cluster>/<UID of the cluster record>`.
+     *
+     * @default none
+     * @example databases/production
+     */
+    prefix: z
+        .string()
+        .max(200, "must have at most 200 characters")
+        .regex(
+            /^\w[\w.-]*(\/\w[\w.-]*)*$/,
+            "must be a path of letters, digits, '-', '_' and '.', without '/' at its ends",
+        )
+        .optional(),
+    /**
+     * URL of the store.
+     *
+     * @default Amazon S3
+     * @example https://s3.example.com
+     */
+    endpoint: z
+        .string()
+        .regex(
+            /^https?:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:\d{1,4}|:[1-5]\d{4})?\/?$/,
+            "must be a URL without a login and without a path, for example https://s3.example.com",
+        )
+        .optional(),
+    /**
+     * Region of the bucket.
+     *
+     * @default the store's default
+     * @example eu-central-1
+     */
+    region: z
+        .string()
+        .regex(/^[A-Za-z0-9][\w-]{0,62}$/, "must be a region, for example eu-central-1")
+        .optional(),
+    /**
+     * A Secret that you create, as `NAMESPACE/NAME`, or as `NAME` in the cluster's namespace. It has `AWS_ACCESS_KEY_ID` and
+     * `AWS_SECRET_ACCESS_KEY`, and for a store with a private CA `ca.crt`. New values are used at once. In another namespace it exists
+     * before the cluster, and outlives it.
+     *
+     * @default none: the store must accept the identity of the pods or of their nodes
+     * @example default/object-store
+     */
+    secret: reference("a Secret", "default/object-store").optional(),
+});
+
+export const backupSchema = z.strictObject({
+    /** The object store with the archive. */
+    store: storeSchema,
+    /** When a base is taken, as in a CronJob, in UTC. A restore replays the log since the last base, so rarer bases make it slower. */
+    schedule: schedule.default("17 2 * * *"),
+    /** Every time of so many past days can be restored. Older bases and logs are deleted after a new base; two bases always stay. */
+    keepDays: z
+        .int("must be a whole number")
+        .min(1, "must be at least 1")
+        .max(MAX_KEEP_DAYS, `must be at most ${MAX_KEEP_DAYS}`)
+        .default(14),
+    /** The verification: a job restores a random reachable time, checks all tables, and measures how long that took. */
+    verify: z
+        .strictObject({
+            /** When it runs, as in a CronJob, in UTC. */
+            schedule: schedule.default("47 4 * * 0"),
+            /**
+             * A query on the restored application's database. The verification fails if it has no row, or if its first value is false, 0
+             * or NULL.
+             *
+             * @default none
+             * @example SELECT count(*) > 0 FROM orders
+             */
+            query: z
+                .string()
+                .min(1, "must not be empty")
+                .max(10_000, "must have at most 10000 characters")
+                .optional(),
+        })
+        .prefault({}),
+    /** The disk that a base or a verification has while it runs. It holds a copy of the data, and for a verification the log too. */
+    scratch: z
+        .strictObject({
+            /**
+             * Its size, as a Kubernetes quantity.
+             *
+             * @default `storage.size`
+             * @example 200Gi
+             */
+            size: bytes("a disk size", "10Gi", ["1Gi", "1Pi"]).optional(),
+            /**
+             * Its StorageClass.
+             *
+             * @default that of the members with driver `dynamic`; Kubernetes' default with `gce-disk`; the node's own disk with `local`
+             * @example gp3
+             */
+            className: dnsName("the name of a StorageClass").optional(),
+        })
+        .optional(),
+});
+
+export const originSchema = z.strictObject({
+    /**
+     * An archive of the add-on `backup`, as its output `archive` names it: `CLUSTER/UID`. The cluster's name alone is enough if the store
+     * has only one archive of it.
+     *
+     * @default none
+     * @example orders
+     */
+    archive: z
+        .string()
+        .regex(
+            new RegExp(`^${LABEL}(/[0-9a-f-]{36})?$`),
+            "must be CLUSTER or CLUSTER/UID. The bucket and the prefix belong to quorum:origin.store",
+        )
+        .optional(),
+    /**
+     * With `archive`: the time to restore, in RFC 3339 with an offset. The new cluster has every write that was acknowledged by then, and
+     * none that was committed later.
+     *
+     * @default the newest reachable time
+     * @example 2027-01-31T14:05:00+01:00
+     */
+    time: asTime(
+        z.iso.datetime({
+            offset: true,
+            error: "must be a time with seconds and an offset, for example 2027-01-31T14:05:00+01:00 or 2027-01-31T13:05:00Z",
+        }),
+    ).optional(),
+    /**
+     * With `archive`: the object store that has it.
+     *
+     * @default `backup.store`
+     */
+    store: storeSchema.optional(),
+    /**
+     * A running cluster of Quorum in the same Kubernetes cluster, as `NAMESPACE/NAME`, or as `NAME` if its namespace has the same name.
+     * One of its replicas is copied.
+     *
+     * @default none
+     * @example orders
+     */
+    cluster: reference("a cluster", "orders").optional(),
+    /**
+     * Any MySQL from 8.0 or PostgreSQL from 14 that the pods can reach. Its database `database` and its users are copied, and the cluster
+     * follows it by replication until the cutover (docs/migrate.md).
+     */
+    server: z
+        .strictObject({
+            /**
+             * Host name or IPv4 address of its primary.
+             *
+             * @example shop-postgresql.shop.svc.cluster.local
+             */
+            host: dnsName("a host name or an address, without a port"),
+            /**
+             * Its port.
+             *
+             * @default 3306 for MySQL, 5432 for PostgreSQL
+             * @example 5433
+             */
+            port: z
+                .int("must be a whole number")
+                .min(1, "must be at least 1")
+                .max(65_535, "must be at most 65535")
+                .optional(),
+            /**
+             * A Secret that you create, with `username` and `password` of an administrator there: `NAMESPACE/NAME`, or `NAME` in the
+             * cluster's namespace.
+             *
+             * @example default/old-database
+             */
+            secret: reference("a Secret", "default/old-database"),
+            /** `required`: connections are encrypted, but the server's certificate is not verified. `off`: for a server without TLS. */
+            tls: z.enum(["required", "off"]).default("required"),
+        })
+        .optional(),
+    /**
+     * With `server`: ends the replication as soon as that server refuses writes and the cluster has all of them. The update waits for
+     * that, and prints what to change in applications.
+     *
+     * @default false
+     */
+    cutover: z.boolean().optional(),
+});

@@ -1,0 +1,84 @@
+// The add-on backup and `origin` in the whole program, on a fake engine: what they create, and in which order. The tests do not prove that
+// anything can be restored: test/cluster/backup.test.ts does.
+import { beforeAll, expect, test } from "vitest";
+import { runProgram, type PropertyMap, type RunResult } from "../../sandbox/pulumi-engine/index.js";
+import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
+import { inputOf } from "./registered.js";
+
+const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mysql", version: "9.7.1" };
+const store = { bucket: "backups", secret: "vault/store" };
+const BACKUP = {
+    addons: '["backup"]',
+    backup: JSON.stringify({ store, verify: { query: "SELECT '$(HOME)'" } }),
+};
+
+interface Container {
+    readonly image: string;
+    readonly env: readonly { name: string; value?: string }[];
+    readonly volumeMounts: readonly { name: string }[];
+}
+const containersOf = (result: RunResult, resource: string, pod: string) => {
+    const spec = inputOf(result, resource, pod) as PropertyMap;
+    return [spec["initContainers"], spec["containers"]].flat() as unknown as Container[];
+};
+
+let without: RunResult;
+let added: RunResult;
+beforeAll(async () => {
+    without = await runProgram({ config: CONFIG });
+    added = await runProgram({ config: { ...CONFIG, ...BACKUP }, previous: without });
+    expect(added.messages.filter(({ severity }) => severity === "error")).toEqual([]);
+});
+
+test("the add-on is added without a change of a member, and a second update changes nothing", async () => {
+    const plan = planBetween(without, added);
+    expect(namesOf(plan, "create").filter((name) => !name.startsWith("database-backup"))).toEqual(
+        [],
+    );
+    expect(namesOf(plan, "update").sort()).toEqual(["database", "database-reached"]);
+    const again = await runProgram({ config: { ...CONFIG, ...BACKUP }, previous: added });
+    expect(effectiveSteps(planBetween(added, again))).toEqual([]);
+});
+
+test("only the program's container has the token with which the store's Secret is read", () => {
+    const containers = containersOf(
+        added,
+        "Deployment database-backup-receiver",
+        "spec.template.spec",
+    );
+    const withToken = containers.filter(({ volumeMounts }) =>
+        volumeMounts.some(({ name }) => name === "api"),
+    );
+    expect(containers.map(({ image }) => image.split(":")[0])).toEqual([
+        "rclone/rclone",
+        "mysql",
+        "node",
+    ]);
+    expect(withToken).toEqual(containers.slice(-1));
+    expect(inputOf(added, "Role database-backup-guest-role", "metadata.namespace")).toBe("vault");
+    expect(inputOf(added, "Role database-backup-guest-role", "rules")).toEqual([
+        { apiGroups: [""], resources: ["secrets"], resourceNames: ["store"], verbs: ["get"] },
+    ]);
+});
+
+test("Kubernetes finds nothing to expand in the user's query", () => {
+    const { env } = containersOf(
+        added,
+        "CronJob database-backup-verify",
+        "spec.jobTemplate.spec.template.spec",
+    ).at(-1)!;
+    const task = env.find(({ name }) => name === "QUORUM_TASK")!.value!;
+    expect(task).not.toContain("$");
+    expect(JSON.parse(task)).toMatchObject({ backup: { query: "SELECT '$(HOME)'" } });
+});
+
+test("the origin fills the disk of the member that forms the cluster, and is in no member's pod", async () => {
+    const origin = JSON.stringify({ archive: "shop", store });
+    const result = await runProgram({ config: { ...CONFIG, origin, primary: "orders-b-0" } });
+    expect(inputOf(result, "Job database-origin", "spec.template.spec.volumes")).toContainEqual({
+        name: "work",
+        persistentVolumeClaim: { claimName: "orders-b-0" },
+    });
+    const pod = (run: RunResult) => inputOf(run, "StatefulSet database-b-0", "spec.template");
+    expect(pod(result)).toEqual(pod(without));
+});

@@ -1,0 +1,275 @@
+// The pure parts of backups: which times an archive reaches, what expires, the alarms, and the format of pieces.
+import fc from "fast-check";
+import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { Readable } from "node:stream";
+import { afterAll, describe, expect, test } from "vitest";
+import {
+    type Base,
+    type Catalogue,
+    expired,
+    isAnchored,
+    piecePath,
+    piecesIn,
+    rangesOf,
+    timeAt,
+    wayTo,
+} from "../../components/engines/archive/catalogue.js";
+import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
+import { alarmsOf, readStatus, type Status } from "../../components/engines/archive/status.js";
+import { partBytes } from "../../components/engines/archive/store.js";
+import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/engines/archive/time.js";
+
+/** Pieces of a chain, numbered from 0, that reach these times. `undefined` is a missing one. */
+const chainOf = (chain: number, ...times: readonly (number | undefined)[]) =>
+    piecesIn(
+        times.flatMap((until, number) =>
+            until === undefined
+                ? []
+                : { path: piecePath({ chain, number, until }, "ab"), bytes: 1 },
+        ),
+    );
+
+const baseOf = (time: number, chain?: number, first = 1): Base => ({
+    ...{ id: `${time}`, time, bytes: 1, size: 1, sha256: "" },
+    ...{ engine: "mysql", version: "9.7.1", database: "app", permanent: {} },
+    ...(chain !== undefined && { log: { chain, first } }),
+});
+
+describe("the times that an archive reaches", () => {
+    test("begin at a base, not at the log", () => {
+        const catalogue = { bases: [baseOf(15, 1)], pieces: chainOf(1, 10, 20, 30) };
+        expect(rangesOf(catalogue)).toEqual([{ from: 15, to: 30 }]);
+        expect([14, 15, 30, 31].map((time) => wayTo(catalogue, time)?.time)).toEqual([
+            undefined,
+            15,
+            30,
+            undefined,
+        ]);
+        expect(isAnchored(catalogue)).toBe(true);
+    });
+
+    test("end at a missing piece, and then the log needs a new base", () => {
+        const catalogue = { bases: [baseOf(15, 1)], pieces: chainOf(1, 10, 20, undefined, 40) };
+        expect(rangesOf(catalogue)).toEqual([{ from: 15, to: 20 }]);
+        expect(isAnchored(catalogue)).toBe(false);
+    });
+
+    test("have a gap between two chains, which no restore crosses", () => {
+        const pieces = [...chainOf(1, 10, 20), ...chainOf(2, 50, 60, 70)];
+        const catalogue = { bases: [baseOf(15, 1), baseOf(55, 2)], pieces };
+        expect(rangesOf(catalogue)).toEqual([
+            { from: 15, to: 20 },
+            { from: 55, to: 70 },
+        ]);
+        expect(wayTo(catalogue, 52)).toBeUndefined();
+        expect(wayTo(catalogue)).toMatchObject({ base: { id: "55" }, time: 70 });
+        expect([0, 0.25, 0.5, 1].map((share) => timeAt(rangesOf(catalogue), share))).toEqual([
+            15, 20, 60, 70,
+        ]);
+    });
+
+    test("include a base that no log continues", () => {
+        expect(
+            wayTo({ bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) }),
+        ).toMatchObject({ base: { id: "90" }, pieces: [] });
+    });
+
+    test("a restore takes the newest base, and one piece more than the time needs", () => {
+        const catalogue = {
+            bases: [baseOf(15, 1), baseOf(25, 1, 2)],
+            pieces: chainOf(1, 10, 20, 30, 40, 50),
+        };
+        const { base, pieces } = wayTo(catalogue, 28)!;
+        expect([base.id, pieces.map(({ until }) => until)]).toEqual(["25", [30, 40]]);
+    });
+
+    test("two pieces with one number are both replayed", () => {
+        const pieces = [...chainOf(1, 10, 20, 30), ...chainOf(1, undefined, 21)];
+        const catalogue = { bases: [baseOf(15, 1)], pieces: piecesIn(pieces) };
+        expect(wayTo(catalogue)!.pieces.map(({ until }) => until)).toEqual([20, 21, 30]);
+    });
+});
+
+describe("expiry", () => {
+    /** An archive with a piece every six hours. At each of them a base may be taken, or a new chain may begin. */
+    const archives = fc
+        .array(fc.constantFrom("piece", "piece", "base", "gap"), { maxLength: 60, size: "max" })
+        .map((events) => {
+            const [bases, objects] = [[] as Base[], [] as { path: string; bytes: number }[]];
+            let [chain, number] = [0, 0];
+            for (const [at, event] of events.entries()) {
+                const until = (at + 1) * 6 * HOUR;
+                if (event === "gap") [chain, number] = [until, 0];
+                if (event === "base" && number > 0)
+                    bases.push(baseOf(until - MINUTE, chain, number));
+                objects.push({
+                    path: piecePath({ chain, number: number++, until }, "ab"),
+                    bytes: 1,
+                });
+            }
+            return {
+                catalogue: { bases, pieces: piecesIn(objects) },
+                now: (events.length + 1) * 6 * HOUR,
+            };
+        });
+
+    test("keeps every time of the last days, two bases, and the piece that the receiver continues", () => {
+        fc.assert(
+            fc.property(archives, fc.integer({ min: 1, max: 5 }), ({ catalogue, now }, days) => {
+                const gone = expired(catalogue, days, now);
+                const left: Catalogue = {
+                    bases: catalogue.bases.filter((base) => !gone.bases.includes(base)),
+                    pieces: catalogue.pieces.filter((piece) => !gone.pieces.includes(piece)),
+                };
+                for (let time = now - days * DAY; time < now; time += HOUR) {
+                    expect(wayTo(left, time)).toEqual(wayTo(catalogue, time));
+                }
+                expect(left.bases.length).toBeGreaterThanOrEqual(
+                    Math.min(2, catalogue.bases.length),
+                );
+                expect(left.pieces.at(-1)).toBe(catalogue.pieces.at(-1));
+            }),
+        );
+    });
+
+    test("deletes the rest", () => {
+        const days = [1, 2, 3, 4, 5, 6].map((day) => day * DAY);
+        const catalogue = {
+            bases: days.slice(1).map((time, at) => baseOf(time, 1, at + 1)),
+            pieces: chainOf(1, ...days),
+        };
+        const { bases, pieces } = expired(catalogue, 2, 6.5 * DAY);
+        expect([
+            bases.map(({ time }) => time / DAY),
+            pieces.map(({ until }) => until / DAY),
+        ]).toEqual([
+            [2, 3],
+            [1, 2],
+        ]);
+    });
+});
+
+describe("alarms", () => {
+    const now = 100 * DAY;
+    const circumstances = {
+        cluster: { namespace: "shop", name: "orders" },
+        periods: { base: 86_400, verification: 604_800 },
+        now,
+    };
+    const receiver = {
+        ...{ archive: "a", at: now, began: now - DAY, isAnchored: true, bases: 1, bytes: 1 },
+        ...{ ranges: [{ from: 0, to: now - MINUTE }], lastBase: { time: now - DAY, bytes: 1 } },
+    };
+    const trouble = { since: now - MINUTE, reason: "it broke" };
+
+    test("a sound archive has none", () => {
+        expect(alarmsOf({ receiver }, circumstances)).toEqual([]);
+    });
+
+    test.each<[Status, RegExp]>([
+        [
+            {},
+            /^The receiver has not reported yet: look at it with kubectl --namespace shop describe/,
+        ],
+        [
+            { receiver: { ...receiver, at: now - HOUR } },
+            /^The receiver has not reported for 60 min/,
+        ],
+        [
+            { receiver: { ...receiver, failure: trouble } },
+            /^The log has not been archived for 60 s: it broke\./,
+        ],
+        [
+            { receiver: { ...receiver, ranges: [{ from: 0, to: now - HOUR }] } },
+            /^The archive is 60 min behind/,
+        ],
+        [
+            { receiver: { ...receiver, isAnchored: false, lastGap: trouble } },
+            /^The log has a gap, because it broke\./,
+        ],
+        [
+            { receiver: { ...receiver, lastBase: { time: now - 3 * DAY, bytes: 1 } } },
+            /^The newest base is 3 days old: take one with .*cronjob\/orders-backup-base$/,
+        ],
+        [
+            { receiver, base: { archive: "a", failure: trouble } },
+            /^The newest base is 24 h old \(the last one failed: it broke\)/,
+        ],
+        [
+            { receiver, base: { archive: "a", undeleted: "locked" } },
+            /^Expired objects stay in the store: locked\./,
+        ],
+        [
+            { receiver, verification: { archive: "a", at: now, seconds: 1, failure: "bad" } },
+            /^The last verification failed: bad\./,
+        ],
+        [
+            { receiver: { ...receiver, began: now - 15 * DAY } },
+            /^No verification has run for 15 days/,
+        ],
+    ])("each passed bound has one sentence (%#)", (status, sentence) => {
+        expect(alarmsOf(status, circumstances)).toEqual([expect.stringMatching(sentence)]);
+    });
+
+    test("the status of a previous archive does not count", () => {
+        expect(readStatus({ receiver: JSON.stringify(receiver) }, "b")).toEqual({});
+    });
+});
+
+describe("a piece", () => {
+    const folder = mkdtempSync(path.join(tmpdir(), "quorum-piece-"));
+    const [file, source] = [path.join(folder, "piece"), path.join(folder, "source")];
+    afterAll(() => rmSync(folder, { recursive: true }));
+
+    test("puts its parts where they belong", async () => {
+        const large = Buffer.from(Array.from({ length: 700_000 }, (_, at) => at % 251));
+        writeFileSync(source, large);
+        const parts = [
+            { name: "one", at: 2, content: [Buffer.from("ab\n"), Buffer.from("c")] },
+            { name: "two", at: 0, content: [{ path: source, start: 5, length: 600_000 }] },
+        ];
+        await writePiece(file, { from: "x", to: "y", parts });
+        expect(await readPiece(createReadStream(file), folder)).toMatchObject({
+            from: "x",
+            to: "y",
+        });
+        expect(readFileSync(path.join(folder, "one"), "utf8")).toBe("\0\0ab\nc");
+        expect(readFileSync(path.join(folder, "two")).equals(large.subarray(5, 600_005))).toBe(
+            true,
+        );
+    });
+
+    test("is refused if it is cut off, or names a file outside of the folder", async () => {
+        await writePiece(file, {
+            from: "",
+            to: "",
+            parts: [{ name: "../up", at: 0, content: [Buffer.from("x")] }],
+        });
+        await expect(readPiece(createReadStream(file), folder)).rejects.toThrow(
+            "it names the file ../up",
+        );
+        await expect(
+            readPiece(Readable.from([readFileSync(file).subarray(0, -3)])),
+        ).rejects.toThrow("unexpected end");
+    });
+
+    test("is not written from a file that is too short", async () => {
+        writeFileSync(source, "abc");
+        const parts = [{ name: "one", at: 0, content: [{ path: source, start: 0, length: 4 }] }];
+        await expect(writePiece(file, { from: "", to: "", parts })).rejects.toThrow(
+            "ends too early",
+        );
+    });
+});
+
+test("a time keeps its microseconds, whatever its offset", () => {
+    expect(formatTime(parseTime("2027-01-31T14:05:00.1234569+01:00"))).toBe(
+        "2027-01-31T13:05:00.123456Z",
+    );
+});
+
+test("a base of 5 TB has fewer than 10,000 parts", () => {
+    expect(5e12 / partBytes(5e12)).toBeLessThan(10_000);
+});

@@ -1,0 +1,207 @@
+// What preview accepts, refuses and announces about `backup` and `origin`.
+import { describe, expect, test } from "vitest";
+import { DAY, HOUR, now } from "../../components/engines/archive/time.js";
+import { periodOf } from "../../components/plan/backup.js";
+import { acceptSpec } from "../../components/rules/accept.js";
+import { findChanges } from "../../components/rules/changes.js";
+import { beginningOf } from "../../components/rules/origin.js";
+import type { Circumstances } from "../../components/rules/rule.js";
+import type { SpecError } from "../../components/specification/problems.js";
+
+const store = { bucket: "backups", prefix: "prod", secret: "default/store" };
+const BACKUP = { addons: ["backup"], backup: { store } };
+const server = { host: "old.example.com", secret: "default/old" };
+
+const spec = (over: object) =>
+    acceptSpec({
+        name: "orders",
+        engine: "mysql",
+        version: "9.7.1",
+        zones: ["a", "b", "c"],
+        ...over,
+    }).spec;
+
+function problems(over: object): string[] {
+    try {
+        spec(over);
+        return [];
+    } catch (error) {
+        return (error as SpecError).problems.map(({ path, reason }) => `${path}: ${reason}`);
+    }
+}
+
+const changes = (old: object, wanted: object, more: Partial<Circumstances> = {}) =>
+    findChanges(spec(old), spec(wanted), {
+        isSet: () => true,
+        completed: true,
+        isReached: true,
+        isFormed: true,
+        ...more,
+    }).map(({ severity, reason, override = "" }) => `${severity}: ${reason} ${override}`.trim());
+
+describe("a configuration is refused", () => {
+    test.each<[object, RegExp]>([
+        [{ addons: ["backup"] }, /^backup.store.bucket: the add-on backup needs a bucket/],
+        [{ backup: { store } }, /^backup: belongs to the add-on backup/],
+        [
+            { ...BACKUP, backup: { store: { bucket: "s3://backups" } } },
+            /^backup.store.bucket: .* without s3:/,
+        ],
+        [
+            { ...BACKUP, backup: { store: { ...store, endpoint: "https://me:word@host" } } },
+            /^backup.store.endpoint: .* without a login/,
+        ],
+        [
+            { ...BACKUP, backup: { store, schedule: "*/5 * * * *" } },
+            /^backup.schedule: .* one number for the minute/,
+        ],
+        [
+            { ...BACKUP, backup: { store, schedule: "0 25 * * *" } },
+            /^backup.schedule: has a value that its field does not take/,
+        ],
+        [
+            { ...BACKUP, backup: { store, schedule: "0 2 30 2 *" } },
+            /^backup.schedule: .* never comes/,
+        ],
+        [
+            { ...BACKUP, backup: { store, verify: { schedule: "0 2 * * 7" } } },
+            /^backup.verify.schedule: .* weekday \(0 to 6\)/,
+        ],
+        [
+            { ...BACKUP, engine: "mongodb", version: "8.0.9" },
+            /^addons.0: is for mysql and postgresql: back MongoDB up/,
+        ],
+        [{ origin: {} }, /^origin: needs one of archive, cluster, server/],
+        [{ origin: { archive: "orders" } }, /^origin.store: it says where the archive is/],
+        [{ origin: { cluster: "shop", server } }, /^origin.server: is a second origin/],
+        [
+            { origin: { cluster: "shop", cutover: true } },
+            /^origin.cutover: belongs to quorum:origin.server/,
+        ],
+        [{ origin: { cluster: "orders" } }, /^origin: names this cluster itself/],
+        [{ origin: { cluster: "shop" }, adopt: true }, /^adopt: .* remove one/],
+        [
+            { origin: { archive: "orders", store, time: "2026-01-31T14:05:00" } },
+            /^origin.time: must be a time with seconds and an offset/,
+        ],
+        [
+            { origin: { archive: "orders", store, time: "2999-01-31T14:05:00Z" } },
+            /^origin.time: has not come yet/,
+        ],
+    ])("%j", (over, problem) => {
+        expect(problems(over)).toEqual([expect.stringMatching(problem)]);
+    });
+});
+
+test("a time without quotes in a stack's file is read as Pulumi passes it on", () => {
+    const timeOf = (time: string) =>
+        spec({ origin: { archive: "orders", store, time } }).origin!.time;
+    expect(timeOf("2026-01-31 14:05:00.25 +0100 CET")).toBe("2026-01-31T14:05:00.25+01:00");
+    expect(timeOf("2026-01-31 14:05:00 +0000 UTC")).toBe("2026-01-31T14:05:00Z");
+});
+
+test("the period of a schedule is its longest pause", () => {
+    expect(
+        ["17 2 * * *", "0 2 * * MON-FRI", "0 */6 * * *"].map((each) => periodOf(each)! / 3600),
+    ).toEqual([24, 72, 6]);
+});
+
+test("preview says what comes back, in UTC, from the store of the add-on if origin names none", () => {
+    const origin = { archive: "orders", time: "2026-01-31T14:05:00+01:00" };
+    expect(beginningOf(spec({ ...BACKUP, origin }))).toEqual([
+        expect.stringMatching(
+            /^starts from the archive s3:\/\/backups\/prod\/orders, as the database was at 2026-01-31T13:05:00Z, \d+ days ago/,
+        ),
+    ]);
+});
+
+describe("an upgrade", () => {
+    const upgraded = (age?: number) => {
+        const receiver = {
+            archive: "",
+            at: 0,
+            began: 0,
+            ranges: [],
+            isAnchored: true,
+            bases: 1,
+            bytes: 1,
+        };
+        const lastBase = age === undefined ? undefined : { time: now() - age, bytes: 1 };
+        const running = {
+            members: [],
+            claims: [],
+            jobs: [],
+            backup: { receiver: { ...receiver, lastBase } },
+        };
+        return changes(BACKUP, { ...BACKUP, version: "9.7.2" }, { running }).filter((text) =>
+            text.includes(" base"),
+        );
+    };
+
+    test("needs a base of the last day, unless that is allowed", () => {
+        expect(upgraded(23 * HOUR)).toEqual([]);
+        expect(upgraded(DAY + HOUR)).toEqual([
+            expect.stringMatching(
+                /^refused: the newest base is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.2$/,
+            ),
+        ]);
+        expect(upgraded()).toEqual([expect.stringMatching(/^refused: the archive has no base/)]);
+    });
+});
+
+describe("on a running cluster", () => {
+    const following = { origin: { server } };
+    const cutOver = { origin: { server, cutover: true } };
+
+    test.each<[string, object, object, RegExp | undefined]>([
+        [
+            "the add-on is added",
+            {},
+            BACKUP,
+            /^announced: the log is archived in s3:\/\/backups\/prod\/orders/,
+        ],
+        ["it is removed", BACKUP, {}, /^announced: Backups end/],
+        [
+            "fewer days are kept",
+            BACKUP,
+            { ...BACKUP, backup: { store, keepDays: 7 } },
+            /^refused: .* backup:14->7$/,
+        ],
+        [
+            "the bucket changes",
+            BACKUP,
+            { ...BACKUP, backup: { store: { bucket: "other" } } },
+            /^announced: a new archive begins/,
+        ],
+        [
+            "an origin is added",
+            {},
+            { origin: { cluster: "shop" } },
+            /^refused: the cluster has data already/,
+        ],
+        ["an origin is removed", { origin: { cluster: "shop" } }, {}, undefined],
+        [
+            "the followed server changes",
+            following,
+            { origin: { server: { ...server, host: "other" } } },
+            /^refused: the cluster has data/,
+        ],
+        [
+            "its Secret changes",
+            following,
+            { origin: { server: { ...server, secret: "other" } } },
+            undefined,
+        ],
+        ["it is removed before the cutover", following, {}, /^refused: the cluster still follows/],
+        [
+            "the cutover is asked for",
+            following,
+            cutOver,
+            /^announced: the replication from old.example.com ends for good/,
+        ],
+        ["it is taken back", cutOver, following, /^refused: the replication has ended for good/],
+        ["it is removed after the cutover", cutOver, {}, undefined],
+    ])("%s", (_, old, wanted, finding) => {
+        expect(changes(old, wanted)).toEqual(finding ? [expect.stringMatching(finding)] : []);
+    });
+});
