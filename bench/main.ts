@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { describePlugins, preparePulumi } from "../sandbox/index.js";
+import { backup } from "./backup.js";
 import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
 import { forming } from "./forming.js";
@@ -18,7 +19,7 @@ import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
 
 /** All sections, in the order in which they run. */
-const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy];
+const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy, backup];
 
 const DEFAULT_ROUNDS = 3;
 /** Time limit for a command to end after Ctrl-C. */
@@ -150,6 +151,7 @@ async function prepare(wish: Wish): Promise<() => Promise<void>> {
         return () => Promise.resolve();
     }
     const images = [rest, busy].some((ofMysql) => wish.sections.includes(ofMysql)) ? ["mysql"] : [];
+    if (wish.sections.includes(backup)) images.push("backup");
     return openSandbox([...new Set([...images, ...wish.engines])], print);
 }
 
