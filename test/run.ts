@@ -44,7 +44,8 @@ const BACKGROUND = "program";
 const ON_CLUSTERS = [["sandbox", "cluster"], ["torture"], ["laptop"], ["cloud"]];
 /**
  * These run only when they are named, because they take long: every key of platform gke, three Kubernetes clusters side by side, more kinds
- * of clusters, all tests of the real engines and of their backups, repeated faults, all tests of the simulated engines, and `make verify` with each engine.
+ * of clusters, all tests of the real engines and of their backups, repeated faults, all tests of the simulated engines, and `make verify`
+ * with each engine.
  */
 const ON_REQUEST = [
     "keys",

@@ -39,7 +39,7 @@ export interface BackupOutput {
     url: pulumi.Output<string>;
 }
 
-/** The add-on backup in Pulumi's tree. */
+/** @internal The add-on backup in Pulumi's tree. */
 export class Backup extends pulumi.ComponentResource {
     /** The outputs are known once the archive can be restored. */
     public readonly output: BackupOutput;

@@ -40,7 +40,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
 
     test(`${MEGABYTES} MB come along while a client writes, and the cluster follows`, async () => {
         await plain.run(plain.dialect.ballast(MEGABYTES));
-        writers.start(await plain.door(), 2);
+        writers.start(await plain.door(), 2, 200);
         const result = await moved.up();
         succeeded(result);
         console.log(
@@ -56,7 +56,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(await moved.command("origin")).toMatch(
             /follows \S+, with a lag of .*Before the cutover: close the source/,
         );
-        expect(writers.failed).toBe(0);
+        expect(writers.failed).toEqual([]);
     });
 
     test("the replication goes on when the primary is lost", async () => {
@@ -139,7 +139,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             .up({ replicas: 1, origin: { cluster: moved.name } })
             .finally(() => load.stop());
         succeeded(result);
-        expect(load.failed).toBe(0);
+        expect(load.failed).toEqual([]);
         const rows = await copy.rows();
         expect(rows).toContain(-1);
         expect(load.wrongAt(began, rows).lost).toEqual([]);

@@ -9,7 +9,7 @@ import {
     stopObjectStore,
 } from "../../sandbox/index.js";
 import { BACKED_UP, Database, NUMBERED, Writers } from "./backup.js";
-import { eventually, type Pod, signalPod } from "./kubernetes.js";
+import { eventually, type Pod, processesOf, signalPod } from "./kubernetes.js";
 import { succeeded } from "./stack.js";
 import { sleep } from "./workload.js";
 
@@ -33,8 +33,11 @@ describe.each(BACKED_UP)("$title", (subject) => {
         )!;
     };
     const signalReceiver = async (signal: "STOP" | "CONT" | "KILL") => {
-        for (const name of ["node", isMysql ? "mysqld" : "pg_receivewal"])
-            await signalPod(await receiver(), name, signal);
+        const pod = await receiver();
+        // Newer releases of Node.js give their process the name of its thread.
+        const node = (await processesOf(pod, "node")).length > 0 ? "node" : "MainThread";
+        for (const name of [node, isMysql ? "mysqld" : "pg_receivewal"])
+            await signalPod(pod, name, signal);
     };
     const hasNoGap = async () => {
         await database.archived(180);
@@ -117,7 +120,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         await sleep(end - Date.now());
         await startObjectStore();
         await hasNoGap();
-        expect(writers.failed).toBe(failed);
+        expect(writers.failed).toEqual(failed);
         expect(await database.command("backup")).not.toContain("ALARM");
     });
 

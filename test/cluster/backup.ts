@@ -211,6 +211,7 @@ interface Write {
     readonly sent: number;
     /** Left out if the write failed. It may have been committed all the same. */
     acknowledged?: number;
+    error?: string;
 }
 
 export const NUMBERED = "CREATE TABLE numbered (id BIGINT PRIMARY KEY, pad VARCHAR(1000))";
@@ -233,8 +234,9 @@ export class Writers {
         await this.running;
     }
 
-    public get failed(): number {
-        return this.writes.filter(({ acknowledged }) => acknowledged === undefined).length;
+    /** The errors of all failed writes. */
+    public get failed(): string[] {
+        return this.writes.flatMap(({ error }) => error ?? []);
     }
 
     /** The rows that are wrong in a database restored to a time: acknowledged by then and missing, or sent after it and present. */
@@ -261,7 +263,8 @@ export class Writers {
                     late,
                 ]);
                 write.acknowledged = Date.now();
-            } catch {
+            } catch (error) {
+                write.error = `${new Date(write.sent).toISOString()} ${String(error)}`;
                 sql?.close();
                 sql = undefined;
                 await sleep(200);

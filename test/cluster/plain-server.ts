@@ -29,7 +29,7 @@ const postgresql = {
         "-c",
     ],
     creation: "CREATE DATABASE app",
-    content: `CREATE EXTENSION pg_trgm; ${NUMBERED}; CREATE TABLE audit (n BIGSERIAL PRIMARY KEY, id BIGINT);
+    content: `CREATE EXTENSION pg_trgm; ALTER DATABASE app SET timezone = 'Asia/Tokyo'; ${NUMBERED}; CREATE TABLE audit (n BIGSERIAL PRIMARY KEY, id BIGINT);
         CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit (id) VALUES (NEW.id); RETURN NEW; END';
         CREATE TRIGGER noting AFTER INSERT ON numbered FOR EACH ROW EXECUTE FUNCTION note();
         CREATE VIEW counted AS SELECT count(*) AS n FROM numbered;
@@ -42,11 +42,13 @@ const postgresql = {
     ballast: (megabytes: number) =>
         `CREATE TABLE ballast AS SELECT n, repeat(md5(n::text), 31) AS pad FROM generate_series(1, ${megabytes * 1000}) n;
         ALTER TABLE ballast ADD PRIMARY KEY (n)`,
-    closing: `ALTER DATABASE app SET default_transaction_read_only = on; COMMIT;
-        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'app' AND application_name = '' AND pid <> pg_backend_pid()`,
+    closing: "ALTER DATABASE app SET default_transaction_read_only = on",
     leftovers:
         "SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)",
-    special: ["SELECT similarity('quorum', 'quorum')", "1"] as [query: string, answer: string],
+    special: [
+        "SELECT similarity('quorum', 'quorum') || current_setting('timezone')",
+        "1Asia/Tokyo",
+    ] as [query: string, answer: string],
 };
 
 const escaped = mysql.escape(PASSWORD);
@@ -69,7 +71,9 @@ const mysqlDialect: typeof postgresql = {
     creation: `CREATE DATABASE app; CREATE USER root@'%' IDENTIFIED BY ${escaped}; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
     content: `${NUMBERED}; CREATE TABLE audit (n BIGINT AUTO_INCREMENT PRIMARY KEY, id BIGINT);
         CREATE DEFINER=root@'%' TRIGGER noting AFTER INSERT ON numbered FOR EACH ROW INSERT INTO audit (id) VALUES (NEW.id);
-        CREATE VIEW counted AS SELECT count(*) AS n FROM numbered; CREATE EVENT daily ON SCHEDULE EVERY 1 DAY DO DO 1;
+        CREATE VIEW counted AS SELECT count(*) AS n FROM numbered;
+        CREATE DEFINER=root@'%' VIEW inner_view AS SELECT id FROM numbered; CREATE DEFINER=root@'%' VIEW outer_view AS SELECT id FROM inner_view;
+        CREATE EVENT daily ON SCHEDULE EVERY 1 DAY DO DO 1;
         CREATE USER reader IDENTIFIED BY ${escaped}; GRANT SELECT ON app.counted TO reader`,
     obstacles:
         "CREATE TABLE old (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE keyless (a INT); CREATE DEFINER=gone VIEW orphan AS SELECT 1",

@@ -95,13 +95,17 @@ describe("the times that an archive reaches", () => {
 describe("expiry", () => {
     /** An archive with a piece every six hours. At each of them a base may be taken, or a new chain may begin. */
     const archives = fc
-        .array(fc.constantFrom("piece", "piece", "base", "gap"), { maxLength: 60, size: "max" })
+        .array(fc.constantFrom("piece", "piece", "base", "gap", "lone base"), {
+            maxLength: 60,
+            size: "max",
+        })
         .map((events) => {
             const [bases, objects] = [[] as Base[], [] as { path: string; bytes: number }[]];
             let [chain, number] = [0, 0];
             for (const [at, event] of events.entries()) {
                 const until = (at + 1) * 6 * HOUR;
                 if (event === "gap") [chain, number] = [until, 0];
+                if (event === "lone base") bases.push(baseOf(until - MINUTE));
                 if (event === "base" && number > 0)
                     bases.push(baseOf(until - MINUTE, chain, number));
                 objects.push({

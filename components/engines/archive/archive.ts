@@ -71,14 +71,21 @@ export class Archive {
     /** Unpacks a base into a new directory, and checks it. */
     public async fetchData({ id, sha256 }: Base, data: string): Promise<void> {
         mkdirSync(data, { mode: 0o700 });
-        const tar = spawn("tar", ["--extract", `--directory=${data}`]);
+        // Without --ignore-zeros, tar ends before it has read the last bytes.
+        const tar = spawn("tar", ["--extract", "--ignore-zeros", `--directory=${data}`]);
         const digest = new Digest();
+        const ended = succeeded(tar);
         const unpack = (content: AsyncIterable<Buffer>) =>
             pipeline(digest.of(content), createGunzip(FAST), tar.stdin);
         try {
-            await Promise.all([succeeded(tar), this.store.read(dataOf(id), unpack)]);
-        } catch (error) {
-            throw new Error(`base ${id} cannot be unpacked: ${messageOf(error)}`, { cause: error });
+            await Promise.all([ended, this.store.read(dataOf(id), unpack)]);
+        } catch (first) {
+            // A broken pipe only says that tar has ended. Its own message says why.
+            const isPipe = /EPIPE|Premature close/.test(messageOf(first));
+            const error = isPipe
+                ? ((await ended.catch((cause: unknown) => cause)) ?? first)
+                : first;
+            throw new Error(`base ${id} cannot be unpacked: ${messageOf(error)}`, { cause: first });
         } finally {
             tar.kill();
         }

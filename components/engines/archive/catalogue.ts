@@ -142,8 +142,11 @@ const LEAST_BASES = 2;
 
 /** What is not needed to reach every time of the last `keepDays`. */
 export function expired({ bases, pieces }: Catalogue, keepDays: number, at: Time): Catalogue {
-    const oldestNeeded = bases.findLastIndex(({ time }) => time <= at - keepDays * DAY);
-    const count = Math.max(0, Math.min(oldestNeeded, bases.length - LEAST_BASES));
+    // A base that no log continues reaches one instant only, so it replaces no other.
+    const continued = bases.filter(({ log }) => log);
+    const needed = continued.findLastIndex(({ time }) => time <= at - keepDays * DAY);
+    const oldest = continued[Math.min(needed, continued.length - LEAST_BASES)];
+    const count = oldest ? bases.indexOf(oldest) : 0;
     const kept = bases.slice(count).flatMap(({ log }) => log ?? []);
     const newest = pieces.at(-1)?.chain;
     const isNeeded = ({ chain, number }: Piece) => {

@@ -1,4 +1,5 @@
-// A running database cluster, as its clients see it: addresses, passwords, and the CA. It is this pod's own cluster, or the origin of a copy.
+// A running database cluster, as its clients see it: addresses, passwords, and the CA. It is this pod's own cluster, or the origin of a
+// copy.
 
 import { read, readSecret } from "./kubernetes";
 import type { Reference } from "./task";

@@ -1,4 +1,5 @@
-// The follower: while a cluster replicates from its origin, it keeps that running, reports the lag, and does the cutover when it is asked to.
+// The follower: while a cluster replicates from its origin, it keeps that running, reports the lag, and does the cutover when it is asked
+// to.
 
 import { send } from "./kubernetes";
 import { log, messageOf, Refused } from "./log";
@@ -63,7 +64,7 @@ async function round({ task, cluster, database }: Pod, previous: Progress): Prom
     if (previous.cutOverAt) return { ...previous, at };
     const { migration } = database;
     const source = await sourceOf(task);
-    const found = await migration.follow(source, cluster, previous.openAt);
+    const found = await migration.follow(source, cluster);
     const openAt = found?.isClosed === false ? at : previous.openAt;
     const isReady =
         found?.isClosed === true && found.lag === undefined && found.blocker === undefined;
@@ -91,7 +92,7 @@ function describe({ cluster, origin }: Task, progress: Progress | undefined): st
                 ? ""
                 : ` Writes were not possible for at most ${((cutOverAt - openAt) / SECOND).toFixed(1)} s.`;
         return (
-            `the replication from ${host} ended at ${secondBefore(cutOverAt)}, with every write.${pause} In applications, replace that ` +
+            `the replication from ${host} ended at ${secondBefore(cutOverAt)}, with every write until then.${pause} In applications, replace that ` +
             `host by ${cluster.name}.${cluster.namespace}.svc.${cluster.clusterDomain}, and use TLS. The user ${cluster.database} has ` +
             `a new password, in Secret ${cluster.name}-binding; other users keep theirs`
         );

@@ -3,7 +3,9 @@
 /** A reason why a task cannot be done, which another attempt would not change. */
 export class Refused extends Error {}
 
-/** An error's message on one line, without its full stop. A syntax error quotes the statement, which may have a password: that is removed. */
+/**
+ * An error's message on one line, without its full stop. A syntax error quotes the statement, which may have a password: that is removed.
+ */
 export const messageOf = (error: unknown): string =>
     (error instanceof Error ? error.message : String(error))
         .replace(/ near '[^]*/, "")

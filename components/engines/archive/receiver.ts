@@ -134,6 +134,12 @@ export class Receiver {
         const piece = this.pieces.at(-1);
         if (isFirst && piece) this.head = { piece, position: await this.archive.endOf(piece) };
         this.listedAt = now();
+        const base = bases.findLast(({ log }) => log && log.chain === this.head?.piece.chain);
+        if (base && this.pod.database.cannotOpen(base.version) !== undefined) {
+            throw new Gap(
+                `the database was upgraded, and a server of ${base.version} could not replay its new log`,
+            );
+        }
     }
 
     private async fail(error: unknown): Promise<void> {

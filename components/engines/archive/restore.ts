@@ -67,9 +67,14 @@ export async function verify(pod: Pod): Promise<void> {
     const { query } = pod.task.backup!;
     const result: { restoredTo?: Time | undefined; failure?: string } = {};
     try {
-        const catalogue = await archive.catalogue();
+        const { bases, pieces } = await archive.catalogue();
+        // After an upgrade, older bases need the previous release.
+        const catalogue = {
+            bases: bases.filter(({ version }) => !pod.database.cannotOpen(version)),
+            pieces,
+        };
         const until = (result.restoredTo = timeAt(rangesOf(catalogue), Math.random()));
-        if (until === undefined) throw new Error("the archive has no base");
+        if (until === undefined) throw new Error("the archive has no base of this release");
         log(`restore ${archive.store.url} to ${formatTime(until)}`);
         const way = { ...wayTo(catalogue, until)!, until };
         const server = await restore(pod, archive, way, "quorum:backup.scratch.size");

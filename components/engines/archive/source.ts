@@ -5,9 +5,11 @@ import type { Opened } from "./database";
 import { readSecret } from "./kubernetes";
 import { Refused } from "./log";
 import type { ServerOrigin, Task } from "./task";
-import type { Time } from "./time";
 
-export interface Source extends Pick<ServerOrigin, "host" | "port" | "tls" | "memberIds"> {
+export interface Source extends Pick<
+    ServerOrigin,
+    "host" | "port" | "tls" | "cutover" | "memberIds"
+> {
     readonly username: string;
     readonly password: string;
     /** The name of what Quorum creates on the source, if the engine needs something there. */
@@ -72,15 +74,8 @@ export interface Migration {
         data: string,
         passwordOf: (account: string) => string,
     ) => Promise<Opened>;
-    /**
-     * Keeps the replication running. Resolves to `undefined` after the cutover. `openAt` is the last time at which the source was seen to
-     * take writes.
-     */
-    readonly follow: (
-        source: Source,
-        cluster: Cluster,
-        openAt: Time | undefined,
-    ) => Promise<Following | undefined>;
+    /** Keeps the replication running. Resolves to `undefined` after the cutover. */
+    readonly follow: (source: Source, cluster: Cluster) => Promise<Following | undefined>;
     /** Ends the replication. After an interruption it may be called again. */
     readonly cutOver: (source: Source, cluster: Cluster) => Promise<void>;
 }

@@ -53,7 +53,9 @@ export function readStatus(data: Readonly<Record<string, string>>, archive?: str
     );
 }
 
-/** The longest time without news from the receiver, and the oldest recovery point, that raise no alarm. A quiet archive grows every minute. */
+/**
+ * The longest time without news from the receiver, and the oldest recovery point, that raise no alarm. A quiet archive grows every minute.
+ */
 const PATIENCE = 3 * MINUTE;
 
 /** The command that runs one of the add-on's CronJobs now. */

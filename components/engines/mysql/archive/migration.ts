@@ -1,5 +1,5 @@
-// Brings a database along from any MySQL server: mysqldump with its GTIDs, and then a replication channel on the primary. A channel does not
-// move with the primary, so the follower sets it up on whichever member leads.
+// Brings a database along from any MySQL server: mysqldump with its GTIDs, and then a replication channel on the primary. A channel does
+// not move with the primary, so the follower sets it up on whichever member leads.
 
 import { statfsSync } from "node:fs";
 import type { Cluster } from "../../archive/cluster";
@@ -7,7 +7,7 @@ import { log, messageOf } from "../../archive/log";
 import { about, type Migration, refuseObstacles, type Source } from "../../archive/source";
 import { FOLDERS } from "../../archive/task";
 import { lacking, parseTransactions } from "../agent/decide/transactions";
-import { definersOf, obstaclesOf, OTHERS_ACCOUNT } from "./obstacles";
+import { definersOf, IS_REPLICA, obstaclesOf, OTHERS_ACCOUNT } from "./obstacles";
 import { opened } from "./recover";
 import {
     clientOf,
@@ -32,10 +32,14 @@ const EVENTS = "quorum.origin_events";
 const IS_FOLLOWING =
     "(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'origin_events')";
 
-/** The first statements of every new member, and then the dump. Newer releases of mysqldump would report that they cannot read policies. */
+/** Runs the first statements of every new member. */
 const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
+/**
+ * mysqldump begins with a global read lock. While it waits for that behind a long statement, all writers wait, so it gives up soon. Newer
+ * releases would report that they cannot read masking policies.
+ */
 const DUMP = `mysqldump "$1" --single-transaction --set-gtid-purged=ON --routines --events --no-tablespaces --hex-blob --max-allowed-packet=1G \\
-    --loose-skip-masking-policies --databases "$3" | mysql "$2" --max-allowed-packet=1G`;
+    --init-command="SET SESSION lock_wait_timeout=5" --loose-skip-masking-policies --databases "$3" | mysql "$2" --max-allowed-packet=1G`;
 
 export function migrationOf(workshop: Workshop): Migration {
     const { runner, kind } = workshop;
@@ -82,8 +86,10 @@ export function migrationOf(workshop: Workshop): Migration {
                 server.login,
             ]);
             log(`copy database ${kind.database} from ${source.host}`);
+            // A view cannot be created on another one whose definer is missing.
+            const grants = await copyAccounts(ask, server.sql, kind.database);
             await runner.run([...bash, DUMP, "copy", loginOf(source), server.login, kind.database]);
-            await copyAccounts(ask, server.sql, kind.database);
+            await grant(server.sql, grants);
             await server.sql(`CREATE DATABASE quorum;
                 CREATE TABLE ${EVENTS} (name VARCHAR(64) PRIMARY KEY) COLLATE utf8mb4_bin
                     SELECT event_name AS name FROM information_schema.events WHERE status = 'ENABLED'`);
@@ -94,7 +100,7 @@ export function migrationOf(workshop: Workshop): Migration {
             const own = await primaryOf(cluster);
             // The source is asked first. If it is closed by then, it has no transaction that this answer lacks.
             const theirs = clientOf(runner, loginOf(source))(
-                `SELECT @@global.read_only; SELECT ${gtids("executed")}`,
+                `SELECT @@global.read_only; SELECT ${gtids("executed")}; ${IS_REPLICA}`,
                 QUERY_SECONDS,
             );
             await theirs.catch(() => undefined);
@@ -108,7 +114,16 @@ export function migrationOf(workshop: Workshop): Migration {
                 await own(channelTo(source, kind.database), QUERY_SECONDS);
             }
             if (error !== "NULL") throw new Error(error);
-            const [[isClosed], [all]] = (await theirs) as [[string], [string]];
+            // A channel that ends at once may give no error. It counts only when the next look finds it running.
+            if (running !== "2") throw new Error("its channel is being started on the primary");
+            const [[isClosed], [all], [isReplica]] = (await theirs) as [
+                [string],
+                [string],
+                [string],
+            ];
+            // A replica is read-only, too, while its primary takes writes.
+            if (isReplica !== "0")
+                throw new Error("it has become a replica: its host must lead to the primary");
             const behind = [
                 ...lacking(parseTransactions(executed!), parseTransactions(all)).values(),
             ].flat();
@@ -172,8 +187,10 @@ async function switchEvents(
     }
 }
 
-/** Creates the source's accounts with their passwords and rights. A definer that is not copied, such as root@%, becomes a locked account. */
-async function copyAccounts(source: Sql, target: Sql, database: string): Promise<void> {
+/**
+ * Creates the source's accounts with their passwords, and returns their rights, which need the tables. A definer that is not copied, such as root@%, becomes a locked account.
+ */
+async function copyAccounts(source: Sql, target: Sql, database: string): Promise<string[]> {
     const accounts = (
         await source(`SELECT CONCAT(user, '@', host) FROM mysql.user WHERE NOT ${OTHERS_ACCOUNT}`)
     ).flat();
@@ -197,19 +214,27 @@ async function copyAccounts(source: Sql, target: Sql, database: string): Promise
     )) {
         await target(creation);
     }
-    const left: string[] = [];
-    for (const grant of grants)
-        await target(grant).catch((error: unknown) =>
-            left.push(`${grant.replace(/.* TO /, "")} (${messageOf(error)})`),
-        );
-    const note = about(left, (names) => `some rights were not copied, of ${names}`);
-    if (note) log(note);
     const existing = (await target("SELECT CONCAT(user, '@', host) FROM mysql.user")).flat();
-    for (const definer of (await target(definersOf(database)))
+    for (const definer of (await source(definersOf(database)))
         .flat()
         .filter((name) => !existing.includes(name))) {
         await target(
             `CREATE USER ${accountOf(definer)} ACCOUNT LOCK; GRANT ALL ON ${named(database)}.* TO ${accountOf(definer)}`,
         );
     }
+    // Rights on whole databases are granted already now, because definers need them.
+    for (const statement of grants) await target(statement).catch(() => undefined);
+    return grants;
+}
+
+/** A right that this release does not know is left out. */
+async function grant(target: Sql, statements: readonly string[]): Promise<void> {
+    const left: string[] = [];
+    for (const statement of statements) {
+        await target(statement).catch((error: unknown) =>
+            left.push(`${statement.replace(/.* TO /, "")} (${messageOf(error)})`),
+        );
+    }
+    const note = about(left, (names) => `some rights were not copied, of ${names}`);
+    if (note) log(note);
 }

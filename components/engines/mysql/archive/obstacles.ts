@@ -26,6 +26,11 @@ export const definersOf = (database: string): string =>
         )
         .join(" UNION ");
 
+/** Selects the number of channels by which a server takes writes from another one. */
+export const IS_REPLICA = `SELECT COUNT(*) FROM performance_schema.replication_applier_status WHERE service_state = 'ON'
+    AND (channel_name <> 'group_replication_applier' OR @@server_uuid IN
+        (SELECT member_id FROM performance_schema.replication_group_members WHERE member_role = 'SECONDARY'))`;
+
 interface Servers {
     readonly source: Sql;
     /** A new server of this cluster's image. */
@@ -82,6 +87,9 @@ export async function obstaclesOf(
             )
         ).length === 0 &&
             `it has no database ${database}: set quorum:database to the one that is brought along`,
+        accounts &&
+            (await list(source, IS_REPLICA))[0] !== "0" &&
+            "it is a replica: name its primary",
         hasLog !== "1" &&
             "it has no binary log: turn log_bin on (RDS and Cloud SQL: turn automated backups on)",
         mode !== "ON" && "it has no GTIDs: set enforce_gtid_consistency and gtid_mode to ON",

@@ -68,7 +68,7 @@ export async function memberAt(runner: Runner, cluster: Cluster, host: string): 
     };
     return clientOf(
         runner,
-        optionFile(runner, "member", { host, user: "quorum", password, ...verified }),
+        optionFile(runner, host, { host, user: "quorum", password, ...verified }),
     );
 }
 

@@ -7,9 +7,9 @@ import { log, messageOf } from "../../archive/log";
 import type { Runner } from "../../archive/runner";
 import { about, type Migration, refuseObstacles, type Source } from "../../archive/source";
 import { type DataKind, FOLDERS } from "../../archive/task";
-import { formatTime } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
 import { psql, QUERY_SECONDS, serverAt } from "./clients";
+import { Closing } from "./cutover";
 import { type Ask, obstaclesOf, OWN_RELATIONS, relations } from "./obstacles";
 import { FORM, opened, socketOf, startServer } from "./recover";
 
@@ -19,6 +19,7 @@ const rowsOf = (output: string): string[] => (output === "" ? [] : output.split(
 
 export function migrationOf(runner: Runner, kind: DataKind): Migration {
     const { database } = kind;
+    const closing = new Closing(database);
     const connectionOf = ({ host, port, username, tls }: Source) =>
         `host=${host} port=${port} dbname=${database} user=${value(username)} sslmode=${tls === "off" ? "disable" : "require"} connect_timeout=10`;
     const loginOf = (source: Source) => {
@@ -54,6 +55,7 @@ export function migrationOf(runner: Runner, kind: DataKind): Migration {
             refuseObstacles(source, [...obstacles, creation]);
             try {
                 await copyDatabase(runner, source, ask, { login: loginOf(source), database });
+                await local("postgres")((await ask(COPY_SETTINGS)).join("\n"));
             } catch (error) {
                 await ask(withdrawal(source)).catch(() => undefined);
                 throw error;
@@ -71,36 +73,11 @@ export function migrationOf(runner: Runner, kind: DataKind): Migration {
                 },
             };
         },
-        follow: async (source, cluster, openAt) => {
-            const [ask, own] = [asking(source, QUERY_SECONDS), await primary(cluster)];
-            const tables = await own(`${IS_FOLLOWING}; ${TABLES}`);
-            if (tables.shift() !== "t") return undefined;
-            const [state, ...theirs] = await ask(`${stateOf(source, openAt)}; ${TABLES}`);
-            const [isClosed, writers, behind, isActive] = state!.split("|");
-            if (!behind)
-                throw new Error(
-                    `its replication slot ${source.label} is lost: begin again with a new stack`,
-                );
-            if (isActive !== "t")
-                throw new Error("the subscription does not run: the primary's log says why");
-            const closing = `ALTER DATABASE ${database} SET default_transaction_read_only = on`;
-            const ending = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE ${CLIENTS.replace("current_database()", literal(database))}`;
-            const blocker =
-                about(
-                    theirs.filter((name) => !tables.includes(name)),
-                    (names) =>
-                        `${names} were created after the copy, and are not replicated: copy them by hand`,
-                ) ??
-                (isClosed !== "on"
-                    ? `close the source: ${closing}; ${ending}`
-                    : writers !== "0"
-                      ? `end the older sessions: ${ending}`
-                      : undefined);
-            return {
-                lag: Number(behind) > 0 ? `${behind} bytes of WAL` : undefined,
-                isClosed: isClosed === "on",
-                blocker,
-            };
+        follow: async (source, cluster) => {
+            const [isFollowing] = await (await primary(cluster))(IS_FOLLOWING);
+            return isFollowing === "t"
+                ? closing.look(source, asking(source, QUERY_SECONDS))
+                : undefined;
         },
         cutOver: async (source, cluster) => {
             const [ask, own] = [asking(source, QUERY_SECONDS), await primary(cluster)];
@@ -190,6 +167,14 @@ const CREATE_DATABASE = `SELECT format('CREATE DATABASE %1$I OWNER %1$I TEMPLATE
             ELSE format('LOCALE_PROVIDER libc LC_COLLATE %L LC_CTYPE %L', datcollate, datctype) END)
     FROM pg_database, to_jsonb(pg_database) AS d WHERE datname = current_database()`;
 
+/** Selects statements that copy ALTER DATABASE ... SET and ALTER ROLE ... SET, except the setting that closes the source. */
+const COPY_SETTINGS = `SELECT format('INSERT INTO pg_db_role_setting VALUES (%s, %s, %L);',
+        CASE WHEN setdatabase = 0 THEN '0' ELSE format('(SELECT oid FROM pg_database WHERE datname = %L)', current_database()) END,
+        CASE WHEN setrole = 0 THEN '0' ELSE format('%L::regrole', setrole::regrole) END, kept)
+    FROM pg_db_role_setting, LATERAL (SELECT array_agg(one) AS kept FROM unnest(setconfig) AS one WHERE one !~ '^default_transaction_read_only=') AS settings
+    WHERE kept IS NOT NULL AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+        AND pg_get_userbyid(setrole) NOT IN ('postgres', 'quorum', 'replication', 'rewind')`;
+
 /** Removes what Quorum has created on the source. Until then the slot makes the source keep its WAL. */
 const withdrawal = ({ label }: Source): string => `SET default_transaction_read_only = off;
     SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '${label}';
@@ -274,19 +259,7 @@ const subscribing = ({ label }: Source, connection: string): string => `
     GRANT EXECUTE ON FUNCTION quorum_origin.finish TO quorum`;
 
 const IS_FOLLOWING = "SELECT to_regnamespace('quorum_origin') IS NOT NULL";
-const TABLES = relations("relkind = 'r'");
-const CLIENTS =
-    "datname = current_database() AND usename IS NOT NULL AND application_name NOT LIKE 'quorum%' AND pid <> pg_backend_pid()";
 
 /** Logical replication leaves sequences out. */
 const SEQUENCES = `SELECT coalesce(jsonb_object_agg(format('%s.%I', relnamespace::regnamespace, relname), last), '{}')
     FROM (SELECT *, pg_sequence_last_value(oid) AS last FROM ${OWN_RELATIONS} AND relkind = 'S') AS sequences WHERE last IS NOT NULL`;
-
-/** A new default holds only for new sessions. So sessions count that began before the source was last seen open. */
-function stateOf({ label }: Source, openAt: number | undefined): string {
-    const isOld =
-        openAt === undefined ? "true" : `coalesce(backend_start < '${formatTime(openAt)}', true)`;
-    return `SELECT current_setting('default_transaction_read_only'), (SELECT count(*) FROM pg_stat_activity WHERE ${CLIENTS} AND ${isOld}),
-        pg_current_wal_lsn() - confirmed_flush_lsn, active
-        FROM (SELECT) AS one LEFT JOIN pg_replication_slots ON slot_name = '${label}' AND wal_status <> 'lost'`;
-}

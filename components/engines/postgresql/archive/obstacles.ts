@@ -16,6 +16,11 @@ export const relations = (condition: string): string =>
 const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid
     AND (relreplident = 'd' AND indisprimary AND indimmediate OR relreplident = 'i' AND indisreplident))`;
 
+/** With such a table in a publication, the source refuses its updates (generated columns), or no update can be applied here. */
+const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)
+    AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND format_type(atttypid, NULL) ~ '^(json|xml|point|lseg|line|box|path|polygon|circle)(\\[|$)')
+    OR relkind = 'r' AND relreplident = 'f' AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '')`;
+
 const MAY_REPLICATE = `SELECT bool_or(rolname = current_user AND (rolsuper OR rolreplication)
     OR rolname = 'rds_replication' AND pg_has_role(oid, 'member')) FROM pg_roles`;
 
@@ -32,6 +37,12 @@ export async function obstaclesOf(source: Ask, target: Ask, freeBytes: number) {
         const there = await target(available);
         return (await source(used)).filter((name) => !there.includes(name));
     };
+    const unusable: string[] = [];
+    for (const name of await source("SELECT quote_ident(extname) FROM pg_extension")) {
+        await target(`BEGIN; CREATE EXTENSION IF NOT EXISTS ${name} CASCADE; ROLLBACK`).catch(() =>
+            unusable.push(name),
+        );
+    }
     const version = "SELECT current_setting('server_version_num')::int / 10000";
     const [theirs, ours] = [Number(await one(source, version)), Number(await one(target, version))];
     return [
@@ -59,6 +70,11 @@ export async function obstaclesOf(source: Ask, target: Ask, freeBytes: number) {
                 `${names} have no primary key, so the source would refuse their updates: add one, or set REPLICA IDENTITY FULL`,
         ),
         about(
+            await source(relations(`(${WITHOUT_COMPARISON})`)),
+            (names) =>
+                `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key instead`,
+        ),
+        about(
             await source(relations("relkind = 'r' AND relpersistence = 'u'")),
             (names) =>
                 `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
@@ -66,12 +82,9 @@ export async function obstaclesOf(source: Ask, target: Ask, freeBytes: number) {
         (await isSo("SELECT EXISTS (SELECT FROM pg_largeobject_metadata)")) &&
             "it has large objects, which would not be replicated: stop the writes, and use pg_dump (docs/import.md)",
         about(
-            await lacking(
-                "SELECT extname FROM pg_extension",
-                "SELECT name FROM pg_available_extensions",
-            ),
+            unusable,
             (names) =>
-                `quorum:image lacks the extensions ${names}: drop them, or name an image that has them`,
+                `quorum:image lacks the extensions ${names}, or they must be preloaded: drop them, or name an image that has them`,
         ),
         about(
             await lacking(USED_COLLATIONS, "SELECT collname FROM pg_collation"),

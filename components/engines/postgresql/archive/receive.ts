@@ -1,8 +1,8 @@
 // Receives the WAL with pg_receivewal.
 //
-// pg_receivewal does not use the slot. With a slot it would confirm WAL that only its own disk has, and that disk may be lost. And a primary
-// without replicas (synchronous_standby_names '*') would take it for a replica, and acknowledge writes that a failover loses. The slot is
-// moved here, when the store has the WAL.
+// pg_receivewal does not use the slot. With a slot it would confirm WAL that only its own disk has, and that disk may be lost. And a
+// primary without replicas (synchronous_standby_names '*') would take it for a replica, and acknowledge writes that a failover loses. The
+// slot is moved here, when the store has the WAL.
 
 import { randomBytes } from "node:crypto";
 import {

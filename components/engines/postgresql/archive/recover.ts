@@ -9,7 +9,7 @@ import { type DataKind, FOLDERS } from "../../archive/task";
 import { formatTime } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
 import { psql } from "./clients";
-import { isSegmentName, pointOf, SEGMENT } from "./wal";
+import * as wal from "./wal";
 
 /** Patroni's configuration for a new cluster (postgresql.ts). */
 export const FORM = "/quorum/configuration/form.yml";
@@ -64,7 +64,9 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
     const recovery = {
         ...(await needsOf(runner, data)),
         restore_command: replay ? `cp ${replay.folder}/%f %p 2>/dev/null` : "false",
-        recovery_target_timeline: replay ? pointOf(replay.position).history.at(-1)![0] : "current",
+        recovery_target_timeline: replay
+            ? wal.pointOf(replay.position).history.at(-1)![0]
+            : "current",
         recovery_target_action: "promote",
     };
     const target = replay?.until !== undefined && {
@@ -76,27 +78,39 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
         server = await startServer(runner, data, recovery);
     }
     if (server.hasEnded()) throw server.failure();
-    if (replay) refuseShortReplay(server.errors(), replay);
+    if (replay && !/recovery stopping (before|after)/.test(server.errors()))
+        refuseShortReplay(data, replay);
     return opened(runner, kind, data, server);
 }
 
-/** PostgreSQL takes a damaged record for the end of the WAL, and opens without a word. */
-function refuseShortReplay(said: string, { position }: Replay): void {
-    const stop = /(?:invalid|incorrect|unexpected|contrecord)[^\n]*/.exec(said)?.[0];
-    const [, high, low] = /redo done at ([0-9A-F]+)\/([0-9A-F]+)/.exec(said) ?? [];
-    if (high === undefined || /recovery stopping (before|after)/.test(said)) return;
-    const last = parseInt(high, 16) * 2 ** 32 + parseInt(low!, 16);
-    // The last record may be a switch to the next file.
-    if (last + 2 * SEGMENT < pointOf(position).byte) {
+/** The bytes of headers between a record and the next one, and the share of page headers within a record. Both with room to spare. */
+const HEADERS = { between: 64, share: 1.01 };
+
+/** PostgreSQL takes a damaged record for the end of the WAL, and opens without a word. Only an incomplete last record may be left over. */
+function refuseShortReplay(data: string, { folder, position }: Replay): void {
+    const { history, byte } = wal.pointOf(position);
+    const newest = fs
+        .readdirSync(`${data}/pg_wal`)
+        .filter((name) => name.endsWith(".history"))
+        .sort()
+        .at(-1)!;
+    const end = wal.parseHistory(0, fs.readFileSync(`${data}/pg_wal/${newest}`, "utf8")).at(-1)![1];
+    if (end + HEADERS.between >= byte) return;
+    const segment = wal.segmentOf(end);
+    const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
+    const length = fs.existsSync(file)
+        ? fs.readFileSync(file).readUInt32LE(wal.recordOffset(end))
+        : 0;
+    if (end + length * HEADERS.share + HEADERS.between < byte) {
         throw new Error(
-            `the WAL cannot be replayed beyond ${high}/${low!}: ${stop ?? "it ends there"}`,
+            `the WAL is damaged at ${wal.formatLsn(end)}, before its end at ${wal.formatLsn(byte)}`,
         );
     }
 }
 
 /** Gives the files of the log their full size. The log begins within a file, whose beginning is in the base. */
 function completeSegments(data: string, { folder, files }: Replay): void {
-    for (const name of files.filter(isSegmentName)) {
+    for (const name of files.filter(wal.isSegmentName)) {
         const [file, own] = [`${folder}/${name}`, `${data}/pg_wal/${name}`];
         if (fs.existsSync(own)) {
             const [merged, received] = [fs.readFileSync(own), fs.readFileSync(file)];
@@ -104,7 +118,7 @@ function completeSegments(data: string, { folder, files }: Replay): void {
             if (start !== -1) received.copy(merged, start, start);
             fs.writeFileSync(file, merged);
         }
-        fs.truncateSync(file, SEGMENT);
+        fs.truncateSync(file, wal.SEGMENT);
     }
 }
 

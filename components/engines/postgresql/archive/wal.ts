@@ -40,6 +40,12 @@ export function includes(all: Point, part: Point): boolean {
 
 export const segmentOf = (byte: number): number => Math.floor(byte / SEGMENT);
 
+/** Where in its file the record begins that follows a byte. A page has 8 KiB and a header of 24 bytes; a file's first page has one of 40. */
+export function recordOffset(byte: number): number {
+    const offset = byte % SEGMENT;
+    return offset === 0 ? 40 : offset % 8192 === 0 ? offset + 24 : offset;
+}
+
 /** The timeline whose file has a segment. The first file of a timeline also has the previous timeline's bytes of that segment. */
 export const timelineOf = (history: readonly Timeline[], segment: number): number =>
     history.findLast(([, begin]) => segmentOf(begin) <= segment)![0];
