@@ -73,7 +73,6 @@ describe.each(BACKED_UP)("$title", (subject) => {
     afterAll(async () => {
         await writers.stop();
         await startObjectStore();
-        if (process.env["KEEP"]) return;
         for (const each of open) await each.lose();
     });
 

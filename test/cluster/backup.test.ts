@@ -26,7 +26,6 @@ describe.each(BACKED_UP)("$title", (subject) => {
 
     afterAll(async () => {
         await writers.stop();
-        if (process.env["KEEP"]) return;
         for (const database of open) await database.lose();
     });
 
