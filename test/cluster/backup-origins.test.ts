@@ -60,13 +60,13 @@ describe.each(BACKED_UP)("$title", (subject) => {
 
     test("the replication goes on when the primary is lost", async () => {
         const { namespace } = moved;
-        const leader = await subject.leader!(namespace);
+        const leader = await subject.leader(namespace);
         await namespace.takeAway([leader]);
         if (subject.failsOver) {
             await eventually(
                 "another primary",
                 120,
-                async () => (await subject.leader!(namespace)) !== leader,
+                async () => (await subject.leader(namespace)) !== leader,
             );
         }
         await namespace.bringBack([leader]);
@@ -145,7 +145,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const donor = /copy the data of (\S+), a replica/.exec(
             await copy.namespace.kubectl("logs", "--selector=quorum.dev/task=origin"),
         );
-        expect(donor![1]).not.toBe(await subject.leader!(moved.namespace));
+        expect(donor![1]).not.toBe(await subject.leader(moved.namespace));
         expect(
             await moved.namespace.names("rolebindings", `app.kubernetes.io/instance=${copy.name}`),
         ).toEqual([]);

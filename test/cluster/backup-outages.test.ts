@@ -96,12 +96,12 @@ describe.each(BACKED_UP)("$title", (subject) => {
             const { namespace } = database;
             await signalReceiver("STOP");
             await sleep(5000);
-            const leader = await subject.leader!(namespace);
+            const leader = await subject.leader(namespace);
             await namespace.loseDisk(leader);
             await eventually(
                 "another primary",
                 120,
-                async () => (await subject.leader!(namespace)) !== leader,
+                async () => (await subject.leader(namespace)) !== leader,
             );
             await sleep(5000);
             await signalReceiver("CONT");
@@ -124,7 +124,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
     });
 
     test("members that cannot keep the log any longer drop it: the gap is reported within a minute, and a new base closes it", async () => {
-        const leader = await subject.leader!(database.namespace);
+        const leader = await subject.leader(database.namespace);
         await stopObjectStore();
         await eventually(
             "the receiver to fail",

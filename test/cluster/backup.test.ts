@@ -43,7 +43,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
     test("a failover makes no gap in the archive", async () => {
         const { namespace, name } = original;
         writers.start(await original.door());
-        const leader = await subject.leader!(namespace);
+        const leader = await subject.leader(namespace);
         if (subject.engine === "mysql") {
             // A GTID with a tag has another format in the log.
             const tagged = `SET gtid_next='AUTOMATIC:by_hand'; INSERT INTO app.numbered VALUES (0, '')`;
@@ -56,7 +56,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             await eventually(
                 "another primary",
                 120,
-                async () => (await subject.leader!(namespace)) !== leader,
+                async () => (await subject.leader(namespace)) !== leader,
             );
             await namespace.bringBack([leader]);
         } else {

@@ -1,7 +1,6 @@
 // A database server without Quorum: one pod of the engine's plain image, without TLS. It has users, a trigger, a view, and an extension or
 // an event. The tests bring it along with `origin.server`.
 import mysql from "mysql2/promise";
-import type { EventEmitter } from "node:events";
 import pg from "pg";
 import { NUMBERED, type Sql } from "./backup.js";
 import type { FaultSubject } from "./faults.js";
@@ -168,19 +167,22 @@ export class PlainServer {
             password: PASSWORD,
             database: "app",
         };
+        const done = () => [];
         return async () => {
-            const client =
-                this.subject.engine === "mysql"
-                    ? await mysql.createConnection(login)
-                    : new pg.Client(login);
-            (client as EventEmitter).on("error", () => undefined);
-            if (client instanceof pg.Client) await client.connect();
-            const { query } = client as {
-                query: (this: unknown, text: string) => Promise<unknown>;
-            };
+            if (this.subject.engine === "mysql") {
+                const connection = await mysql.createConnection(login);
+                connection.on("error", done);
+                return {
+                    ask: (text) => connection.query(text).then(done),
+                    close: () => connection.destroy(),
+                };
+            }
+            const client = new pg.Client(login);
+            client.on("error", done);
+            await client.connect();
             return {
-                ask: (text) => query.call(client, text).then(() => []),
-                close: () => void client.end().catch(() => undefined),
+                ask: (text) => client.query(text).then(done),
+                close: () => void client.end().catch(done),
             };
         };
     }

@@ -228,7 +228,6 @@ const short = (steps: readonly string[]) =>
     steps.map((step) => step.replace(LONG, "").replace(/-[0-9a-f]{6}$/, "-HASH"));
 
 describe("a change of a running cluster", () => {
-    const ONE = { replicas: "1", zones: '["europe-west1-b"]' };
     const N2 = (more: string) => `{"type":"n2-standard-4"${more}}`;
     const gke = (more: string) => ({ gke: `{"project":"acme-prod",${more}}` });
     test.each<[string, Config, Config, string[]]>([

@@ -34,7 +34,10 @@ export async function writePiece(
 }
 
 async function* chunksOf(bytes: Bytes): AsyncGenerator<Buffer> {
-    if (Buffer.isBuffer(bytes)) return yield bytes;
+    if (Buffer.isBuffer(bytes)) {
+        yield bytes;
+        return;
+    }
     const { path, start, length } = bytes;
     const stream = createReadStream(path, { start, end: start + length - 1 });
     yield* stream as AsyncIterable<Buffer>;

@@ -3,7 +3,6 @@
 import { at } from "../../specification/input";
 import { gceDiskKeys } from "../../specification/keys/gce-disk";
 import type { Problem } from "../../specification/problems";
-import type { ClusterSpec } from "../../specification/spec";
 import { announced, type Rule, type RulesOf, immutable } from "../rule";
 import { EMPTY_DISKS, type StorageDriver } from "./driver";
 

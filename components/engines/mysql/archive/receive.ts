@@ -69,7 +69,7 @@ export async function receive(
             ) {
                 throw new Error(status["Last_IO_Error"]);
             }
-            return { parts, to: position, release: () => Promise.resolve(logs.removeTaken()) };
+            return { parts, to: position, release: () => logs.removeTaken() };
         },
         close: () => server.process.stop("KILL"),
     };

@@ -1,7 +1,8 @@
 // Follows the relay logs of a server that only receives, and turns them into binary logs with whole transactions.
 
 import { randomBytes } from "node:crypto";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import type { Bytes, Part } from "../../archive/database";
 import { EVENT, eventsOf, Gtids, MAGIC, transactionOf } from "./binlog";
 
@@ -70,8 +71,8 @@ export class RelayLogs {
     }
 
     /** Deletes the files that have nothing left to take. The server does not read them. */
-    public removeTaken(): void {
-        while (this.removed + 1 < this.cursor.file) rmSync(this.pathOf(++this.removed));
+    public async removeTaken(): Promise<void> {
+        while (this.removed + 1 < this.cursor.file) await rm(this.pathOf(++this.removed));
     }
 
     private pathOf(file: number): string {
