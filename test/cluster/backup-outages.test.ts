@@ -141,19 +141,16 @@ describe.each(BACKED_UP)("$title", (subject) => {
                 return logs.split("\n").length === 1;
             });
         } else {
-            await administer(
-                leader,
-                "SELECT pg_logical_emit_message(true, '', ''), pg_switch_wal();\n".repeat(40),
+            const needed = await administer(leader, "SELECT pg_walfile_name(pg_current_wal_lsn())");
+            const files = "SELECT pg_logical_emit_message(true, '', ''), pg_switch_wal();\n".repeat(
+                10,
             );
-            await eventually(
-                "the slot to be given up",
-                120,
-                async () =>
-                    (await administer(
-                        leader,
-                        "CHECKPOINT; SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'quorum_archive'",
-                    )) === "lost",
-            );
+            await eventually("WAL that is not archived to be removed", 60, async () => {
+                await administer(leader, `${files} CHECKPOINT`);
+                return !(await administer(leader, "SELECT name FROM pg_ls_waldir()")).includes(
+                    needed,
+                );
+            });
             expect(
                 Number(await administer(leader, "SELECT sum(size) / 2 ^ 20 FROM pg_ls_waldir()")),
             ).toBeLessThan(512);

@@ -122,6 +122,21 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(writers.wrongAt(target, rows)).toEqual({ lost: [], tooNew: [] });
         const host = await restored.namespace.serviceIp(restored.name);
         await expect(connect(subject.engine, host, oldPassword)).rejects.toThrow(/password|denied/);
+        if (subject.engine === "mysql") {
+            const channels =
+                "SELECT COUNT(*) FROM mysql.slave_master_info WHERE host LIKE '%-backed%'";
+            const script = 'source /quorum/scripts/sql.sh; sql_local <<<"$0"';
+            expect(
+                await restored.namespace.inside(
+                    `${restored.name}-a-0`,
+                    "mysql",
+                    "bash",
+                    "-c",
+                    script,
+                    channels,
+                ),
+            ).toBe("0");
+        }
         await eventually("all members to take part", 60, () =>
             subject.allIn(restored.namespace, 3),
         );

@@ -73,7 +73,8 @@ export async function detach(workshop: Workshop, data: string, select: string): 
     const { sql, process } = await startServer(workshop, data, [
         `--relay-log=${workshop.folder}/detached`,
     ]);
-    const [row] = await sql(`SELECT ${select};
+    // With a channel of the original, a new member would replicate from there. Without their plugin, a group's channels are only rows.
+    const [row] = await sql(`SELECT ${select}; RESET REPLICA ALL;
         DELETE FROM mysql.slave_master_info; DELETE FROM mysql.slave_relay_log_info; DELETE FROM mysql.slave_worker_info;
         DROP USER ${VISITOR}`);
     await process.stop("TERM");
