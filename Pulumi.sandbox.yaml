@@ -5,6 +5,7 @@ config:
   image: localhost/mysql:9.7
   toolsImage: localhost/tools:bookworm
   agentImage: localhost/node:sid
+  rcloneImage: localhost/rclone:sid
   version: 9.7.4
   replicas: 3
   zones: [a, b, c]

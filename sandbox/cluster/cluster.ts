@@ -194,7 +194,8 @@ export async function startSandbox(
             await ensureStore(all);
             await startNew(form, all, step);
         }
-        if (sandbox.number === FIRST.number && wanted.includes(backup)) await startObjectStore();
+        const hasStore = wanted.includes(backup) || objectStoreRuns() !== undefined;
+        if (sandbox.number === FIRST.number && hasStore) await startObjectStore();
     }, step);
 }
 

@@ -10,6 +10,7 @@ const checkedIn = {
     "quorum:version": "9.7.4",
     "quorum:toolsImage": "localhost/tools:bookworm",
     "quorum:agentImage": "localhost/node:sid",
+    "quorum:rcloneImage": "localhost/rclone:sid",
 };
 
 test("the stack's copy has the values of all environments, and those of the sandbox", () => {
@@ -31,7 +32,14 @@ test("another engine gets its own sandbox image, and the previous version is rem
         "quorum:image": "localhost/postgresql:18",
         "quorum:toolsImage": "localhost/tools:bookworm",
         "quorum:agentImage": "localhost/node:sid",
+        "quorum:rcloneImage": "localhost/rclone:sid",
     });
+});
+
+test("the add-on backup gets the sandbox's store, and takes it along when it goes", () => {
+    const backed = applyWishes(checkedIn, { addon: "backup" });
+    expect(backed["quorum:backup"]).toMatchObject({ store: { bucket: "backups" } });
+    expect(applyWishes({ ...backed, "quorum:addons": [] }, {})).not.toHaveProperty("quorum:backup");
 });
 
 test("a return to the checked-in engine restores its configuration", () => {
