@@ -305,8 +305,8 @@ describe("a cost that depends on use", () => {
         [
             [B, { ...B, region: "us-east1", zone: "us-east1-b" }].map((at) => ({
                 ...at,
-                kind: "secret",
-                count: 0,
+                kind: "node",
+                machine: "e2-small",
             })),
             [
                 "traffic between zones (0.01 a GiB)",
@@ -317,7 +317,7 @@ describe("a cost that depends on use", () => {
     ] as [CostItem[], string[]][])("of %j is listed, and is in no sum", (items, named) => {
         const output = costOutput(costOf(items, LIST));
         expect(output.byUse).toEqual(named);
-        expect(output.monthly).toBe(items[0]!.kind === "node" ? 13.45 : 0);
+        expect(output.monthly).toBe(items.length === 1 ? 13.45 : 25.68);
     });
 });
 

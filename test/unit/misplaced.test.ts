@@ -115,7 +115,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         'postgresql {"parameters":{"max_connections":"200"}}': write("settings"),
         "--path storage.storageClass standard": write("storage.className", "standard"),
         'bootstrap {"initdb":{"database":"app"}}': none(
-            "A new database is empty: fill it with a client (docs/connect.md)",
+            "A new database is empty, unless quorum:origin names an archive, a cluster or a server (docs/backup.md, docs/migrate.md)",
         ),
         'superuserSecret {"name":"admin"}': PASSWORDS,
         "minSyncReplicas 1": none(
