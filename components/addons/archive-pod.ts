@@ -4,8 +4,8 @@
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
+import { objectNames } from "../plan/names";
 import { ARCHIVE_FILE, runnerScript } from "../engines/archive/bundle";
-import { objectsOf } from "../engines/archive/cluster";
 import { partBytes } from "../engines/archive/store";
 import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../engines/archive/task";
 import type { AccessRule, ContainerPlan } from "../engines/engine";
@@ -85,8 +85,8 @@ const reading = (resource: string, names: readonly string[], apiGroup = ""): Acc
 });
 
 /** What a pod reads to connect to a cluster (engines/archive/cluster.ts). */
-export function clientAccess(cluster: Pick<Reference, "name">): AccessRule[] {
-    const { credentials, certificates, reached, record } = objectsOf(cluster);
+export function clientAccess(cluster: Reference): AccessRule[] {
+    const { credentials, certificates, reached, record } = objectNames(cluster);
     return [
         reading("secrets", [credentials]),
         reading("configmaps", [certificates, reached]),

@@ -59,7 +59,7 @@ export const memberDomain = (spec: Named & Pick<ClusterSpec, "layout" | "names">
         : `${spec.namespace}.svc.${spec.clusterDomain}`;
 
 /** Names of the objects that exist once in each cluster. */
-export const objectNames = (spec: Named) => ({
+export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     peers: `${spec.name}-peers`,
     configuration: `${spec.name}-configuration`,
     scripts: `${spec.name}-scripts`,

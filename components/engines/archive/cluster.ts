@@ -1,16 +1,9 @@
 // A running database cluster, as its clients see it: addresses, passwords, and the CA. It is this pod's own cluster, or the origin of a
 // copy.
 
+import { objectNames } from "../../plan/names";
 import { read, readSecret } from "./kubernetes";
 import type { Reference } from "./task";
-
-/** The objects that are read, by their kinds. plan/names.ts has the same names. */
-export const objectsOf = ({ name }: Pick<Reference, "name">) => ({
-    credentials: `${name}-credentials`,
-    certificates: `${name}-certificates`,
-    reached: `${name}-reached`,
-    record: `${name}-write`,
-});
 
 /** The parts of a cluster's specification that are used here. */
 export interface Specification {
@@ -67,7 +60,7 @@ export class Cluster {
         return (await read("configmaps", this.object("certificates"))).data!["ca.crt"]!;
     }
 
-    private object(kind: keyof ReturnType<typeof objectsOf>): Reference {
-        return { namespace: this.reference.namespace, name: objectsOf(this.reference)[kind] };
+    private object(kind: keyof ReturnType<typeof objectNames>): Reference {
+        return { namespace: this.reference.namespace, name: objectNames(this.reference)[kind] };
     }
 }
