@@ -77,7 +77,14 @@ export function carriesKine(trial: Trial, subject: KineSubject): void {
         const underLoad = async (what: string, action: () => Promise<unknown>): Promise<void> => {
             const client = configMapClient(api, SAMPLE);
             const watch = await ConfigMapWatch.start(api, SAMPLE);
-            const report = await Workload.during(client, { write: "", read: "" }, action);
+            const report = await Workload.during(client, { write: "", read: "" }, async () => {
+                await action();
+                // A killed member still counts as ready for some seconds, so ready members do not show that the outage is over.
+                await eventually("the API server to answer", 120, async () => {
+                    await compare(client, "", []);
+                    return true;
+                });
+            });
             acknowledged.push(...report.ids);
             const unseen = () => report.ids.filter((id) => !watch.seen.has(id)).length;
             await eventually("the watch to see every write", 60, () =>
