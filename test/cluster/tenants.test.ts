@@ -109,8 +109,10 @@ test("scaling can be previewed, stopped in the middle, and continued", async () 
     });
     expect((await named("shop")).problem).toBeUndefined();
     await new Namespace("shop").ready(3, 10);
-    // Only the membership job knows this.
-    expect([...news].join("\n")).toMatch(/stream|part of the cluster/);
+    // Only the membership job says these. The test sees a sample of its lines, because each replaces the previous one.
+    expect([...news].join("\n")).toMatch(
+        /stream|part of the cluster|still waiting|the members are/,
+    );
 });
 
 test("a deleted database leaves nothing in Kubernetes", async () => {
