@@ -2,7 +2,7 @@
 // output is CommonJS, which both CommonJS and ES module programs can load. With `import` they see the same names.
 
 import { execFileSync } from "node:child_process";
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
@@ -10,7 +10,12 @@ import { ARCHIVE_FILE, archiveProgram } from "./components/engines/archive/bundl
 import { AGENT_FILE, agentProgram } from "./components/engines/mysql/agent-program";
 import { withComments } from "./describe-keys";
 
-const MYSQL = join("components", "engines", "mysql");
+const ENGINES = join("components", "engines");
+const MYSQL = join(ENGINES, "mysql");
+/** The folders of the engines that have a backup program. */
+const BACKED_UP = readdirSync(ENGINES)
+    .map((name) => join(ENGINES, name))
+    .filter((folder) => existsSync(join(folder, "archive", "main.ts")));
 
 const { values } = parseArgs({
     options: {
@@ -32,10 +37,13 @@ writeFileSync(spec, withComments(readFileSync(spec, "utf8")));
 cpSync("components", join(values.outDir, "components"), {
     recursive: true,
     filter: (file) =>
-        !file.endsWith(".ts") && ![join(MYSQL, "agent"), join(MYSQL, "archive")].includes(file),
+        !file.endsWith(".ts") &&
+        ![join(MYSQL, "agent"), ...BACKED_UP.map((folder) => join(folder, "archive"))].includes(
+            file,
+        ),
 });
 writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
-for (const folder of [MYSQL, join("components", "engines", "postgresql")]) {
+for (const folder of BACKED_UP) {
     writeFileSync(join(values.outDir, folder, ARCHIVE_FILE), archiveProgram(resolve(folder)));
 }
 

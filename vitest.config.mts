@@ -47,7 +47,7 @@ const ROTATION = {
 /** Backup and restore: one way through on one engine in `cluster`, and everything on all three in `backup`. */
 const BACKUP = {
     file: "test/cluster/backup.test.ts",
-    more: ["test/cluster/backup-{outages,origins}.test.ts"],
+    more: ["test/cluster/backup-{outages,origins,dumps}.test.ts"],
     all: {
         QUORUM_BACKED_UP: process.env["QUORUM_BACKED_UP"] ?? "postgresql,mysql-group,mysql-async",
     },

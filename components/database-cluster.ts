@@ -143,7 +143,8 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         }
         const { founded, places, ...foundation } = layFoundation(cluster, request);
         const served = { record: foundation.record.metadata.uid, connection };
-        const filled = founded.after(registerOrigin(founded, request.found, served));
+        const origin = registerOrigin(founded, request.found, served);
+        const filled = founded.after(origin ? [origin.first] : []);
         const membership: Membership = new Membership(filled, {
             record: foundation.record,
             running: guard.running,
@@ -154,7 +155,8 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         const members = registerMembers(filled, places, membership, request);
 
         // Everything that uses a password is registered after the job that changes passwords.
-        const formed = [membership, ...members.values()];
+        const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
+        const formed = [membership, ...members.values(), ...loaded];
         const rotation = registerRotation(founded.after(formed));
         const database = [...formed, ...(rotation ? [rotation] : [])];
         const passwords = rotation?.values ?? foundation.passwords;
@@ -174,8 +176,12 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         this.spec = spec;
         this.namespace = pulumi.output(spec.namespace);
         this.members = facts.members.map((member) => members.get(member)!);
-        // These outputs wait for the members and the membership job. So the database answers at every address that a stack prints.
-        const running = [membership.job, ...this.members.map(({ statefulSet }) => statefulSet)];
+        // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
+        const running = [
+            membership.job,
+            ...loaded,
+            ...this.members.map(({ statefulSet }) => statefulSet),
+        ];
         const ready = pulumi.all(running.map(({ id }) => id));
         this.memberDetails = ready.apply(() => memberOutputs(this.members, places));
         this.endpoints = ready.apply(() => endpointsOf(cluster, foundation.access));

@@ -336,7 +336,10 @@ program
     .description("build images into the cache")
     .argument("[names...]", "engines, add-ons or images; all by default")
     .action(async (names: string[]) => {
-        const recipes = names.length === 0 ? [...RECIPES] : recipesFor(names);
+        const recipes =
+            names.length === 0
+                ? RECIPES.filter(({ isOnRequest }) => !isOnRequest)
+                : recipesFor(names);
         await runSteps([
             { title: "Debian packages", work: ensurePackages },
             { title: "Tools", work: (report) => ensureTools(toolsFor(recipes), report) },

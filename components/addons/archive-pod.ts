@@ -117,7 +117,7 @@ export const registerSecretAccess = (
 
 export interface ArchivePod {
     readonly role: Role;
-    /** The volume for data and logs. Left out for a pod that only reads the status. */
+    /** The volume for data and logs. Left out for a pod that needs none of the database's tools. */
     readonly work?: Omit<k8s.types.input.core.v1.Volume, "name">;
     /** The folder of that volume that is mounted. Default: all of it. */
     readonly subPath?: string;
@@ -134,7 +134,8 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
         ...(pod.work ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }] : []),
     ];
     const rclone = { name: "rclone", mountPath: FOLDERS.rclone };
-    const usesStore = pod.work !== undefined && (task.backup ?? task.origin?.from === "archive");
+    const hasStore = task.backup !== undefined || task.origin?.from === "archive";
+    const usesStore = hasStore && !["check", "first-check"].includes(pod.role);
     const limit = PROGRAM_MEMORY + 3 * partBytes(parseQuantity(spec.storage.size));
     const main = mounting(container(cluster, own), [...shared, rclone]);
     return {
@@ -207,7 +208,7 @@ function plansOf(
             name: engine.container,
             command: ["bash", `${FOLDERS.program}/runner.sh`],
             env: { ...tools.env, HOME: FOLDERS.run, TMPDIR: FOLDERS.run },
-            scratch,
+            scratch: { ...tools.scratch, ...scratch },
         },
     };
 }

@@ -1,12 +1,31 @@
 // The objects around the pods of archive-pod.ts, which the add-on backup and the origin both have.
 
 import * as k8s from "@pulumi/kubernetes";
+import { objectNames } from "../plan/names";
 import type { AccessRule } from "../engines/engine";
 import type { Connection } from "../running/connection";
 import { progressHooks } from "../running/progress";
 import type { Cluster, Metadata } from "../objects/cluster";
 import { REPLACED_WHEN_FAILED } from "../objects/pod";
 import { type ArchivePod, archivePod, type Crew, LONGEST_SECONDS } from "./archive-pod";
+
+/** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
+export function scratchOf({ spec, surroundings }: Cluster): NonNullable<ArchivePod["work"]> {
+    const { storage } = spec;
+    const members =
+        storage.provisioner === undefined
+            ? storage.className && surroundings.given(storage.className)
+            : objectNames(spec).storageClass;
+    const { size = storage.size, className = members } = spec.backup?.scratch ?? {};
+    if (storage.driver === "local" && className === undefined)
+        return { emptyDir: { sizeLimit: size } };
+    const claim = {
+        accessModes: ["ReadWriteOnce"],
+        storageClassName: className,
+        resources: { requests: { storage: size } },
+    };
+    return { ephemeral: { volumeClaimTemplate: { spec: claim } } };
+}
 
 /** Registers a job that `pulumi up` waits for. Its log is shown meanwhile. */
 export function registerArchiveJob(

@@ -1,15 +1,19 @@
-// The add-on backup: a receiver that archives the log, and jobs that take bases, verify the archive and raise alarms. Members keep their
-// pods. engines/archive has the program that all of them run.
+// The add-on backup: a receiver that archives the log, and jobs that take bases, verify the archive and raise alarms. An engine with dumps
+// has a watcher in place of the receiver. Members keep their pods. engines/archive has the program that all of them run.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { periodOf, storeOf } from "../plan/backup";
-import { objectNames } from "../plan/names";
 import { runNow } from "../engines/archive/status";
 import { backupNames, urlOf } from "../engines/archive/task";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
-import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
+import {
+    registerArchiveJob,
+    registerDeployment,
+    registerStatus,
+    scratchOf,
+} from "./archive-workloads";
 import {
     type ArchivePod,
     archivePod,
@@ -61,10 +65,8 @@ function registerBackup(cluster: Cluster, { database, record, connection }: Serv
     // The receiver needs no right to create a job for a base out of turn: it scales this Deployment, and nothing else.
     const extra = registerDeployment(crew, names.extraBase, 0, { role: "extra-base", work });
     const receiving = { ...crew, cluster: crew.cluster.after([extra]) };
-    const receiver = registerDeployment(receiving, names.receiver, 1, {
-        role: "receive",
-        work: { emptyDir: {} },
-    });
+    const { name, pod } = keeperOf(cluster);
+    const receiver = registerDeployment(receiving, name, 1, pod);
     const waiting = { ...crew, cluster: crew.cluster.after([receiver]) };
     const first = registerArchiveJob(
         waiting,
@@ -81,6 +83,14 @@ function registerBackup(cluster: Cluster, { database, record, connection }: Serv
     registerSchedule(scheduled, names.check, CHECK_SCHEDULE, { role: "check" });
     const archive = pulumi.all([record, first.id]).apply(([uid]) => `${spec.name}/${uid}`);
     return { archive, url: archive.apply((path) => urlOf(storeOf(spec, settings.store), path)) };
+}
+
+/** The pod that always runs, and keeps the status. */
+function keeperOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } {
+    const names = backupNames(spec.name);
+    return engine.backup!.dumps
+        ? { name: names.watcher, pod: { role: "watch" } }
+        : { name: names.receiver, pod: { role: "receive", work: { emptyDir: {} } } };
 }
 
 function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "connection">): Crew {
@@ -110,24 +120,6 @@ function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "conn
         record,
         program: registerProgram(cluster, COMPONENT),
     };
-}
-
-/** The disk of a base or a verification. Kubernetes creates it with the pod, and deletes it with the pod. */
-function scratchOf({ spec, surroundings }: Cluster): NonNullable<ArchivePod["work"]> {
-    const { storage } = spec;
-    const members =
-        storage.provisioner === undefined
-            ? storage.className && surroundings.given(storage.className)
-            : objectNames(spec).storageClass;
-    const { size = storage.size, className = members } = spec.backup!.scratch ?? {};
-    if (storage.driver === "local" && className === undefined)
-        return { emptyDir: { sizeLimit: size } };
-    const claim = {
-        accessModes: ["ReadWriteOnce"],
-        storageClassName: className,
-        resources: { requests: { storage: size } },
-    };
-    return { ephemeral: { volumeClaimTemplate: { spec: claim } } };
 }
 
 function registerSchedule(crew: Crew, name: string, schedule: string, pod: ArchivePod): void {
@@ -162,10 +154,11 @@ function registerSchedule(crew: Crew, name: string, schedule: string, pod: Archi
 }
 
 /** The commands of a cluster with those of the add-on. The status of the members is followed by that of the archive. */
-export function withBackupCommands({ spec }: Cluster, commands: Record<string, string>) {
+export function withBackupCommands(cluster: Cluster, commands: Record<string, string>) {
+    const { spec } = cluster;
     if (!spec.backup) return commands;
     const names = backupNames(spec.name);
-    const backup = askingCommand(spec, names.receiver, "report");
+    const backup = askingCommand(spec, keeperOf(cluster).name, "report");
     return {
         ...commands,
         status: `${commands["status"]!} && echo && ${backup}`,

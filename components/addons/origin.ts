@@ -1,20 +1,22 @@
-// The origin of a new cluster: a job that fills the disk of the member on which the cluster is formed, before any member starts. Nothing
-// of it is in a member's pod. The first update after the cluster was formed removes the job, and its rights.
+// The origin of a new cluster: a job that fills the disk of the member on which the cluster is formed, before any member starts. For an
+// engine with dumps, that job only checks the origin, and a second one loads the dump into the running cluster. Nothing of this is in a
+// member's pod. The first update after the cluster has its data removes the jobs, and their rights.
 
 import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
 import { HOST_LABEL, oneMemberSelector } from "../plan/names";
 import { ANY_ZONE } from "../plan/topology";
-import type { OriginTask } from "../engines/archive/task";
+import { originStatus, type OriginTask, type Reference } from "../engines/archive/task";
 import type { Running } from "../running/running";
 import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import { inZones, placement } from "../objects/pod";
-import { registerArchiveJob } from "./archive-workloads";
+import { registerArchiveJob, registerStatus, scratchOf } from "./archive-workloads";
 import {
     type ArchivePod,
     clientAccess,
+    type Crew,
     registerGuest,
     registerProgram,
     registerSecretAccess,
@@ -25,57 +27,77 @@ const COMPONENT = "origin";
 
 type OriginArgs = Omit<Served, "database">;
 
-/** Registers the origin, unless the cluster has none or has its data. Returns what the members and their job must wait for. */
+/** Registers the origin, unless the cluster has none or has its data. */
 export function registerOrigin(
     cluster: Cluster,
     found: Running | undefined,
     args: OriginArgs,
-): pulumi.Resource[] {
+): Origin | undefined {
     const origin = originOf(cluster.spec, cluster.facts.members);
-    const hasData = found?.reached !== undefined || found?.record?.["cluster-id"] !== undefined;
-    return origin && !hasData ? [new Origin(cluster, origin, args)] : [];
+    const isFormed = found?.record?.["cluster-id"] !== undefined;
+    const hasData = found?.reached !== undefined || (isFormed && !cluster.engine.backup?.dumps);
+    return origin && !hasData ? new Origin(cluster, origin, args) : undefined;
 }
 
 class Origin extends pulumi.ComponentResource {
+    /** The job that the members and their job wait for. */
+    public readonly first: pulumi.Resource;
+    /** Registers what follows when the cluster is formed. Returns what its clients must wait for. */
+    public readonly registerLoad: (formed: readonly pulumi.Resource[]) => pulumi.CustomResource[];
+
     public constructor(database: Cluster, origin: OriginTask, { record, connection }: OriginArgs) {
         const name = `${database.spec.name}-${COMPONENT}`;
         super("quorum:index:Origin", database.named(name), {}, { parent: database.parent });
         const cluster = database.below(this);
-        const account = registerAccount(
-            cluster,
-            cluster.metadata(name, COMPONENT),
-            clientAccess(cluster.spec),
-        );
-        const guest = { cluster, component: COMPONENT, account };
-        const access =
-            origin.from !== "cluster"
-                ? registerSecretAccess(
-                      guest,
-                      origin.from === "archive" ? origin.store.secret : origin.secret,
-                  )
-                : [
-                      registerGuest(guest, origin.cluster.namespace, (role) => [
-                          ...clientAccess(origin.cluster),
-                          // The job ends its own access when it has the copy.
-                          {
-                              apiGroup: "rbac.authorization.k8s.io",
-                              resource: "rolebindings",
-                              names: [role],
-                              verbs: ["delete"],
-                          },
-                      ]),
-                  ];
-        const crew = {
-            ...guest,
-            cluster: cluster.after([...account.dependencies, ...access]),
-            task: { origin },
-            record,
-            program: registerProgram(cluster, COMPONENT),
+        const { dumps } = cluster.engine.backup!;
+        const crew = registerCrew(cluster, origin, record);
+        const pod: ArchivePod = dumps ? { role: "find" } : onFirstDisk(cluster);
+        this.first = registerArchiveJob(crew, name, pod, connection);
+        this.registerLoad = (formed) => {
+            const late = { ...crew, cluster: crew.cluster.after([this.first, ...formed]) };
+            const loading: ArchivePod = { role: "load", work: scratchOf(cluster) };
+            return dumps ? [registerArchiveJob(late, `${name}-load`, loading, connection)] : [];
         };
-        registerArchiveJob(crew, name, onFirstDisk(cluster), connection);
         this.registerOutputs();
     }
 }
+
+function registerCrew(cluster: Cluster, origin: OriginTask, record: Crew["record"]): Crew {
+    const metadata = cluster.metadata(originStatus(cluster.spec).name, COMPONENT);
+    const status = cluster.engine.backup!.dumps ? [registerStatus(cluster, metadata)] : [];
+    const account = registerAccount(cluster, metadata, [
+        ...clientAccess(cluster.spec),
+        ...status.map(({ access }) => access),
+    ]);
+    const guest = { cluster, component: COMPONENT, account };
+    const access =
+        origin.from === "cluster"
+            ? [registerCopyAccess(guest, origin.cluster)]
+            : registerSecretAccess(
+                  guest,
+                  origin.from === "archive" ? origin.store.secret : origin.secret,
+              );
+    const needed = [...account.dependencies, ...access, ...status.map(({ resource }) => resource)];
+    return {
+        ...guest,
+        cluster: cluster.after(needed),
+        task: { origin },
+        record,
+        program: registerProgram(cluster, COMPONENT),
+    };
+}
+
+/** Lets the job connect to the original. The job ends its own access when it has the copy. */
+const registerCopyAccess = (guest: Parameters<typeof registerGuest>[0], original: Reference) =>
+    registerGuest(guest, original.namespace, (role) => [
+        ...clientAccess(original),
+        {
+            apiGroup: "rbac.authorization.k8s.io",
+            resource: "rolebindings",
+            names: [role],
+            verbs: ["delete"],
+        },
+    ]);
 
 /** The pod runs where the member will run, because a disk is created for its first pod. It waits until the member's claim exists. */
 function onFirstDisk({ spec, facts: { primary } }: Cluster): ArchivePod {

@@ -180,8 +180,17 @@ export interface BackupPart {
     /** The text of the program: engines/archive, with the engine's own folder `archive`. */
     readonly program: () => string;
     /** What the container needs in which that program runs the database's tools. */
-    readonly tools: (facts: PodFacts) => Pick<ContainerPlan, "env" | "files">;
+    readonly tools: (
+        facts: PodFacts,
+    ) => Pick<ContainerPlan, "env" | "files" | "certificates" | "scratch">;
     readonly requests: { readonly cpu: string; readonly memory: string };
+    /** Left out where the log is archived. Otherwise the archive has dumps only, and the only origin is an archive. */
+    readonly dumps?: {
+        /** What a dump is, as a noun phrase: "an export by ysql_dump". */
+        readonly means: string;
+        /** What users must know before they turn it on, as a sentence. */
+        readonly caution?: string;
+    };
 }
 
 /** Certificates that a job of Quorum makes for the members, in the Secret `<cluster>-certificates`. */
@@ -339,7 +348,7 @@ export interface Engine {
     readonly jobAccess?: (facts: JobFacts) => readonly AccessRule[];
     /** The clients' protocol. The password of the application's user is the Secret's key `app-password`. */
     readonly protocol: Protocol;
-    /** Left out when Quorum cannot back the engine up. Then the add-on and `origin` are refused. */
+    /** Left out when Quorum cannot back the engine up. Then the add-on and `origin` are refused, and docs/backup.md says why. */
     readonly backup?: BackupPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */
     readonly kine?: KinePart;

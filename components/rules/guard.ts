@@ -14,6 +14,7 @@ import { type AcceptedSpec, reviveSpec } from "./accept";
 import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
 import { doubtOf } from "./images";
+import { dumpsOf } from "./addons/backup";
 import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
@@ -150,11 +151,12 @@ export function remarksOn(
         const refused = refusedBeginning(wanted, isSet, running, stack);
         return refused.length > 0
             ? refused.map((finding) => said("error", describe(finding), finding))
-            : // For a new cluster, preview announces the zones that Quorum has chosen, the access from outside, and the origin.
+            : // For a new cluster, preview announces the chosen zones, the access from outside, the origin, and dumps.
               [
                   ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
                   ...openings(wanted),
                   ...beginningOf(wanted),
+                  ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
               ].map((text) => said("info", text));
     }
     // Pulumi's engine drops the outputs of a component when its update begins. They only exist if the update has completed.

@@ -7,8 +7,9 @@ import type { CompleteSpec } from "../specification/spec";
 import { originOf } from "../plan/backup";
 import { urlOf } from "../engines/archive/task";
 import { formatDuration, formatTime, now, parseTime } from "../engines/archive/time";
+import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
-import { withBackup } from "./addons/backup";
+import { noBackup } from "./addons/backup";
 import { changeOf, type Circumstances, type Finding, found, type Rule, type Side } from "./rule";
 
 const KINDS = ["archive", "cluster", "server"];
@@ -57,9 +58,10 @@ export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     const origin = originOf(spec);
     if (!origin) return [];
     const refuse = (reason: string) => [{ path: "origin", value: spec.origin, reason }];
-    if (!engine.backup) {
+    if (!engine.backup) return refuse(noBackup(engine));
+    if (engine.backup.dumps && origin.from !== "archive") {
         return refuse(
-            `is for ${withBackup()}: load data into ${engine.title} with its vendor's tools`,
+            `must be an archive for ${engine.title}: quorum:origin.${origin.from} is for MySQL and PostgreSQL. docs/import.md has other ways`,
         );
     }
     if (spec.layout === "cluster-per-zone") {
@@ -97,6 +99,17 @@ export function beginningOf(spec: CompleteSpec): string[] {
         ];
     }
     const time = origin.time === undefined ? undefined : parseTime(origin.time);
+    const dumps = engineOf(spec.engine).backup?.dumps;
+    if (dumps) {
+        const which =
+            time === undefined
+                ? "the newest dump"
+                : `the last dump that had ended by ${formatTime(time)}`;
+        const text =
+            `starts from ${which} in the archive ${urlOf(origin.store, origin.archive)}: writes after that dump do not come back. ` +
+            `It is loaded when the cluster is formed; connect no application before the update has ended. ${renewed}`;
+        return [dumps.caution === undefined ? text : `${text} ${dumps.caution}`];
+    }
     const when =
         time === undefined
             ? "its newest reachable time"
@@ -138,14 +151,21 @@ function followingFindings(old: Side, wanted: Side, { completed }: Circumstances
 
 /** A cluster gets data from its origin once. After that the key may stay, or be removed. */
 export const originRule: Rule = (old, wanted, circumstances) => {
-    const { isFormed } = circumstances;
+    const { isFormed, isReached } = circumstances;
     const [before, after] = [old.origin?.server, wanted.origin?.server];
     const isSameServer = before?.host === after?.host && before?.port === after?.port;
     if (isFormed && before && (isSameServer || !wanted.origin))
         return followingFindings(old, wanted, circumstances);
-    if (!wanted.origin) return [];
     const change = { path: "origin", old: old.origin, new: wanted.origin };
-    if (!isFormed) {
+    // A dump is loaded after the cluster is formed. Until an update completes, the load may have failed halfway.
+    const isLoading = isFormed && !isReached && old.origin && wanted.definition.backup?.dumps;
+    if (!wanted.origin) {
+        const reason =
+            "the first update has not completed, so the cluster may have only a part of the dump: keep the key, and run pulumi up again.";
+        const override = allowance("unfinished", "origin");
+        return found(isLoading && { ...change, severity: "refused", reason, override });
+    }
+    if (!isFormed || isLoading) {
         return beginningOf(wanted).map((reason) => ({ ...change, severity: "announced", reason }));
     }
     return found(

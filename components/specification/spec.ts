@@ -374,8 +374,8 @@ export const specSchema = z.strictObject({
         .max(MAX_TIMEOUT, `must be at most ${MAX_TIMEOUT} seconds, a week`)
         .default(1800),
     /**
-     * What runs beside the database. `backup`: archives MySQL and PostgreSQL in an object store, so that a new cluster can start
-     * from any past time (`origin`). `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
+     * What runs beside the database. `backup`: archives the data in an object store, so that a new cluster can start
+     * from it (`origin`); not for KaiwuDB. `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
      * database of this cluster. Removing the add-on stops Kine and keeps that database. `pooler`: PgBouncer in front of
      * PostgreSQL. During a planned switchover, its clients keep their connections and lose no transaction.
      *

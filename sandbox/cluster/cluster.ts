@@ -189,7 +189,9 @@ export async function startSandbox(
             await heal(form, wanted, step);
         } else {
             // Images that are built already cost little now, and much when running nodes need them later.
-            const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isMade(recipe));
+            const all = RECIPES.filter(
+                (recipe) => wanted.includes(recipe) || (isMade(recipe) && !recipe.isOnRequest),
+            );
             step("prepare the nodes' container store");
             await ensureStore(all);
             await startNew(form, all, step);

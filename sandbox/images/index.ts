@@ -7,6 +7,7 @@ import { cockroachdb } from "./cockroachdb.js";
 import { kaiwudb } from "./kaiwudb.js";
 import { kine } from "./kine.js";
 import { mongodb } from "./mongodb.js";
+import { mongodbServer } from "./mongodb-server.js";
 import { mysql } from "./mysql.js";
 import { node, NODE_IMAGE } from "./node.js";
 import { pooler } from "./pooler.js";
@@ -24,6 +25,7 @@ export const RECIPES: readonly ImageRecipe[] = [
     kaiwudb,
     kine,
     mongodb,
+    mongodbServer,
     node,
     pooler,
     yugabytedb,

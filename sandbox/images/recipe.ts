@@ -11,6 +11,8 @@ export interface ImageRecipe {
     readonly root: DebianRoot | FilesRoot | ProgramRoot;
     /** Measured on two cores. */
     readonly usually: string;
+    /** Whether it is built and loaded only when it is named. Default: `make images` builds it, and every sandbox loads it. */
+    readonly isOnRequest?: true;
 }
 
 export interface ImageTag {

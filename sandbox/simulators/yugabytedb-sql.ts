@@ -1,4 +1,4 @@
-// A stand-in for YugabyteDB in tests of Kine: the sandbox's PostgreSQL behind a proxy. It behaves like YugabyteDB in three points that
+// A stand-in for YugabyteDB in tests of Kine and of dumps: the sandbox's PostgreSQL behind a proxy. It behaves like YugabyteDB in three points that
 // matter to Kine. Errors do not name the constraint (yugabyte-db#27765). YugabyteDB's parameters and its ordered primary key are accepted.
 // A row arrives some time after its id was assigned. Everything else is PostgreSQL's: there are no tablets, no tservers that fail, and none
 // of YugabyteDB's query plans and locks.
@@ -17,6 +17,7 @@ import { postgresql } from "../images/postgresql.js";
 import { freePort } from "../cluster/bare-control-plane.js";
 
 const START_SECONDS = 60;
+const PROGRAMS = "/usr/lib/postgresql/18/bin";
 
 /**
  * In a universe in one region an insert takes 3 to 10 ms, and a few take far longer (yugabyte-db#10995). The delay is before the row is
@@ -36,6 +37,14 @@ export interface YugabytedbSql {
     readonly address: string;
     /** Opens a session with PostgreSQL itself, without the proxy. */
     readonly session: (database: string) => Promise<pg.Client>;
+    /** The root folder of PostgreSQL's image. */
+    readonly root: string;
+    /** Runs one of PostgreSQL's clients in that root, and resolves to its output. */
+    readonly client: (
+        program: string,
+        options: readonly string[],
+        call: { readonly database: string; readonly input: string },
+    ) => Promise<string>;
     readonly stop: () => Promise<void>;
 }
 
@@ -73,7 +82,12 @@ export async function startYugabytedbSql(): Promise<YugabytedbSql> {
             if (Date.now() > end) throw new Error("PostgreSQL did not start");
             await sleep(100);
         }
-        return { address: `127.0.0.1:${proxy.port}`, session, stop };
+        const client: YugabytedbSql["client"] = (program, options, { database, input }) =>
+            run("chroot", [root, `${PROGRAMS}/${program}`, ...options], {
+                input,
+                env: { PGDATABASE: database },
+            });
+        return { address: `127.0.0.1:${proxy.port}`, session, root, client, stop };
     } catch (error) {
         await stop();
         throw error;
@@ -84,7 +98,7 @@ export async function startYugabytedbSql(): Promise<YugabytedbSql> {
 const inImage = (root: string, program: string): string[] => [
     `--userspec=${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
     root,
-    `/usr/lib/postgresql/18/bin/${program}`,
+    `${PROGRAMS}/${program}`,
     "-D",
     "/var/lib/postgresql/data",
 ];

@@ -6,7 +6,7 @@ import pg from "pg";
 import { readStatus, type Status } from "../../components/engines/archive/status.js";
 import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../sandbox/index.js";
 import { binary } from "../../sandbox/tools.js";
-import type { FaultSubject } from "./faults.js";
+import type { Subject } from "./conformance.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";
@@ -77,7 +77,7 @@ export class Database {
     public config: Config;
 
     private constructor(
-        public readonly subject: FaultSubject,
+        public readonly subject: Subject,
         public readonly name: string,
         public readonly stack: Stack,
     ) {
@@ -94,7 +94,7 @@ export class Database {
     }
 
     /** Opens the stack, and removes what an earlier run has left. */
-    public static async open(subject: FaultSubject, name: string): Promise<Database> {
+    public static async open(subject: Subject, name: string): Promise<Database> {
         const database = new Database(
             subject,
             name,

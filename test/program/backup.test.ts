@@ -82,3 +82,27 @@ test("the origin fills the disk of the member that forms the cluster, and is in 
     const pod = (run: RunResult) => inputOf(run, "StatefulSet database-b-0", "spec.template");
     expect(pod(result)).toEqual(pod(without));
 });
+
+test.each(["mongodb", "cockroachdb", "yugabytedb"])(
+    "%s loads a dump with the members' certificates, and its tools cannot read the store's Secret",
+    async (engine) => {
+        const config = { name: "orders", zones: CONFIG.zones, engine, addons: BACKUP.addons };
+        const result = await runProgram({
+            config: { ...config, backup: JSON.stringify({ store }), origin: '{"archive":"shop"}' },
+        });
+        expect(result.messages.filter(({ severity }) => severity === "error")).toEqual([]);
+        const mounts = (resource: string) =>
+            containersOf(result, resource, "spec.template.spec").map(({ volumeMounts }) =>
+                volumeMounts
+                    .map(({ name }) => name)
+                    .filter((name) => ["api", "certificates", "rclone"].includes(name))
+                    .join(),
+            );
+        expect(mounts("Job database-origin-load")).toEqual([
+            "rclone",
+            "certificates",
+            "api,rclone",
+        ]);
+        expect(mounts("Deployment database-backup-watcher")).toEqual(["rclone", "api,rclone"]);
+    },
+);

@@ -9,6 +9,8 @@ import {
     type Base,
     type Catalogue,
     expired,
+    expiredDumps,
+    leftovers,
     isAnchored,
     piecePath,
     piecesIn,
@@ -16,6 +18,8 @@ import {
     timeAt,
     wayTo,
 } from "../../components/engines/archive/catalogue.js";
+import { chooseDump } from "../../components/engines/archive/dumps/origin.js";
+import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
 import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
 import { alarmsOf, readStatus, type Status } from "../../components/engines/archive/status.js";
 import { partBytes } from "../../components/engines/archive/store.js";
@@ -276,4 +280,59 @@ test("a time keeps its microseconds, whatever its offset", () => {
 
 test("a base of 5 TB has fewer than 10,000 parts", () => {
     expect(5e12 / partBytes(5e12)).toBeLessThan(10_000);
+});
+
+test("the objects of expired and of abandoned bases are deleted, and those of a running job are not", () => {
+    const day = (number: number) => `2027-01-0${number}T021700Z`;
+    const [gone, kept] = [1, 2].map((number) => ({ ...baseOf(number), id: day(number) }));
+    const paths = [1, 2, 3, 8].flatMap((number) => [
+        `base/${day(number)}/data.tar.gz`,
+        `files/${day(number)}/data/1.sst`,
+    ]);
+    const objects = [...paths, "base/notes.txt"].map((each) => ({ path: each }));
+    const found = leftovers(objects, [gone!, kept!], [gone!], parseTime("2027-01-09T02:00:00Z"));
+    expect(found.map((object) => object.path)).toEqual([
+        ...paths.slice(0, 2),
+        ...paths.slice(4, 6),
+    ]);
+});
+
+describe("dumps", () => {
+    const dumps = [1, 2, 3, 4, 5].map((days) => baseOf(days * DAY));
+
+    test("expire, except the last one before the kept days and the two newest", () => {
+        const gone = (keepDays: number, days: number) =>
+            expiredDumps({ bases: dumps, pieces: [] }, keepDays, days * DAY).bases.length;
+        expect([gone(14, 5.5), gone(3, 5.5), gone(1, 5.5), gone(1, 100)]).toEqual([0, 1, 3, 3]);
+    });
+
+    test("a time chooses the last dump that had ended by then", () => {
+        const chosen = (time?: number) =>
+            chooseDump(dumps, time === undefined ? undefined : formatTime(time)).time / DAY;
+        expect([chosen(), chosen(3 * DAY), chosen(3 * DAY - 1)]).toEqual([5, 3, 2]);
+        expect(() => chosen(HOUR)).toThrow("from 1970-01-02T00:00:00Z on");
+    });
+
+    test("an old dump raises an alarm, and the time since the last one does not", () => {
+        const report = (age: number) => {
+            const [now, time] = [DAY + age, DAY];
+            const summary = { ranges: [{ from: time, to: time }], lastBase: { time, bytes: 1 } };
+            const receiver = {
+                archive: "",
+                at: now,
+                began: time,
+                isAnchored: true,
+                bases: 1,
+                bytes: 1,
+            };
+            const periods = { base: 24 * 3600, verification: 7 * 24 * 3600 };
+            const cluster = { namespace: "shop", name: "orders" };
+            return reportOfDumps(
+                { receiver: { ...receiver, ...summary } },
+                { cluster, periods, now },
+            );
+        };
+        expect(report(23 * HOUR)).not.toContain("ALARM");
+        expect(report(3 * DAY)).toMatch(/^ALARM: The newest dump is 3 days old: take one with/m);
+    });
 });

@@ -10,6 +10,7 @@ import type { SpecError } from "../../components/specification/problems.js";
 
 const store = { bucket: "backups", prefix: "prod", secret: "default/store" };
 const BACKUP = { addons: ["backup"], backup: { store } };
+const MONGODB = { engine: "mongodb", version: "8.0.9" };
 const server = { host: "old.example.com", secret: "default/old" };
 
 const spec = (over: object) =>
@@ -68,9 +69,15 @@ describe("a configuration is refused", () => {
             /^backup.verify.schedule: .* weekday \(0 to 6\)/,
         ],
         [
-            { ...BACKUP, engine: "mongodb", version: "8.0.9" },
-            /^addons.0: is for mysql and postgresql: back MongoDB up/,
+            { ...BACKUP, engine: "kaiwudb", version: "3.2.2" },
+            /^addons.0: is not available for KaiwuDB: its export is incomplete/,
         ],
+        [
+            { ...MONGODB, ...BACKUP, backup: { store, verify: { query: "1" } } },
+            /^backup.verify.query: is not available for MongoDB/,
+        ],
+        [{ ...MONGODB, origin: { server } }, /^origin: must be an archive for MongoDB/],
+        [{ ...MONGODB, origin: { cluster: "shop" } }, /^origin: must be an archive for MongoDB/],
         [{ origin: {} }, /^origin: needs one of archive, cluster, server/],
         [{ origin: { archive: "orders" } }, /^origin.store: it says where the archive is/],
         [{ origin: { cluster: "shop", server } }, /^origin.server: is a second origin/],
@@ -113,6 +120,40 @@ test("preview says what comes back, in UTC, from the store of the add-on if orig
             /^starts from the archive s3:\/\/backups\/prod\/orders, as the database was at 2026-01-31T13:05:00Z, \d+ days ago/,
         ),
     ]);
+});
+
+describe("with dumps", () => {
+    const origin = { archive: "orders", store, time: "2026-01-31T14:05:00+01:00" };
+    const unfinished = { completed: false, isReached: false };
+
+    test("preview says what a restore loses, and that CockroachDB's members get the keys", () => {
+        const cockroachdb = { engine: "cockroachdb", version: "26.2.2" };
+        const backup = { store, schedule: "0 */6 * * *" };
+        expect(changes(cockroachdb, { ...cockroachdb, ...BACKUP, backup }).join()).toMatch(
+            /stores a full backup .* No log is archived: .* up to 6 h\. The members .* get its keys/,
+        );
+        expect(beginningOf(spec({ ...MONGODB, origin })).join()).toMatch(
+            /^starts from the last dump that had ended by 2026-01-31T13:05:00Z .* do not come back/,
+        );
+    });
+
+    test("after a failed load another dump may be chosen, but the key may not be removed", () => {
+        const other = { ...MONGODB, origin: { ...origin, time: undefined } };
+        expect(changes({ ...MONGODB, origin }, other, unfinished)).toEqual([
+            expect.stringMatching(/^announced: starts from the newest dump/),
+        ]);
+        expect(changes({ ...MONGODB, origin }, MONGODB, unfinished)).toEqual([
+            expect.stringMatching(/^refused: .* only a part of the dump/),
+        ]);
+    });
+
+    test("a cluster that was formed without an origin, or has loaded its dump, takes no dump", () => {
+        const refused = [expect.stringMatching(/^refused: the cluster has data already/)];
+        const other = { ...MONGODB, origin: { ...origin, time: undefined } };
+        expect(changes(MONGODB, other, unfinished)).toEqual(refused);
+        expect(changes({ ...MONGODB, origin }, other)).toEqual(refused);
+        expect(changes({ ...MONGODB, origin }, MONGODB)).toEqual([]);
+    });
 });
 
 describe("an upgrade", () => {

@@ -15,7 +15,8 @@ import { messageOf } from "./log";
 import { FAST, readPiece } from "./pieces";
 import type { Store } from "./store";
 
-export const dataOf = (id: string): string => `base/${id}/data.tar.gz`;
+const dataOf = (id: string): string => `base/${id}/data.tar.gz`;
+export const filesOf = (id: string): string => `files/${id}`;
 export const manifestOf = (id: string): string => `base/${id}/manifest.json`;
 
 export class Archive {

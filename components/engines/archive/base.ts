@@ -1,19 +1,25 @@
 // Takes a base, and deletes what has expired.
 
 import { rmSync } from "node:fs";
-import { type Archive, dataOf, manifestOf } from "./archive";
-import { expired, formatBytes, type Manifest, type Piece } from "./catalogue";
+import { type Archive, manifestOf } from "./archive";
+import {
+    type Catalogue,
+    expired,
+    formatBytes,
+    leftovers,
+    type Manifest,
+    type Piece,
+} from "./catalogue";
 import type { Cluster } from "./cluster";
 import type { Position } from "./database";
 import { log, messageOf } from "./log";
 import { ownArchive, type Pod, writeStatus } from "./pod";
-import { DAY, formatTime, now, parseTime, secondBefore } from "./time";
+import type { DataKind, Task } from "./task";
+import { formatTime, now, secondBefore } from "./time";
 import { waitFor } from "./wait";
 
 /** How long a base waits for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
 const PATIENCE = { member: 30, log: 120 };
-/** The age at which data without a manifest is deleted. A job that takes a base ends after a day. */
-const ABANDONED = 2 * DAY;
 
 /** A member that has everything up to a position. A replica is preferred, to spare the primary. */
 export async function findDonor({ database }: Pod, cluster: Cluster, position: Position) {
@@ -31,24 +37,43 @@ export async function findDonor({ database }: Pod, cluster: Cluster, position: P
     return { replica, primary, isAlone: hosts.length === 1 };
 }
 
-/** Takes a base, and writes the result into the status. */
-export async function takeBase(pod: Pod): Promise<void> {
-    const archive = ownArchive(pod.task);
+export const takeBase = (pod: Pod): Promise<void> =>
+    addToArchive(pod.task, (archive) => storeBase(pod, archive), expired);
+
+/** The name of a base that begins now. */
+export const newId = (): string => secondBefore(now()).replaceAll(":", "");
+
+/** The part of a manifest that says which clusters can use the base. */
+export const kindOf = ({ engine, version, database, permanent }: DataKind): DataKind => ({
+    engine,
+    version,
+    database,
+    permanent,
+});
+
+/** Stores a base, deletes what has expired, and writes the result into the status. */
+export async function addToArchive(
+    task: Task,
+    store: (archive: Archive) => Promise<void>,
+    expiredOf: typeof expired,
+): Promise<void> {
+    const archive = ownArchive(task);
     try {
-        await storeBase(pod, archive);
+        await store(archive);
     } catch (error) {
         const failure = { since: now(), reason: messageOf(error) };
-        await writeStatus(pod.task, "base", { failure });
+        await writeStatus(task, "base", { failure });
         throw error;
     }
-    const undeleted = await prune(archive, pod.task.backup!.keepDays).catch(messageOf);
+    const expiredIn = (catalogue: Catalogue) => expiredOf(catalogue, task.backup!.keepDays, now());
+    const undeleted = await prune(archive, expiredIn).catch(messageOf);
     if (undeleted !== undefined) log(`expired objects stay: ${undeleted}`);
-    await writeStatus(pod.task, "base", { undeleted });
+    await writeStatus(task, "base", { undeleted });
 }
 
 async function storeBase(pod: Pod, archive: Archive): Promise<void> {
     const { cluster, database, folder, task } = pod;
-    const id = secondBefore(now()).replaceAll(":", "");
+    const id = newId();
     const data = `${folder}/data`;
     const head = (await archive.pieces()).at(-1);
     const current = await database.mark(cluster, cluster.writeHost);
@@ -64,8 +89,7 @@ async function storeBase(pod: Pod, archive: Archive): Promise<void> {
     const stored = await archive.putData(id, data);
     rmSync(data, { recursive: true });
     const link = isLinked ? await linkTo(pod, archive, head!, position) : undefined;
-    const { engine, version, database: name, permanent } = task.cluster;
-    const kind = { engine, version, database: name, permanent };
+    const kind = kindOf(task.cluster);
     await archive.putManifest(id, { ...kind, time, ...stored, ...(link && { log: link }) });
     log(`base ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`);
     if (!link) throw new Error("the base is stored, but the archive's log does not continue it");
@@ -86,22 +110,19 @@ async function linkTo(
 }
 
 /** Runs only after a base has succeeded, so failing backups delete nothing. Manifests go first: no base is ever listed without its data. */
-async function prune(archive: Archive, keepDays: number): Promise<undefined> {
+async function prune(
+    archive: Archive,
+    expiredIn: (catalogue: Catalogue) => Catalogue,
+): Promise<undefined> {
     const { store } = archive;
     const catalogue = await archive.catalogue();
-    const { bases, pieces } = expired(catalogue, keepDays, now());
+    const { bases, pieces } = expiredIn(catalogue);
     await store.delete(bases.map(({ id }) => manifestOf(id)));
-    const kept = catalogue.bases.slice(bases.length).map(({ id }) => dataOf(id));
-    const abandoned = (await store.list("base")).filter(({ path }) => {
-        const [, day] = /^base\/(\d{4}-\d\d-\d\d)T\d{6}Z\/data\.tar\.gz$/.exec(path) ?? [];
-        return day && !kept.includes(path) && now() - parseTime(day) > ABANDONED + DAY;
-    });
-    const paths = [
-        ...bases.map(({ id }) => dataOf(id)),
-        ...[...abandoned, ...pieces].map(({ path }) => path),
-    ];
-    await store.delete([...new Set(paths)]);
-    if (paths.length > 0)
+    const objects = [...(await store.list("base")), ...(await store.list("files"))];
+    const unused = leftovers(objects, catalogue.bases, bases, now());
+    await store.delete([...unused, ...pieces].map(({ path }) => path));
+    if (bases.length + pieces.length > 0) {
         log(`expired: ${bases.length} bases and ${pieces.length} pieces of the log`);
+    }
     return undefined;
 }

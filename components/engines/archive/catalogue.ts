@@ -2,14 +2,17 @@
 //
 //   base/ID/data.tar.gz                    a copy of the data that opens without the log
 //   base/ID/manifest.json                  written last: a base exists if and only if its manifest does
+//   files/ID/...                           the part of a dump that the database has stored by itself
 //   log/CHAIN/NUMBER-UNTIL-RANDOM.gz       a piece of the log
+//
+// An engine without a log has dumps in place of bases (dumps/main.ts).
 //
 // A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Every object is written once.
 // After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log twice has no
 // effect.
 
 import type { DataKind } from "./task";
-import { DAY, formatTime, secondAfter, secondBefore, type Time } from "./time";
+import { DAY, formatTime, parseTime, secondAfter, secondBefore, type Time } from "./time";
 
 export interface Piece {
     /** The object's path below the archive. */
@@ -25,7 +28,7 @@ export interface Piece {
 export interface Manifest extends DataKind {
     /** No commit in the base is later than this time. */
     readonly time: Time;
-    /** The size and the SHA-256 of `data.tar.gz`. */
+    /** The bytes in the store, and the SHA-256 of `data.tar.gz`. */
     readonly bytes: number;
     readonly sha256: string;
     /** The bytes of the unpacked data. */
@@ -155,6 +158,31 @@ export function expired({ bases, pieces }: Catalogue, keepDays: number, at: Time
         return own.length > 0 ? own.some(({ first }) => number >= first - 1) : chain === newest;
     };
     return { bases: bases.slice(0, count), pieces: pieces.filter((piece) => !isNeeded(piece)) };
+}
+
+/** The dumps that are not needed to have the data of every day of the last `keepDays`. */
+export function expiredDumps({ bases }: Catalogue, keepDays: number, at: Time): Catalogue {
+    const needed = bases.findLastIndex(({ time }) => time <= at - keepDays * DAY);
+    const count = Math.max(0, Math.min(needed, bases.length - LEAST_BASES));
+    return { bases: bases.slice(0, count), pieces: [] };
+}
+
+/** The age at which data without a manifest is deleted, counted from the start of its day. A job that takes a base ends after a day. */
+const ABANDONED = 3 * DAY;
+
+/** The objects that belong to the bases that are `gone`, or to a base that was never finished. */
+export function leftovers<Stored extends { readonly path: string }>(
+    objects: readonly Stored[],
+    bases: readonly Base[],
+    gone: readonly Base[],
+    at: Time,
+): Stored[] {
+    const [known, ended] = [bases, gone].map((list) => new Set(list.map(({ id }) => id)));
+    return objects.filter(({ path }) => {
+        const [, id, day] = /^(?:base|files)\/((\d{4}-\d\d-\d\d)T\d{6}Z)\//.exec(path) ?? [];
+        if (id === undefined) return false;
+        return known!.has(id) ? ended!.has(id) : at - parseTime(day!) > ABANDONED;
+    });
 }
 
 export const bytesOf = (objects: readonly { readonly bytes: number }[]): number =>

@@ -6,14 +6,21 @@ import { Archive } from "./archive";
 import { findDonor } from "./base";
 import { formatRange, rangesOf, wayTo } from "./catalogue";
 import { Cluster } from "./cluster";
-import type { Opened } from "./database";
+import type { Database, Opened } from "./database";
 import { send } from "./kubernetes";
 import { log, Refused } from "./log";
-import type { Pod } from "./pod";
+import { type Pod, recordId } from "./pod";
 import { restore, restoredIn } from "./restore";
 import { sourceOf } from "./source";
 import { Store } from "./store";
-import { type DataKind, FOLDERS, guestRole, type OriginTask, type Reference } from "./task";
+import {
+    type DataKind,
+    FOLDERS,
+    guestRole,
+    type OriginTask,
+    type Reference,
+    type Task,
+} from "./task";
 import { formatDuration, formatTime, now, parseTime } from "./time";
 
 /** This file says where the data on the disk came from. */
@@ -24,7 +31,7 @@ export async function fillDisk(pod: Pod): Promise<void> {
     const [origin, start] = [task.origin!, now()];
     const target = `${FOLDERS.work}/${database.dataFolder}`;
     const mark = JSON.stringify([
-        process.env["QUORUM_ARCHIVE"],
+        recordId(),
         { ...origin, cutover: undefined, memberIds: undefined },
     ]);
     const isFilled = existsSync(target) && existsSync(MARK) && readFileSync(MARK, "utf8") === mark;
@@ -66,7 +73,11 @@ async function openOrigin(pod: Pod, origin: OriginTask): Promise<Opened> {
 }
 
 /** Refuses data that this cluster's members could not serve, with all reasons. */
-function refuseOtherKind({ task, database }: Pod, what: string, found: DataKind): void {
+export function refuseOtherKind(
+    { task, database }: { task: Task; database: Pick<Database, "cannotOpen" | "permanent"> },
+    what: string,
+    found: DataKind,
+): void {
     const own = task.cluster;
     if (found.engine !== own.engine) {
         throw new Refused(`${what} has data of ${found.engine}: set quorum:engine to that`);
@@ -101,7 +112,7 @@ async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): 
 }
 
 /** A name without a UID is enough if only one archive of that name has a base. */
-async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
+export async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
     const [name, uid] = wanted.split("/") as [string, string?];
     const ofName = new Store(store, name);
     const found = [];
@@ -111,12 +122,13 @@ async function findArchive({ store, archive: wanted }: OriginTask & { from: "arc
         if (catalogue.bases.length > 0) found.push({ id: `${name}/${each}`, archive, catalogue });
     }
     if (found.length === 1) return found[0]!;
-    const described = found.map(
-        ({ id, catalogue }) => `${id} (${rangesOf(catalogue).map(formatRange).join(", ")})`,
-    );
+    const described = found.map(({ id, catalogue }) => {
+        const ranges = rangesOf(catalogue);
+        return `${id} (${formatRange({ from: ranges[0]!.from, to: ranges.at(-1)!.to })})`;
+    });
     throw new Refused(
         found.length === 0
-            ? `${new Store(store, wanted).url} has no base: check quorum:origin.archive and the store's bucket and prefix`
+            ? `${new Store(store, wanted).url} has no backup: check quorum:origin.archive and the store's bucket and prefix`
             : `${ofName.url} has several archives. Set quorum:origin.archive to one of them: ${described.join("; ")}`,
     );
 }

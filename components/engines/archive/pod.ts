@@ -3,32 +3,36 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { Archive } from "./archive";
 import { Cluster } from "./cluster";
-import type { Database, OpenDatabase } from "./database";
+import type { Database } from "./database";
 import { send } from "./kubernetes";
 import { Runner } from "./runner";
 import { readStatus, type Status } from "./status";
 import { Store } from "./store";
 import { backupNames, FOLDERS, type Task } from "./task";
 
-export interface Pod {
+export interface Workplace {
     readonly task: Task;
     /** This pod's own cluster. */
     readonly cluster: Cluster;
     readonly runner: Runner;
-    readonly database: Database;
     /** An empty folder on a disk. */
     readonly folder: string;
 }
 
+/** The workplace of an engine whose log is archived. */
+export interface Pod extends Workplace {
+    readonly database: Database;
+}
+
 export const taskOf = (): Task => JSON.parse(process.env["QUORUM_TASK"]!) as Task;
 
-export async function openPod(open: OpenDatabase): Promise<Pod> {
+export async function openWorkplace(): Promise<Workplace> {
     const task = taskOf();
     const runner = await Runner.open(FOLDERS.run);
     await runner.endAll();
     const folder = emptied(`${FOLDERS.work}/quorum-work`);
     const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
-    return { task, cluster, runner, folder, database: open(runner, task.cluster, folder) };
+    return { task, cluster, runner, folder };
 }
 
 export function emptied(folder: string): string {
@@ -37,9 +41,12 @@ export function emptied(folder: string): string {
     return folder;
 }
 
-/** The cluster's own archive. QUORUM_ARCHIVE has the UID of the cluster record, so no other cluster ever writes there. */
+/** The UID of the cluster record. */
+export const recordId = (): string => process.env["QUORUM_ARCHIVE"]!;
+
+/** The cluster's own archive. Its path has the UID of the cluster record, so no other cluster ever writes there. */
 export const ownArchive = ({ cluster, backup }: Task): Archive =>
-    new Archive(new Store(backup!.store, `${cluster.name}/${process.env["QUORUM_ARCHIVE"]!}`));
+    new Archive(new Store(backup!.store, `${cluster.name}/${recordId()}`));
 
 const statusObject = ({ cluster }: Task) => ({
     namespace: cluster.namespace,
@@ -59,4 +66,11 @@ export async function writeStatus<Key extends keyof Status>(
 ): Promise<void> {
     const value = JSON.stringify({ archive: ownArchive(task).store.url, ...part });
     await send("PATCH", "configmaps", statusObject(task), { data: { [key]: value } });
+}
+
+/** Starts or ends the pod that takes a base out of turn. */
+export async function wantExtraBase({ cluster }: Task, isWanted: boolean): Promise<void> {
+    const name = `${backupNames(cluster.name).extraBase}/scale`;
+    const scale = { spec: { replicas: Number(isWanted) } };
+    await send("PATCH", "deployments", { namespace: cluster.namespace, name }, scale);
 }

@@ -6,12 +6,10 @@ import { statSync } from "node:fs";
 import type { Archive } from "./archive";
 import { type Base, bytesOf, isAnchored, type Piece, piecePath, rangesOf } from "./catalogue";
 import { type Cut, Gap, type LogStream, type Mark, type Position } from "./database";
-import { send } from "./kubernetes";
 import { log, messageOf } from "./log";
 import { writePiece } from "./pieces";
-import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import { currentStatus, emptied, ownArchive, type Pod, wantExtraBase, writeStatus } from "./pod";
 import type { Trouble } from "./status";
-import { backupNames } from "./task";
 import { MINUTE, now, SECOND, type Time } from "./time";
 import { waitFor } from "./wait";
 
@@ -176,9 +174,7 @@ export class Receiver {
         await writeStatus(task, "receiver", status);
         const needsBase = this.head !== undefined && !summary.isAnchored;
         if (!isKnown || (!needsBase && this.hasExtraBase === false)) return;
-        const name = `${backupNames(task.cluster.name).extraBase}/scale`;
-        const scale = { spec: { replicas: Number(needsBase) } };
-        await send("PATCH", "deployments", { namespace: task.cluster.namespace, name }, scale);
+        await wantExtraBase(task, needsBase);
         this.hasExtraBase = needsBase;
     }
 }

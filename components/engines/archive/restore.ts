@@ -7,6 +7,8 @@ import type { Opened, Replay } from "./database";
 import { log, messageOf, Refused } from "./log";
 import { readPiece } from "./pieces";
 import { emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import type { Verification } from "./status";
+import type { Task } from "./task";
 import { formatTime, now, SECOND, type Time } from "./time";
 
 /** The folder in which {@link restore} leaves the data. */
@@ -19,18 +21,22 @@ export async function restore(
     { base, pieces, until }: Pick<Way, "base" | "pieces"> & { readonly until?: Time | undefined },
     sizeKey: string,
 ): Promise<Opened> {
-    const { bavail, bsize } = statfsSync(pod.folder);
-    const needed = base.size + 2 * bytesOf(pieces);
-    if (needed > bavail * bsize) {
-        throw new Refused(
-            `the base and its log need at least ${formatBytes(needed)}, and the disk has ${formatBytes(bavail * bsize)}: raise ${sizeKey}`,
-        );
-    }
+    needRoom(pod.folder, base.size + 2 * bytesOf(pieces), sizeKey);
     log(`unpack base ${base.id}, ${formatBytes(base.size)}`);
     await archive.fetchData(base, restoredIn(pod));
     if (pieces.length === 0) return pod.database.open(restoredIn(pod));
     log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
     return pod.database.open(restoredIn(pod), { ...(await fetchLog(pod, archive, pieces)), until });
+}
+
+/** Refuses a folder whose disk has fewer free bytes. */
+export function needRoom(folder: string, bytes: number, sizeKey: string): void {
+    const { bavail, bsize } = statfsSync(folder);
+    if (bytes > bavail * bsize) {
+        throw new Refused(
+            `the restore needs at least ${formatBytes(bytes)}, and the disk has ${formatBytes(bavail * bsize)}: raise ${sizeKey}`,
+        );
+    }
 }
 
 async function fetchLog(pod: Pod, archive: Archive, pieces: readonly Piece[]): Promise<Replay> {
@@ -60,13 +66,33 @@ async function fetchLog(pod: Pod, archive: Archive, pieces: readonly Piece[]): P
 /** The answers of the user's query that count as a failure. */
 const FALSE = ["", "0", "f", "NULL"];
 
-/** Restores a random reachable time, checks the result, and writes into the status how long that took. */
-export async function verify(pod: Pod): Promise<void> {
+/** Runs a verification, and writes into the status how long it took. `work` fills the result in, so that a failure keeps it. */
+export async function verifying(
+    task: Task,
+    work: (
+        archive: Archive,
+        result: Pick<Mutable<Verification>, "restoredTo" | "how">,
+    ) => Promise<void>,
+): Promise<void> {
     const start = now();
-    const archive = ownArchive(pod.task);
-    const { query } = pod.task.backup!;
-    const result: { restoredTo?: Time | undefined; failure?: string } = {};
+    const result: Partial<Mutable<Verification>> = {};
     try {
+        await work(ownArchive(task), result);
+    } catch (error) {
+        result.failure = messageOf(error);
+        throw error;
+    } finally {
+        const seconds = Math.ceil((now() - start) / SECOND);
+        await writeStatus(task, "verification", { ...result, at: now(), seconds });
+    }
+}
+
+type Mutable<Fixed> = { -readonly [Key in keyof Fixed]: Fixed[Key] };
+
+/** Restores a random reachable time, and checks the result. */
+export const verify = (pod: Pod): Promise<void> =>
+    verifying(pod.task, async (archive, result) => {
+        const { query } = pod.task.backup!;
         const { bases, pieces } = await archive.catalogue();
         // After an upgrade, older bases need the previous release.
         const catalogue = {
@@ -85,11 +111,4 @@ export async function verify(pod: Pod): Promise<void> {
             throw new Error(`quorum:backup.verify.query answers ${answer || "nothing"}`);
         }
         await server.stop();
-    } catch (error) {
-        result.failure = messageOf(error);
-        throw error;
-    } finally {
-        const seconds = Math.ceil((now() - start) / SECOND);
-        await writeStatus(pod.task, "verification", { at: now(), seconds, ...result });
-    }
-}
+    });

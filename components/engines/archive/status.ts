@@ -1,7 +1,7 @@
 // The status of an archive, as the add-on's ConfigMap has it: a summary for people and for preview. The truth is in the store. Pure.
 
 import { formatBytes, formatRange, type Range } from "./catalogue";
-import { backupNames, type BackupTask, type Reference } from "./task";
+import { backupNames, type BackupTask, type Reference, type Role } from "./task";
 import { formatDuration, MINUTE, SECOND, secondBefore, type Time } from "./time";
 
 /** Something that went wrong. */
@@ -12,6 +12,7 @@ export interface Trouble {
 
 /** Each key of the ConfigMap has one writer, and names the URL of the archive that it is about. */
 export interface Status {
+    /** With dumps, the watcher writes it. Then each range is one instant, and `isAnchored` says that there is a dump. */
     readonly receiver?: {
         readonly archive: string;
         /** When the receiver wrote this. */
@@ -34,13 +35,18 @@ export interface Status {
         readonly undeleted?: string | undefined;
     };
     /** The last verification. */
-    readonly verification?: {
-        readonly archive: string;
-        readonly at: Time;
-        readonly restoredTo?: Time | undefined;
-        readonly seconds: number;
-        readonly failure?: string | undefined;
-    };
+    readonly verification?: Verification;
+}
+
+export interface Verification {
+    readonly archive: string;
+    readonly at: Time;
+    /** The time of the data that was checked. */
+    readonly restoredTo?: Time | undefined;
+    /** What was done with a dump, as a past participle. It differs between the engines. */
+    readonly how?: string | undefined;
+    readonly seconds: number;
+    readonly failure?: string | undefined;
 }
 
 /** Reads the ConfigMap's data. With `archive`, parts about another archive are left out. */
@@ -62,27 +68,67 @@ const PATIENCE = 3 * MINUTE;
 export const runNow = ({ namespace }: Reference, cronJob: string): string =>
     `kubectl --namespace ${namespace} create job ${cronJob}-$(date +%s) --from=cronjob/${cronJob}`;
 
-interface Circumstances extends Pick<BackupTask, "periods"> {
+export interface Circumstances extends Pick<BackupTask, "periods"> {
     readonly cluster: Reference;
     readonly now: Time;
 }
 
-/** One sentence for each bound that is passed, with what to do. */
-export function alarmsOf(status: Status, { cluster, periods, now }: Circumstances): string[] {
-    const { receiver, base, verification } = status;
+/** The command that shows why the pods of a role do not work. */
+export const lookAt = ({ namespace }: Reference, role: Role): string =>
+    `kubectl --namespace ${namespace} describe pods --selector quorum.dev/task=${role}`;
+
+/** The alarm about a receiver, or a watcher, that does not write the status; `undefined` if it does. */
+export function silenceOf(
+    { receiver }: Status,
+    { cluster, now }: Circumstances,
+    role: "receive" | "watch",
+): string | undefined {
+    if (receiver && now - receiver.at <= PATIENCE) return undefined;
+    const since = receiver ? `for ${formatDuration(now - receiver.at)}` : "yet";
+    const name = { receive: "receiver", watch: "watcher" }[role];
+    return `The ${name} has not reported ${since}: look at it with ${lookAt(cluster, role)}`;
+}
+
+/** Why the last base has failed, in brackets; empty if it has not. */
+export function lastFailure({ base, receiver }: Status): string {
+    const failure = base?.failure;
+    const isNews = failure !== undefined && failure.since > (receiver?.lastBase?.time ?? 0);
+    return isNews ? ` (the last one failed: ${failure.reason})` : "";
+}
+
+/** The alarms about the jobs that run on a schedule. */
+export function scheduleAlarms(
+    status: Status,
+    { cluster, periods, now }: Circumstances,
+    copy: "base" | "dump",
+): (string | false | undefined)[] {
+    const { base, verification } = status;
+    const { isAnchored, lastBase, began } = status.receiver!;
     const names = backupNames(cluster.name);
     const ago = (time: Time) => formatDuration(now - time);
     const isOverdue = (time: Time, period: number) => now - time > 2 * period * SECOND + PATIENCE;
-    const look = (name: string) =>
-        `kubectl --namespace ${cluster.namespace} describe pods --selector quorum.dev/task=${name}`;
-    if (!receiver || now - receiver.at > PATIENCE) {
-        const since = receiver ? `for ${ago(receiver.at)}` : "yet";
-        return [`The receiver has not reported ${since}: look at it with ${look("receive")}`];
-    }
-    const { ranges, lastBase, failure, lastGap, isAnchored } = receiver;
+    const cause = lastFailure(status);
+    return [
+        isAnchored &&
+            (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
+            `The newest ${copy} is ${ago(lastBase!.time)} old${cause}: take one with ${runNow(cluster, names.base)}`,
+        base?.undeleted !== undefined &&
+            `Expired objects stay in the store: ${base.undeleted}. Allow the deletion, or raise quorum:backup.keepDays above the lock.`,
+        verification?.failure !== undefined &&
+            `The last verification failed: ${verification.failure}. Correct that, and repeat it with ${runNow(cluster, names.verification)}`,
+        isOverdue(verification?.at ?? began, periods.verification) &&
+            `No verification has run for ${ago(verification?.at ?? began)}: run one with ${runNow(cluster, names.verification)}`,
+    ];
+}
+
+/** One sentence for each bound that is passed, with what to do. */
+export function alarmsOf(status: Status, circumstances: Circumstances): string[] {
+    const { cluster, now } = circumstances;
+    const silence = silenceOf(status, circumstances, "receive");
+    if (silence !== undefined) return [silence];
+    const { ranges, failure, lastGap, isAnchored } = status.receiver!;
     const newest = ranges.at(-1)?.to;
-    const failed = base?.failure && base.failure.since > (lastBase?.time ?? 0) && base.failure;
-    const cause = failed ? ` (the last one failed: ${failed.reason})` : "";
+    const ago = (time: Time) => formatDuration(now - time);
     const alarms = [
         failure &&
             now - failure.since > MINUTE / 2 &&
@@ -93,25 +139,31 @@ export function alarmsOf(status: Status, { cluster, periods, now }: Circumstance
             `The archive is ${ago(newest!)} behind the database: give the receiver a faster way to the store, or more CPU.`,
         !isAnchored &&
             `${lastGap ? `The log has a gap, because ${lastGap.reason}` : "The log has no base yet"}. New writes are safe after the ` +
-                `next base, which is taken by itself${cause}: if it does not come, look at it with ${look("extra-base")}`,
-        isAnchored &&
-            (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
-            `The newest base is ${ago(lastBase!.time)} old${cause}: take one with ${runNow(cluster, names.base)}`,
-        base?.undeleted !== undefined &&
-            `Expired objects stay in the store: ${base.undeleted}. Allow the deletion, or raise quorum:backup.keepDays above the lock.`,
-        verification?.failure !== undefined &&
-            `The last verification failed: ${verification.failure}. Correct that, and repeat it with ${runNow(cluster, names.verification)}`,
-        isOverdue(verification?.at ?? receiver.began, periods.verification) &&
-            `No verification has run for ${ago(verification?.at ?? receiver.began)}: run one with ${runNow(cluster, names.verification)}`,
+                `next base, which is taken by itself${lastFailure(status)}: if it does not come, look at it with ${lookAt(cluster, "extra-base")}`,
+        ...scheduleAlarms(status, circumstances, "base"),
     ];
     return alarms.filter((alarm) => typeof alarm === "string");
 }
 
+/** A time with its age. */
+export const whenOf = (time: Time, now: Time): string =>
+    `${secondBefore(time)}, ${formatDuration(now - time)} ago`;
+
+/** The rows that have a value as a table, followed by the alarms. */
+export const tableOf = (
+    rows: readonly (readonly [string, string | undefined])[],
+    alarms: readonly string[],
+): string =>
+    [
+        ...rows.flatMap(([name, value]) => (value === undefined ? [] : name.padEnd(19) + value)),
+        ...alarms.map((alarm) => `ALARM: ${alarm}`),
+        "",
+    ].join("\n");
+
 /** The text of `commands.backup`. */
 export function reportOf(status: Status, circumstances: Circumstances): string {
     const { receiver, verification } = status;
-    const when = (time: Time) =>
-        `${secondBefore(time)}, ${formatDuration(circumstances.now - time)} ago`;
+    const when = (time: Time) => whenOf(time, circumstances.now);
     const { ranges = [], lastBase, lastGap } = receiver ?? {};
     const verified =
         verification &&
@@ -129,9 +181,5 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
         ["Size", receiver && `${formatBytes(receiver.bytes)}; bases: ${receiver.bases}`],
         ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
     ];
-    return [
-        ...rows.flatMap(([name, value]) => (value === undefined ? [] : name.padEnd(19) + value)),
-        ...alarmsOf(status, circumstances).map((alarm) => `ALARM: ${alarm}`),
-        "",
-    ].join("\n");
+    return tableOf(rows, alarmsOf(status, circumstances));
 }

@@ -28,6 +28,16 @@ const PROVIDERS = { "amazonaws.com": "AWS", "googleapis.com": "GCS" };
 
 type Source = AsyncIterable<Buffer>;
 
+/** What a client needs to use a folder of the store. Without `id` and `key`, the client's own identity has access. */
+export interface Login extends Pick<StoreSettings, "endpoint" | "region"> {
+    readonly url: string;
+    readonly id?: string | undefined;
+    readonly key?: string | undefined;
+    readonly token?: string | undefined;
+    /** The certificate of a private CA. */
+    readonly authority?: string | undefined;
+}
+
 /** A folder of the store. Paths are below it. */
 export class Store {
     public readonly url: string;
@@ -121,35 +131,42 @@ export class Store {
     }
 
     /** The Secret is read for each request, so that new keys are used at once. */
-    private async access() {
+    public async login(): Promise<Login> {
         const { endpoint, region, secret } = this.settings;
         const keys = secret ? await readSecret(secret) : {};
-        const [id, key] = [keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"]];
+        // `echo` leaves a line break in a Secret.
+        const [id, key, token] = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN"].map(
+            (name) => keys[`AWS_${name}`]?.trim(),
+        );
         if (secret && (id === undefined || key === undefined)) {
             throw new Refused(
                 `Secret ${secret.namespace}/${secret.name} needs the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
             );
         }
+        return { url: this.url, endpoint, region, id, key, token, authority: keys["ca.crt"] };
+    }
+
+    private async access() {
+        const { endpoint, region, id, key, token, authority } = await this.login();
         const host = endpoint === undefined ? "amazonaws.com" : new URL(endpoint).hostname;
         const remote = {
             TYPE: "s3",
             PROVIDER: Object.entries(PROVIDERS).find(([end]) => host.endsWith(end))?.[1] ?? "Other",
             ENDPOINT: endpoint,
             REGION: region,
-            ENV_AUTH: `${!secret}`,
-            // `echo` leaves a line break in a Secret.
-            ACCESS_KEY_ID: id?.trim(),
-            SECRET_ACCESS_KEY: key?.trim(),
-            SESSION_TOKEN: keys["AWS_SESSION_TOKEN"]?.trim(),
+            ENV_AUTH: `${id === undefined}`,
+            ACCESS_KEY_ID: id,
+            SECRET_ACCESS_KEY: key,
+            SESSION_TOKEN: token,
         };
-        const authority = `${FOLDERS.rclone}/store-ca.crt`;
-        if (keys["ca.crt"]) writeFileSync(authority, keys["ca.crt"]);
+        const file = `${FOLDERS.rclone}/store-ca.crt`;
+        if (authority) writeFileSync(file, authority);
         const own = Object.entries(remote).map(
             ([name, value]) => [`RCLONE_CONFIG_STORE_${name}`, value] as const,
         );
         return {
             env: { ...process.env, ...Object.fromEntries(own) },
-            options: keys["ca.crt"] ? [`--ca-cert=${authority}`] : [],
+            options: authority ? [`--ca-cert=${file}`] : [],
         };
     }
 }

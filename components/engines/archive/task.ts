@@ -61,9 +61,10 @@ export interface Task {
     readonly origin?: OriginTask;
 }
 
-/** What a pod does. main.ts describes each. */
+/** What a pod does. main.ts and dumps/main.ts describe each. */
 export type Role =
     | "receive"
+    | "watch"
     | "base"
     | "extra-base"
     | "verify"
@@ -71,6 +72,8 @@ export type Role =
     | "first-check"
     | "report"
     | "origin"
+    | "find"
+    | "load"
     | "follow"
     | "await-follower"
     | "following";
@@ -91,10 +94,17 @@ export const FOLDERS = {
 export const backupNames = (cluster: string) => ({
     status: `${cluster}-backup`,
     receiver: `${cluster}-backup-receiver`,
+    watcher: `${cluster}-backup-watcher`,
     base: `${cluster}-backup-base`,
     extraBase: `${cluster}-backup-extra-base`,
     verification: `${cluster}-backup-verify`,
     check: `${cluster}-backup-check`,
+});
+
+/** The ConfigMap by which the two jobs that load a dump agree (dumps/origin.ts). */
+export const originStatus = ({ namespace, name }: Reference): Reference => ({
+    namespace,
+    name: `${name}-origin`,
 });
 
 /** The name of the Role and the RoleBinding by which an account may read objects in another namespace. */

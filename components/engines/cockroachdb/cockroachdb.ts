@@ -5,7 +5,8 @@ import type { Problem } from "../../specification/problems";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
-import { familyEngine, memoryFlags } from "./family";
+import { archiveProgram } from "../archive/bundle";
+import { familyEngine, memoryFlags, rootClient } from "./family";
 
 /** The newest regular release in the documentation of 2026-06-12. */
 const DEFAULT_VERSION = "26.2.2";
@@ -87,6 +88,16 @@ export const cockroachdb = familyEngine({
     choices: {
         licence: true,
         finalizeUpgrade: { series: seriesOf, effect: "its features are switched on" },
+    },
+    backup: {
+        program: () => archiveProgram(__dirname),
+        tools: rootClient,
+        requests: { cpu: "10m", memory: "128Mi" },
+        dumps: {
+            means: "a full backup by CockroachDB's BACKUP",
+            caution:
+                "The members use the store by themselves, so they get its keys: use keys that reach only this prefix.",
+        },
     },
     upgradeRefusal,
     validate: (spec) => [...versionProblems(spec), ...memoryProblems(spec)],

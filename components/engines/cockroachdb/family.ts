@@ -25,7 +25,14 @@ const HTTP = { name: "http", port: 8080 } as const;
 /** What differs between the two engines. */
 export interface Kin extends Pick<
     Engine,
-    "name" | "title" | "defaultVersion" | "image" | "upgradeRefusal" | "validate" | "choices"
+    | "name"
+    | "title"
+    | "defaultVersion"
+    | "image"
+    | "upgradeRefusal"
+    | "validate"
+    | "choices"
+    | "backup"
 > {
     /** The memory that the vendor recommends. */
     readonly defaultMemory: string;
@@ -133,6 +140,13 @@ const job = (facts: PodFacts, name: string, file: string, env: Record<string, st
     },
 });
 
+/** What a container needs to run client.sh. */
+export const rootClient = (facts: PodFacts) => ({
+    certificates: true,
+    scratch: { private: PRIVATE, tmp: "/tmp" },
+    env: environment(facts),
+});
+
 const LICENCE = "/quorum/licence";
 
 const pairs = (values: Readonly<Record<string, string>>): string =>
@@ -208,12 +222,8 @@ export function familyEngine(kin: Kin): Engine {
         scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts"), kin.dialect],
         member: (facts, self) => member(kin, facts, self),
         memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
-        client: (facts) => ({
-            api: true,
-            certificates: true,
-            scratch: { private: PRIVATE, tmp: "/tmp" },
-            env: environment(facts),
-        }),
+        client: (facts) => ({ ...rootClient(facts), api: true }),
+        ...(kin.backup && { backup: kin.backup }),
         membership: (facts) => membership(kin, facts),
         protocol: {
             name: "postgresql",

@@ -7,6 +7,7 @@ import { seriesOf } from "../../specification/series";
 import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
+import { archiveProgram } from "../archive/bundle";
 import {
     type ContainerPlan,
     type Engine,
@@ -355,6 +356,12 @@ export const mongodb: Engine = {
     memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
     client: (facts) => ({ ...SPEAKER, env: besideMembers(facts) }),
     membership,
+    backup: {
+        program: () => archiveProgram(__dirname),
+        tools: () => ({ certificates: true }),
+        requests: { cpu: "10m", memory: "256Mi" },
+        dumps: { means: "a dump by mongodump --oplog" },
+    },
     protocol: {
         name: "mongodb",
         parameters: (spec) => ({ ...setParameters(spec), tls: "true", tlsInsecure: "true" }),

@@ -9,6 +9,7 @@ import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { MAIN_ROLE, type Member, type Role, zonesOf } from "../../plan/topology";
+import { archiveProgram } from "../archive/bundle";
 import {
     type ContainerPlan,
     type Engine,
@@ -342,6 +343,12 @@ export const yugabytedb: Engine = {
         name: "postgresql",
         parameters: () => ({ sslmode: "require" }),
         verifying: (authority) => ({ sslmode: "verify-full", sslrootcert: authority }),
+    },
+    backup: {
+        program: () => archiveProgram(__dirname),
+        tools: () => ({ certificates: true }),
+        requests: { cpu: "10m", memory: "64Mi" },
+        dumps: { means: "an export of each database by ysql_dump" },
     },
     kine,
 };

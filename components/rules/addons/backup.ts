@@ -4,12 +4,12 @@ import { allowance } from "../../specification/allowances";
 import { at } from "../../specification/input";
 import { backupSchema } from "../../specification/keys/backup";
 import type { Problem } from "../../specification/problems";
-import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
+import type { CompleteSpec } from "../../specification/spec";
 import { periodOf } from "../../plan/backup";
 import { engineOf } from "../../engines";
 import { runNow } from "../../engines/archive/status";
 import { backupNames, urlOf } from "../../engines/archive/task";
-import { DAY, formatDuration, now } from "../../engines/archive/time";
+import { DAY, formatDuration, now, SECOND } from "../../engines/archive/time";
 import type { Engine } from "../../engines/engine";
 import { announced, changeOf, found, type Rule, type RulesOf } from "../rule";
 import type { AddOn } from "./addon";
@@ -38,22 +38,47 @@ function problems(input: unknown, isNamed: boolean): Problem[] {
     });
 }
 
-/** The engines whose data Quorum can back up and bring back, for messages. */
-export const withBackup = (): string =>
-    ENGINE_NAMES.filter((name) => engineOf(name).backup).join(" and ");
+/** Why an engine has neither the add-on nor an origin. */
+export const noBackup = ({ title }: Engine): string =>
+    `is not available for ${title}: its export is incomplete, and can fail without an error. docs/backup.md has the way by hand`;
 
 function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
-    const reason = `is for ${withBackup()}: back ${engine.title} up with its vendor's tools (docs/backup.md, "Other engines")`;
-    return engine.backup
-        ? []
-        : [{ path: `addons.${spec.addons.indexOf("backup")}`, value: "backup", reason }];
+    if (!engine.backup) {
+        const path = `addons.${spec.addons.indexOf("backup")}`;
+        return [{ path, value: "backup", reason: noBackup(engine) }];
+    }
+    const value = spec.backup?.verify.query;
+    const reason = `is not available for ${engine.title}, whose verification runs no query: remove it`;
+    return engine.backup.dumps && value !== undefined
+        ? [{ path: "backup.verify.query", value, reason }]
+        : [];
 }
 
-const storeRule = announced("backup.store", ({ backup: before, name }, { backup: after }) => {
+/** The word for a copy of all data. */
+const copyOf = ({ engine }: Pick<CompleteSpec, "engine">): string =>
+    engineOf(engine).backup?.dumps ? "dump" : "base";
+
+/** What an archive of dumps is good for, for preview; empty for an engine whose log is archived. */
+export function dumpsOf({ engine, backup, name }: CompleteSpec): string[] {
+    const dumps = engineOf(engine).backup?.dumps;
+    if (!backup || !dumps) return [];
+    const period = formatDuration(periodOf(backup.schedule)! * SECOND);
+    const text =
+        `stores ${dumps.means} in ${urlOf(backup.store, name)}, on the schedule "${backup.schedule}". No log is archived: ` +
+        `a restore loses the writes since the last dump, those of up to ${period}.`;
+    return [dumps.caution === undefined ? text : `${text} ${dumps.caution}`];
+}
+
+const storeRule = announced("backup.store", ({ backup: before, name }, wanted) => {
+    const after = wanted.backup;
     if (!after) return undefined;
     const url = urlOf(after.store, name);
-    if (!before)
-        return `the log is archived in ${url} from now on, and the update waits for the first base. No member restarts.`;
+    if (!before) {
+        const [dumps] = dumpsOf(wanted);
+        return dumps === undefined
+            ? `the log is archived in ${url} from now on, and the update waits for the first base. No member restarts.`
+            : `the add-on ${dumps} The update waits for the first dump. No member restarts.`;
+    }
     return url === urlOf(before.store, name) && after.store.endpoint === before.store.endpoint
         ? undefined
         : `a new archive begins in ${url}. The previous one stays as it is, and nothing in it expires any more.`;
@@ -65,7 +90,7 @@ const keepRule: Rule = (old, wanted) => {
         after < before &&
             changeOf("backup.keepDays", [old, wanted], {
                 severity: "refused",
-                reason: `the next base deletes the bases and the log that only times before the last ${after} days need.`,
+                reason: `the next ${copyOf(wanted)} deletes everything in the archive that only times before the last ${after} days need.`,
                 override: allowance("backup", `${before}->${after}`),
             }),
     );
@@ -79,8 +104,8 @@ export const recentBaseRule: Rule = (old, wanted, { running }) => {
     const age = time === undefined ? Infinity : now() - time;
     const state =
         time === undefined
-            ? "the archive has no base"
-            : `the newest base is ${formatDuration(age)} old`;
+            ? `the archive has no ${copyOf(wanted)}`
+            : `the newest ${copyOf(wanted)} is ${formatDuration(age)} old`;
     const key = old.version === wanted.version ? "image" : "version";
     return found(
         age > DAY &&

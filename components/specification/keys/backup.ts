@@ -99,9 +99,12 @@ const storeSchema = z.strictObject({
 export const backupSchema = z.strictObject({
     /** The object store with the archive. */
     store: storeSchema,
-    /** When a base is taken, as in a CronJob, in UTC. A restore replays the log since the last base, so rarer bases make it slower. */
+    /**
+     * When a base is taken, as in a CronJob, in UTC. A restore replays the log since the last base, so rarer bases make it slower. MongoDB,
+     * CockroachDB and YugabyteDB have dumps and no log: a restore loses the writes since the last dump.
+     */
     schedule: schedule.default("17 2 * * *"),
-    /** Every time of so many past days can be restored. Older bases and logs are deleted after a new base; two bases always stay. */
+    /** Every time of so many past days can be restored, or every dump of them. Older ones are deleted after a new base; two always stay. */
     keepDays: z
         .int("must be a whole number")
         .min(1, "must be at least 1")
@@ -114,7 +117,7 @@ export const backupSchema = z.strictObject({
             schedule: schedule.default("47 4 * * 0"),
             /**
              * A query on the restored application's database. The verification fails if it has no row, or if its first value is false, 0
-             * or NULL.
+             * or NULL. For MySQL and PostgreSQL only.
              *
              * @default none
              * @example SELECT count(*) > 0 FROM orders
@@ -164,7 +167,7 @@ export const originSchema = z.strictObject({
         .optional(),
     /**
      * With `archive`: the time to restore, in RFC 3339 with an offset. The new cluster has every write that was acknowledged by then, and
-     * none that was committed later.
+     * none that was committed later. With dumps, it starts from the last dump that had ended by then.
      *
      * @default the newest reachable time
      * @example 2027-01-31T14:05:00+01:00
@@ -183,7 +186,7 @@ export const originSchema = z.strictObject({
     store: storeSchema.optional(),
     /**
      * A running cluster of Quorum in the same Kubernetes cluster, as `NAMESPACE/NAME`, or as `NAME` if its namespace has the same name.
-     * One of its replicas is copied.
+     * One of its replicas is copied. For MySQL and PostgreSQL only.
      *
      * @default none
      * @example orders

@@ -1,0 +1,53 @@
+// The status of an archive of dumps, as text. Pure.
+
+import { formatBytes } from "../catalogue";
+import {
+    type Circumstances,
+    lastFailure,
+    lookAt,
+    scheduleAlarms,
+    silenceOf,
+    type Status,
+    tableOf,
+    whenOf,
+} from "../status";
+import { formatDuration, MINUTE, secondBefore, type Time } from "../time";
+
+/** One sentence for each bound that is passed, with what to do. */
+export function alarmsOf(status: Status, circumstances: Circumstances): string[] {
+    const { cluster, now } = circumstances;
+    const silence = silenceOf(status, circumstances, "watch");
+    if (silence !== undefined) return [silence];
+    const { failure, isAnchored } = status.receiver!;
+    const alarms = [
+        failure &&
+            now - failure.since > MINUTE / 2 &&
+            `The archive has not been read for ${formatDuration(now - failure.since)}: ${failure.reason}. Correct that before the next dump.`,
+        !isAnchored &&
+            `The archive has no dump yet. One is taken by itself${lastFailure(status)}: if it does not come, look at it with ` +
+                lookAt(cluster, "extra-base"),
+        ...scheduleAlarms(status, circumstances, "dump"),
+    ];
+    return alarms.filter((alarm) => typeof alarm === "string");
+}
+
+/** The text of `commands.backup`. */
+export function reportOf(status: Status, circumstances: Circumstances): string {
+    const { receiver, verification } = status;
+    const when = (time: Time) => whenOf(time, circumstances.now);
+    const [last, oldest] = [receiver?.lastBase, receiver?.ranges[0]];
+    const verified =
+        verification &&
+        (verification.failure === undefined
+            ? `the dump of ${secondBefore(verification.restoredTo!)} was ${verification.how!}, in ${verification.seconds} s`
+            : "FAILED");
+    const rows = [
+        ["Archive", receiver?.archive],
+        ["Last dump", last ? `${when(last.time)}, ${formatBytes(last.bytes)}` : "none"],
+        ["Later writes", "cannot be restored: this engine's log is not archived"],
+        ["Oldest dump", oldest && when(oldest.from)],
+        ["Size", receiver && `${formatBytes(receiver.bytes)}; dumps: ${receiver.bases}`],
+        ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
+    ] as const;
+    return tableOf(rows, alarmsOf(status, circumstances));
+}

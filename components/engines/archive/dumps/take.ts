@@ -1,0 +1,65 @@
+// Takes a dump, and verifies one.
+
+import { seriesOf } from "../../../specification/series";
+import { type Archive, filesOf } from "../archive";
+import { addToArchive, kindOf, newId } from "../base";
+import { type Base, bytesOf, expiredDumps, formatBytes } from "../catalogue";
+import { log } from "../log";
+import { emptied, type Workplace } from "../pod";
+import { needRoom, verifying } from "../restore";
+import { now } from "../time";
+import type { Dump, Dumper } from "./dumper";
+
+function dumpOf(
+    { task, cluster, runner, folder }: Workplace,
+    { store }: Archive,
+    id: string,
+): Dump {
+    const { writeHost } = cluster;
+    return {
+        runner,
+        cluster: { ...task.cluster, writeHost, passwords: () => cluster.passwords() },
+        folder: `${folder}/dump`,
+        files: async () => ({ ...(await store.login()), url: `${store.url}/${filesOf(id)}` }),
+    };
+}
+
+export function takeDump(place: Workplace, dumper: Dumper): Promise<void> {
+    const store = async (archive: Archive) => {
+        const id = newId();
+        const dump = dumpOf(place, archive, id);
+        emptied(dump.folder);
+        log(`make dump ${id}`);
+        await dumper.make(dump);
+        const time = now();
+        const stored = await archive.putData(id, dump.folder);
+        const bytes = stored.bytes + bytesOf(await archive.store.list(filesOf(id)));
+        await archive.putManifest(id, { ...kindOf(place.task.cluster), time, ...stored, bytes });
+        log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
+    };
+    return addToArchive(place.task, store, expiredDumps);
+}
+
+/** Unpacks a dump on the scratch disk, and compares it with its checksum. */
+export async function fetchDump(place: Workplace, archive: Archive, base: Base): Promise<Dump> {
+    const dump = dumpOf(place, archive, base.id);
+    needRoom(place.folder, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
+    log(`fetch dump ${base.id} from ${archive.store.url}`);
+    await archive.fetchData(base, dump.folder);
+    return dump;
+}
+
+/** Vendors differ in which releases read a dump. All of them support the series that made it. */
+export const isSameSeries = (one: string, other: string): boolean =>
+    seriesOf(one) === seriesOf(other);
+
+/** Checks a random dump of this release series. */
+export const verifyDump = (place: Workplace, dumper: Dumper): Promise<void> =>
+    verifying(place.task, async (archive, result) => {
+        const own = place.task.cluster.version;
+        const usable = (await archive.bases()).filter(({ version }) => isSameSeries(version, own));
+        const base = usable[Math.floor(Math.random() * usable.length)];
+        if (!base) throw new Error("the archive has no dump of this release series");
+        result.restoredTo = base.time;
+        result.how = await dumper.check(await fetchDump(place, archive, base));
+    });

@@ -1,0 +1,118 @@
+// YugabyteDB's dumps: exports as SQL, by ysql_dumpall for the roles and by ysql_dump for each database. Each database has the state of one
+// instant, but two databases have different instants. Facts are from the vendor's documentation (admin/ysql-dump, admin/ysql-dumpall).
+
+import { readFileSync, writeFileSync } from "node:fs";
+import type { Dump, Dumper } from "../../archive/dumps/dumper";
+import { PATHS } from "../../engine";
+
+const TOOLS = "/home/yugabyte/postgres/bin";
+const YSQLSH = [
+    "/home/yugabyte/bin/ysqlsh",
+    "--no-psqlrc",
+    "--quiet",
+    "--tuples-only",
+    "--no-align",
+];
+
+/** The databases with user data that every universe has. They are emptied and filled; all others are dropped and created. */
+const BUILT_IN = ["yugabyte", "postgres"];
+const DATABASES =
+    "SELECT json_agg(datname ORDER BY datname) FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> 'system_platform'";
+
+/** Returns functions that run a client as the superuser. It needs a certificate of the cluster's CA beside its password (yugabytedb.ts). */
+async function connect({ runner, cluster }: Dump) {
+    const password = (await cluster.passwords())("superuser");
+    const environment = Object.entries({
+        PGPASSFILE: runner.file("pgpass", `*:*:*:yugabyte:${password}\n`),
+        PGCONNECT_TIMEOUT: "5",
+        PGSSLMODE: "verify-full",
+        PGSSLROOTCERT: `${PATHS.certificates}/ca.crt`,
+        PGSSLCERT: `${PATHS.certificates}/node.crt`,
+        PGSSLKEY: `${PATHS.certificates}/node.key`,
+    }).map(([name, value]) => `${name}=${value}`);
+    const login = [`--host=${cluster.writeHost}`, "--port=5433", "--username=yugabyte"];
+    // As an argument, a name with `=` would be read as a connection string.
+    const run = (database: string, command: readonly string[], input = "") =>
+        runner.run(
+            [
+                "env",
+                ...environment,
+                `PGDATABASE=${database}`,
+                ...command,
+                ...login,
+                "--no-password",
+            ],
+            { input },
+        );
+    // An error does not show the statement, which may contain a password.
+    const strict = [...YSQLSH, "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
+    return {
+        run,
+        ask: (statements: string) => run("yugabyte", strict, statements),
+        load: (database: string, file: string) => run(database, [...strict, `--file=${file}`]),
+    };
+}
+
+/**
+ * The statements of `ysql_dumpall --roles-only` that a cluster with these roles can run. Existing roles are not created again, and the
+ * cluster's own roles keep their passwords and attributes.
+ */
+export function newRoles(statements: string, existing: readonly string[], application: string) {
+    const isOwn = (role: string) => [...BUILT_IN, application].includes(role) || /^yb_/.test(role);
+    const isKept = (line: string) => {
+        const [, verb, name] =
+            /^(CREATE|ALTER) ROLE ("(?:[^"]|"")*"|\w+)(?:;| WITH )/.exec(line) ?? [];
+        const role = name?.replace(/^"(.*)"$/, "$1").replaceAll('""', '"');
+        return role === undefined || !(verb === "CREATE" ? existing.includes(role) : isOwn(role));
+    };
+    return statements.split("\n").filter(isKept).join("\n");
+}
+
+/** A database's name may have any character, so the files have numbers, and this file has the names. */
+const listIn = (folder: string): string => `${folder}/databases.json`;
+
+export const dumper: Dumper = {
+    make: async (dump) => {
+        const { folder } = dump;
+        const { run, ask } = await connect(dump);
+        const list = await ask(DATABASES);
+        writeFileSync(listIn(folder), list);
+        for (const [number, name] of (JSON.parse(list) as string[]).entries()) {
+            await run(name, [
+                ...[
+                    `${TOOLS}/ysql_dump`,
+                    `--file=${folder}/${number}.sql`,
+                    "--clean",
+                    "--if-exists",
+                ],
+                // Tablespaces name the zones of this cluster.
+                "--no-tablespaces",
+                ...(BUILT_IN.includes(name) ? [] : ["--create"]),
+            ]);
+        }
+        // Last, so that it has every role that the databases name.
+        await run("yugabyte", [
+            `${TOOLS}/ysql_dumpall`,
+            "--roles-only",
+            `--file=${folder}/roles.sql`,
+        ]);
+    },
+
+    // Only a second universe could load the dump.
+    check: () => Promise.resolve("compared with its checksum, and not restored"),
+
+    load: async (dump) => {
+        const { folder, cluster } = dump;
+        const { ask, load } = await connect(dump);
+        const existing = JSON.parse(
+            await ask("SELECT json_agg(rolname) FROM pg_roles"),
+        ) as string[];
+        await ask(
+            newRoles(readFileSync(`${folder}/roles.sql`, "utf8"), existing, cluster.database),
+        );
+        const names = JSON.parse(readFileSync(listIn(folder), "utf8")) as string[];
+        for (const [number, name] of names.entries()) {
+            await load(BUILT_IN.includes(name) ? name : "yugabyte", `${folder}/${number}.sql`);
+        }
+    },
+};
