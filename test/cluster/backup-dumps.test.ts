@@ -1,7 +1,8 @@
 // Dumps on real pods: a real MongoDB with its own tools, and a real S3 server. The other engines with dumps run the same program with other
 // commands (test/unit/dumpers.test.ts). The tests build on one another.
 import { execa } from "execa";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { objectNames } from "../../components/plan/names.js";
 import { MONGODB_SERVER } from "../../sandbox/images/mongodb-server.js";
@@ -23,6 +24,10 @@ const subject = {
     image,
     config: { version, resources: { cpu: "100m", memory: "1Gi" } },
 };
+
+/** The scratch disks come from a StorageClass. The other tests of backups use the nodes' own disks. */
+const scratch = { className: "sandbox-disk", size: "1Gi" };
+const ON_CLAIMS = { ...WITH_BACKUP, backup: { ...WITH_BACKUP.backup, scratch } };
 
 describe("MongoDB", () => {
     const open: Database[] = [];
@@ -72,7 +77,7 @@ describe("MongoDB", () => {
 
     test("`pulumi up` says that no log is archived, and ends when there is a dump", async () => {
         original = await create("dumped");
-        const result = await original.up(WITH_BACKUP);
+        const result = await original.up(ON_CLAIMS);
         succeeded(result);
         expect(result.output).toContain(
             "stores a dump by mongodump --oplog in s3://backups/dumped",
@@ -122,13 +127,40 @@ describe("MongoDB", () => {
         }
     });
 
-    test("after a wrong statement and a total loss, a time before every dump is refused before any member starts", async () => {
+    test("a new dump deletes those that have expired, and its scratch disk goes with its pod", async () => {
+        const first = path.dirname(original.objects()[0]!);
+        const manifest = JSON.parse(readFileSync(`${first}/manifest.json`, "utf8")) as object;
+        const old = ["2021-01-01", "2021-01-02"].map((day) => {
+            const folder = path.join(first, "..", `${day}T000000Z`);
+            cpSync(first, folder, { recursive: true });
+            const time = Date.parse(day) * 1000;
+            writeFileSync(`${folder}/manifest.json`, JSON.stringify({ ...manifest, time }));
+            return folder;
+        });
+        // The wrong statement of the next tests.
         await asAdmin(original, "db.writes.deleteMany({})");
-        await dump(3);
+        await original.command("backupNow");
+        const counts = () =>
+            old.map(
+                (folder) => original.objects().filter((name) => name.startsWith(folder)).length,
+            );
+        await eventually("the oldest dump to expire", 300, () =>
+            Promise.resolve(counts()[0] === 0),
+        );
+        // The last dump before the kept days stays.
+        expect(counts()).toEqual([0, 2]);
+        await eventually("the scratch disks of dumps to be deleted", 120, async () =>
+            (await original.namespace.names("persistentvolumeclaims")).every(
+                (name) => !name.includes("-base-"),
+            ),
+        );
+    });
+
+    test("after a total loss, a time before every dump is refused before any member starts", async () => {
         await open.pop()!.lose();
         restored = await create("loaded");
         const origin = { archive: "dumped", time: "2020-01-01T00:00:00Z" };
-        const { output } = await restored.up({ ...WITH_BACKUP, origin });
+        const { output } = await restored.up({ ...ON_CLAIMS, origin });
         expect(output).toMatch(
             /REFUSED: no dump had ended by 2020\S+ Choose a quorum:origin.time from 20/,
         );
@@ -153,8 +185,8 @@ describe("MongoDB", () => {
         await countingHere(client).write(host, -1);
         // Without this ConfigMap, Quorum takes the first update for unfinished. The load runs again, because its job has changed.
         await restored.namespace.kubectl("delete", "configmap", objectNames(restored).reached);
-        const scratch = { size: "2Gi" };
-        const result = await restored.up({ backup: { ...WITH_BACKUP.backup, scratch } });
+        const backup = { ...WITH_BACKUP.backup, scratch: { ...scratch, size: "2Gi" } };
+        const result = await restored.up({ backup });
         succeeded(result);
         expect(result.output).toContain("the cluster has its data already");
         expect(await countingHere(client).ids(host)).toContain(-1);
