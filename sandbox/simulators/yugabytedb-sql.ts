@@ -1,7 +1,7 @@
-// A stand-in for YugabyteDB in tests of Kine and of dumps: the sandbox's PostgreSQL behind a proxy. It behaves like YugabyteDB in three points that
-// matter to Kine. Errors do not name the constraint (yugabyte-db#27765). YugabyteDB's parameters and its ordered primary key are accepted.
-// A row arrives some time after its id was assigned. Everything else is PostgreSQL's: there are no tablets, no tservers that fail, and none
-// of YugabyteDB's query plans and locks.
+// A stand-in for YugabyteDB in tests of Kine and of dumps: the sandbox's PostgreSQL behind a proxy. It behaves like YugabyteDB in three
+// points that matter to Kine. Errors do not name the constraint (yugabyte-db#27765). YugabyteDB's parameters and its ordered primary key
+// are accepted. A row arrives some time after its id was assigned. Everything else is PostgreSQL's: there are no tablets, no tservers that
+// fail, and none of YugabyteDB's query plans and locks.
 
 import { execa, type ResultPromise } from "execa";
 import { mkdtempSync, rmSync } from "node:fs";

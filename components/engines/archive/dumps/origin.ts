@@ -55,7 +55,10 @@ export async function checkOrigin(task: Task): Promise<void> {
 
 export async function loadOrigin(place: Workplace, dumper: Dumper): Promise<void> {
     const { task } = place;
-    if (!(await hasPermit(task))) return log("the cluster has its data already");
+    if (!(await hasPermit(task))) {
+        log("the cluster has its data already");
+        return;
+    }
     const start = now();
     const { archive, base } = await findDump(task);
     const dump = await fetchDump(place, archive, base);

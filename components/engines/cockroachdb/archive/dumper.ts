@@ -6,6 +6,7 @@
 
 import { compareSeries, seriesOf } from "../../../specification/series";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
+import { messageOf } from "../../archive/log";
 import type { Login } from "../../archive/store";
 import { sleep, waitFor } from "../../archive/wait";
 import { script } from "../../engine";
@@ -45,9 +46,9 @@ async function connect({ runner, files }: Dump) {
     /** Runs statements as root, and resolves to the lines of the output. An error may quote the URL, so its keys are removed. */
     const sql = async (input: string): Promise<string[]> => {
         const client = script("client.sh", "--database=system", "--format=tsv");
-        const output = await runner.run(client, { input }).catch((error: Error) => {
+        const output = await runner.run(client, { input }).catch((error: unknown) => {
             throw new Error(
-                error.message.replaceAll(/(?<=AWS_\w*(KEY|KEY_ID|TOKEN)=)[^&\s']*/g, "..."),
+                messageOf(error).replaceAll(/(?<=AWS_\w*(KEY|KEY_ID|TOKEN)=)[^&\s']*/g, "..."),
             );
         });
         return output.trimEnd().split("\n");

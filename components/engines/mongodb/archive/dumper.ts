@@ -2,6 +2,7 @@
 
 import { mkdirSync } from "node:fs";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
+import { messageOf } from "../../archive/log";
 import { PATHS } from "../../engine";
 
 /** The port of a verification's private server. */
@@ -34,8 +35,8 @@ async function run(dump: Dump, command: readonly string[]): Promise<void> {
     await runner.run([...command, `--config=${config}`]).catch(withoutLogin);
 }
 
-function withoutLogin(error: Error): never {
-    throw new Error(error.message.replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
+function withoutLogin(error: unknown): never {
+    throw new Error(messageOf(error).replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
 }
 
 export const dumper: Dumper = {
