@@ -3,6 +3,9 @@
 /** The release series of a version: `26.2` for `26.2.3`. */
 export const seriesOf = (version: string): string => version.split(".").slice(0, 2).join(".");
 
+/** The first number of a version: 18 for `18.6`. */
+export const majorOf = (version: string): number => Number(version.split(".")[0]);
+
 /**
  * Compares two release series, such as `26.2` and `25.4`, number by number. The result is negative if the first one is older.
  */

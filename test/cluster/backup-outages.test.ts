@@ -44,16 +44,6 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const { ranges, lastGap } = (await database.status()).receiver!;
         expect({ ranges: ranges.length, lastGap }).toEqual({ ranges: 1, lastGap: undefined });
     };
-    /** Runs statements as the superuser of a member. */
-    const administer = (member: string, statements: string) =>
-        database.namespace.inside(
-            member,
-            subject.container,
-            "bash",
-            "-c",
-            `source /quorum/scripts/${isMysql ? "sql.sh; sql_local" : "patroni.sh; sql_here"} <<<"$0"`,
-            statements,
-        );
 
     beforeAll(async () => {
         await ensureSandbox([subject.engine, "backup"]);
@@ -134,25 +124,33 @@ describe.each(BACKED_UP)("$title", (subject) => {
         if (isMysql) {
             // As the agent does when the logs have their share of the disk.
             await eventually("the logs to be purged", 60, async () => {
-                const logs = await administer(
+                const logs = await database.asSuperuser(
                     leader,
                     "FLUSH BINARY LOGS; DO SLEEP(2); PURGE BINARY LOGS BEFORE NOW(); SHOW BINARY LOGS",
                 );
                 return logs.split("\n").length === 1;
             });
         } else {
-            const needed = await administer(leader, "SELECT pg_walfile_name(pg_current_wal_lsn())");
+            const needed = await database.asSuperuser(
+                leader,
+                "SELECT pg_walfile_name(pg_current_wal_lsn())",
+            );
             const files = "SELECT pg_logical_emit_message(true, '', ''), pg_switch_wal();\n".repeat(
                 10,
             );
             await eventually("WAL that is not archived to be removed", 60, async () => {
-                await administer(leader, `${files} CHECKPOINT`);
-                return !(await administer(leader, "SELECT name FROM pg_ls_waldir()")).includes(
-                    needed,
-                );
+                await database.asSuperuser(leader, `${files} CHECKPOINT`);
+                return !(
+                    await database.asSuperuser(leader, "SELECT name FROM pg_ls_waldir()")
+                ).includes(needed);
             });
             expect(
-                Number(await administer(leader, "SELECT sum(size) / 2 ^ 20 FROM pg_ls_waldir()")),
+                Number(
+                    await database.asSuperuser(
+                        leader,
+                        "SELECT sum(size) / 2 ^ 20 FROM pg_ls_waldir()",
+                    ),
+                ),
             ).toBeLessThan(512);
         }
         await startObjectStore();
@@ -171,7 +169,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
                 `${member} to have a slot again`,
                 60,
                 async () =>
-                    (await administer(
+                    (await database.asSuperuser(
                         member,
                         "SELECT wal_status <> 'lost' FROM pg_replication_slots WHERE slot_name = 'quorum_archive'",
                     )) === "t",

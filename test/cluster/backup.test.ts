@@ -47,8 +47,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         if (subject.engine === "mysql") {
             // A GTID with a tag has another format in the log.
             const tagged = `SET gtid_next='AUTOMATIC:by_hand'; INSERT INTO app.numbered VALUES (0, '')`;
-            const script = 'source /quorum/scripts/sql.sh; sql_local <<<"$0"';
-            await namespace.inside(leader, "mysql", "bash", "-c", script, tagged);
+            await original.asSuperuser(leader, tagged);
         }
         await original.archived();
         if (subject.failsOver) {
@@ -125,17 +124,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         if (subject.engine === "mysql") {
             const channels =
                 "SELECT COUNT(*) FROM mysql.slave_master_info WHERE host LIKE '%-backed%'";
-            const script = 'source /quorum/scripts/sql.sh; sql_local <<<"$0"';
-            expect(
-                await restored.namespace.inside(
-                    `${restored.name}-a-0`,
-                    "mysql",
-                    "bash",
-                    "-c",
-                    script,
-                    channels,
-                ),
-            ).toBe("0");
+            expect(await restored.asSuperuser(`${restored.name}-a-0`, channels)).toBe("0");
         }
         await eventually("all members to take part", 60, () =>
             subject.allIn(restored.namespace, 3),

@@ -158,6 +158,14 @@ export class Database {
         }
     }
 
+    /** Runs statements as the superuser, on one member. */
+    public asSuperuser(member: string, statements: string): Promise<string> {
+        const { engine, container } = this.subject;
+        const client = engine === "mysql" ? "sql.sh; sql_local" : "patroni.sh; sql_here";
+        const script = `source /quorum/scripts/${client} <<<"$0"`;
+        return this.namespace.inside(member, container, "bash", "-c", script, statements);
+    }
+
     /** The numbers of all rows that {@link Writers} have written, sorted. */
     public async rows(): Promise<number[]> {
         return (await this.ask("SELECT id FROM numbered ORDER BY id")).map(Number);

@@ -3,7 +3,7 @@
 import * as path from "path";
 import type { Problem } from "../../specification/problems";
 import { GIB, MIB, parseQuantity } from "../../specification/quantity";
-import { compareSeries, seriesOf } from "../../specification/series";
+import { compareSeries, majorOf, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import { familyEngine, memoryFlags } from "../cockroachdb/family";
 import type { Port } from "../engine";
@@ -65,11 +65,9 @@ export const kaiwudbCaches = (limit: string): Readonly<Record<string, string>> =
 /** Time for a member to stop: up to 180 s until no other member is stopping (turns.sh), and 90 s for the drain (dialect.sh). */
 const GRACE_SECONDS = 270;
 
-const major = (version: string): string => version.split(".")[0]!;
-
 /** Upgrades are possible within 3.x, node by node. There are no downgrades, and data of 2.x needs an export and import. */
 function upgradeRefusal(from: string, to: string): string | undefined {
-    if (major(from) !== major(to)) {
+    if (majorOf(from) !== majorOf(to)) {
         return `KaiwuDB ${to} cannot open the data of ${from}: make a second cluster and move the data by EXPORT and IMPORT`;
     }
     // The program does not refuse data of a newer 3.x, patch releases included. So the plan must.
@@ -82,7 +80,7 @@ function validate({ version, resources }: CompleteSpec): Problem[] {
         const reason = `must be at least ${LEAST_MEMORY}: with less, KaiwuDB is killed as soon as it has data. The vendor asks for 8 GB`;
         problems.push({ path: "resources.memory", value: resources.memory, reason });
     }
-    if (major(version) !== major(DEFAULT_VERSION) || seriesOf(version) === TOO_OLD) {
+    if (majorOf(version) !== majorOf(DEFAULT_VERSION) || seriesOf(version) === TOO_OLD) {
         const reason = `must be KaiwuDB 3.1 or a newer 3.x, for example ${DEFAULT_VERSION}`;
         problems.push({ path: "version", value: version, reason });
     }

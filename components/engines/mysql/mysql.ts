@@ -29,6 +29,7 @@ import {
     SHARED_SCRIPTS,
     SPEAKER,
 } from "../shared";
+import { PERMANENT } from "./permanent";
 
 const SQL: Port = { name: "mysql", port: 3306, scope: "client" };
 
@@ -430,7 +431,7 @@ export const mysql: Engine = {
                     allowChanges: spec.allowChanges,
                 }),
             taken: "by a restart",
-            permanent: { lower_case_table_names: "0" },
+            permanent: PERMANENT,
         },
         credentials: {
             job: rotation,

@@ -4,6 +4,7 @@ import * as path from "path";
 import { allowedBy } from "../../specification/allowances";
 import type { Problem } from "../../specification/problems";
 import { GIB, MIB, parseQuantity } from "../../specification/quantity";
+import { majorOf } from "../../specification/series";
 import {
     type ClusterSpec,
     type CompleteSpec,
@@ -491,8 +492,6 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
         },
     };
 }
-
-const majorOf = (version: string): number => Number(version.split(".")[0]);
 
 /** Docker's official image, which has no Patroni (https://github.com/docker-library/postgres). */
 const WITHOUT_PATRONI = /^(docker\.io\/)?(library\/)?postgres(?=[:@]|$)/;

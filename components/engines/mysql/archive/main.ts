@@ -2,6 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { main } from "../../archive/main";
+import { PERMANENT } from "../permanent";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";
@@ -21,7 +22,7 @@ main((runner, kind, folder) => {
     const workshop = { runner, kind, folder };
     return {
         dataFolder: "data",
-        permanent: { lower_case_table_names: "0" },
+        permanent: PERMANENT,
         cannotOpen: (version) =>
             seriesOf(version) === seriesOf(kind.version)
                 ? undefined

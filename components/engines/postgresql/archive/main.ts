@@ -1,6 +1,7 @@
 // Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. ../../archive has the rest.
 
 import { readFileSync } from "node:fs";
+import { majorOf } from "../../../specification/series";
 import { main } from "../../archive/main";
 import { markOf, serverAt } from "./clients";
 import { migrationOf } from "./migration";
@@ -12,8 +13,6 @@ import { includes, parseHistory, parseLsn, pointOf, positionOf } from "./wal";
 interface BackupManifest {
     readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
 }
-
-const majorOf = (version: string): string => version.split(".")[0]!;
 
 main((runner, kind) => ({
     dataFolder: "pgdata",
