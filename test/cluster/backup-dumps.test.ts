@@ -184,7 +184,11 @@ describe("MongoDB", () => {
         const { client, host } = await reach(restored);
         await countingHere(client).write(host, -1);
         // Without this ConfigMap, Quorum takes the first update for unfinished. The load runs again, because its job has changed.
-        await restored.namespace.kubectl("delete", "configmap", objectNames(restored).reached);
+        await restored.namespace.kubectl(
+            "delete",
+            "configmap",
+            objectNames({ name: "loaded", namespace: "loaded" }).reached,
+        );
         const backup = { ...WITH_BACKUP.backup, scratch: { ...scratch, size: "2Gi" } };
         const result = await restored.up({ backup });
         succeeded(result);
