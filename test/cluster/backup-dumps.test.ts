@@ -190,7 +190,7 @@ describe("MongoDB", () => {
             objectNames({ name: "loaded", namespace: "loaded" }).reached,
         );
         const backup = { ...WITH_BACKUP.backup, scratch: { ...scratch, size: "2Gi" } };
-        const result = await restored.up({ backup });
+        const result = await restored.stack.up({ ...restored.config, backup }, "--refresh");
         succeeded(result);
         expect(result.output).toContain("the cluster has its data already");
         expect(await countingHere(client).ids(host)).toContain(-1);
