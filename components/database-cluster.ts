@@ -15,7 +15,7 @@ import { lookAt, type Running } from "./running/running";
 import type { AcceptedSpec } from "./rules/accept";
 import { guardChanges } from "./rules/guard";
 import { acceptPlaced } from "./rules/places";
-import { checkParallel, checkPasswords, checkRights } from "./rules/reality";
+import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
 import { hasPolicy } from "./objects/admission-policy";
 import { type Binding, bindingOf, connectionOf, registerBinding } from "./objects/binding";
 import { ClientPod } from "./objects/client-pod";
@@ -208,6 +208,7 @@ function requestOf(name: string, args: DatabaseClusterArgs | OpenedConfiguration
     const { spec, input, engine, plan, wording } = accepted;
     checkRights(running, spec, wording);
     checkPasswords(running, spec, wording);
+    checkOriginJob(running, spec);
     checkParallel(running, accepted);
     const facts = factsOf(spec, plan);
     const files = filesOf(engine, facts);

@@ -10,7 +10,12 @@ import { REPLACED_WHEN_FAILED } from "../objects/pod";
 import { type ArchivePod, archivePod, type Crew, LONGEST_SECONDS } from "./archive-pod";
 
 /** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
-export function scratchOf({ spec, surroundings }: Cluster): NonNullable<ArchivePod["work"]> {
+export function scratchOf({
+    engine,
+    spec,
+    surroundings,
+}: Cluster): NonNullable<ArchivePod["work"]> {
+    if (engine.backup?.dumps?.isDirect) return { emptyDir: {} };
     const { storage } = spec;
     const members =
         storage.provisioner === undefined

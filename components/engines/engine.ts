@@ -188,8 +188,8 @@ export interface BackupPart {
     readonly dumps?: {
         /** What a dump is, as a noun phrase: "an export by ysql_dump". */
         readonly means: string;
-        /** What users must know before they turn it on, as a sentence. */
-        readonly caution?: string;
+        /** Whether the members write to the store by themselves. Then they get its keys, and a dump needs no scratch disk. */
+        readonly isDirect?: true;
     };
 }
 

@@ -9,7 +9,7 @@ import { urlOf } from "../engines/archive/task";
 import { formatDuration, formatTime, now, parseTime } from "../engines/archive/time";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
-import { noBackup } from "./addons/backup";
+import { noBackup, SHARED_KEYS } from "./addons/backup";
 import { changeOf, type Circumstances, type Finding, found, type Rule, type Side } from "./rule";
 
 const KINDS = ["archive", "cluster", "server"];
@@ -108,7 +108,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
         const text =
             `starts from ${which} in the archive ${urlOf(origin.store, origin.archive)}: writes after that dump do not come back. ` +
             `It is loaded when the cluster is formed; connect no application before the update has ended. ${renewed}`;
-        return [dumps.caution === undefined ? text : `${text} ${dumps.caution}`];
+        return [dumps.isDirect ? `${text} ${SHARED_KEYS}` : text];
     }
     const when =
         time === undefined

@@ -342,6 +342,26 @@ export function checkPasswords(
 }
 
 /**
+ * Stops a program while the origin job of an interrupted update still runs. Pulumi may not know that job, and would start a second one. Two
+ * of them would fill one disk, or load one database, at the same time.
+ *
+ * @throws Refusal with what to do.
+ */
+export function checkOriginJob(
+    running: Running | undefined,
+    { name, namespace }: CompleteSpec,
+): void {
+    if (running?.jobs.includes("origin")) {
+        const jobs = `jobs --selector app.kubernetes.io/instance=${name},app.kubernetes.io/component=origin`;
+        throw new Refusal(
+            `${name}: the job of an interrupted update still brings the cluster's first data. Run the update again when that job has ` +
+                `ended (kubectl --namespace ${namespace} get ${jobs}). To begin the copy again now, delete it first: kubectl ` +
+                `--namespace ${namespace} delete ${jobs} --cascade=foreground`,
+        );
+    }
+}
+
+/**
  * Members of an earlier stack that this one would not adopt, although their disks are there. The newest writes may be on them only.
  */
 export const unadoptedMembers = (

@@ -45,10 +45,10 @@ describe("MongoDB", () => {
         client: mongodbClient(database.name)(await database.password()),
         host: await database.namespace.serviceIp(database.name),
     });
-    /** Runs JavaScript as the administrator, on the first member. */
-    const asAdmin = ({ namespace, name }: Database, code: string) =>
+    /** Runs JavaScript as the administrator, on the member of a zone. That of zone a is the primary. */
+    const asAdmin = ({ namespace, name }: Database, code: string, zone = "a") =>
         namespace.inside(
-            ...[`${name}-a-0`, "mongodb", "bash", "/quorum/scripts/client.sh"],
+            ...[`${name}-${zone}-0`, "mongodb", "bash", "/quorum/scripts/client.sh"],
             ...["--admin", "--quiet", "--eval", `db = db.getSiblingDB("app"); ${code}`],
         );
     const dump = async (count: number) => {
@@ -90,7 +90,8 @@ describe("MongoDB", () => {
     test("a dump under load fails no write", async () => {
         await asAdmin(
             original,
-            'db.writes.createIndex({ id: 1 }, { unique: true }); db.createUser({ user: "report", pwd: "its-own", roles: ["read"] })',
+            'db.writes.createIndex({ id: 1 }, { unique: true }); db.createUser({ user: "report", pwd: "its-own", roles: ["read"] });' +
+                'db.grantRolesToUser("app", [{ role: "read", db: "other" }])',
         );
         const { client, host } = await reach(original);
         const hosts = { write: host, read: host };
@@ -110,6 +111,30 @@ describe("MongoDB", () => {
         );
         expect(await verify()).toMatch(/^ALARM: The last verification failed: /m);
         files.forEach((file, at) => writeFileSync(file, contents[at]!));
+    });
+
+    test("a dump comes from a secondary that has caught up", async () => {
+        const { namespace } = original;
+        const onFirstSecondary = (code: string) => asAdmin(original, code, "b");
+        // A locked member applies no more writes.
+        await onFirstSecondary("db.fsyncLock()");
+        await asAdmin(original, "db.late.insertOne({})");
+        await original.command("backupNow");
+        let said = "";
+        await eventually("the job to choose a member", 120, async () => {
+            said = await namespace.kubectl(
+                "logs",
+                "--selector=quorum.dev/task=base",
+                "--container=archive",
+            );
+            return said.includes("dump the data of");
+        }).finally(() => onFirstSecondary("db.fsyncUnlock()"));
+        expect(said).toContain("dump the data of dumped-c-0");
+        await eventually(
+            "that dump",
+            120,
+            async () => (await original.status()).receiver!.bases === 3,
+        );
     });
 
     test("no object, and no log, has the store's keys or the administrator's password", async () => {
@@ -178,6 +203,7 @@ describe("MongoDB", () => {
         expect(Math.max(...rows) - Math.min(...rows) + 1).toBe(rows.length);
         expect(await asAdmin(restored, "db.writes.getIndexes()[1].unique")).toBe("true");
         expect(await asAdmin(restored, 'db.auth("report", "its-own").ok')).toBe("1");
+        expect(await asAdmin(restored, 'db.getUser("app").roles.length')).toBe("2");
     });
 
     test("a later update does not load the dump again", async () => {

@@ -72,6 +72,7 @@ test("a new universe gets all databases, owners and roles, and keeps its own pas
         "postgres",
         `CREATE ROLE "Re""port" LOGIN PASSWORD 'its-own'`,
         `CREATE DATABASE "${odd}"`,
+        "ALTER ROLE app CREATEDB",
     );
     await ask(
         old,
@@ -103,6 +104,9 @@ test("a new universe gets all databases, owners and roles, and keeps its own pas
     expect(
         await ask(fresh, "app", "SELECT tableowner FROM pg_tables WHERE tablename = 'orders'"),
     ).toEqual(["app"]);
+    expect(
+        await ask(fresh, "app", "SELECT rolcreatedb FROM pg_roles WHERE rolname = 'app'"),
+    ).toEqual([true]);
     for (const name of ["yugabyte", odd])
         expect(await ask(fresh, name, "SELECT id FROM one")).toEqual([1]);
 });

@@ -18,7 +18,11 @@ import {
     timeAt,
     wayTo,
 } from "../../components/engines/archive/catalogue.js";
-import { chooseDump } from "../../components/engines/archive/dumps/origin.js";
+import {
+    chooseDump,
+    type Load,
+    mustChoose,
+} from "../../components/engines/archive/dumps/origin.js";
 import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
 import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
 import { alarmsOf, readStatus, type Status } from "../../components/engines/archive/status.js";
@@ -311,6 +315,28 @@ describe("dumps", () => {
             chooseDump(dumps, time === undefined ? undefined : formatTime(time)).time / DAY;
         expect([chosen(), chosen(3 * DAY), chosen(3 * DAY - 1)]).toEqual([5, 3, 2]);
         expect(() => chosen(HOUR)).toThrow("from 1970-01-02T00:00:00Z on");
+    });
+
+    test("another dump may be chosen until a load has begun, and none for a cluster that was formed without one", () => {
+        const load = (stage: Load["stage"]) => ({
+            cluster: "",
+            archive: "",
+            dump: "",
+            asked: "A",
+            stage,
+        });
+        expect([mustChoose(undefined, "A", false), mustChoose(undefined, "A", true)]).toEqual([
+            true,
+            false,
+        ]);
+        expect([
+            mustChoose(load("chosen"), "B", true),
+            mustChoose(load("begun"), "A", true),
+        ]).toEqual([true, false]);
+        expect(() => mustChoose(load("begun"), "B", true)).toThrow(
+            "has a part of the data of A already",
+        );
+        expect(() => mustChoose(load("done"), "B", true)).toThrow("has the data of A already");
     });
 
     test("an old dump raises an alarm, and the time since the last one does not", () => {

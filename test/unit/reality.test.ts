@@ -4,7 +4,12 @@ import { describe, expect, test } from "vitest";
 import { without } from "../../components/specification/input.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { withOriginalDefaults } from "../../components/rules/kept-defaults.js";
-import { checkParallel, checkPasswords, recordOf } from "../../components/rules/reality.js";
+import {
+    checkOriginJob,
+    checkParallel,
+    checkPasswords,
+    recordOf,
+} from "../../components/rules/reality.js";
 import { remarksOn, remarksOnDrift, type Remark } from "../../components/rules/guard.js";
 import type { Compared } from "../../components/rules/rule.js";
 import type { Running, RunningMember } from "../../components/running/running.js";
@@ -240,6 +245,14 @@ test("an override of a completed update must be removed before the next change",
             `names ${entry}, which nothing in this update needs`,
         );
     }
+});
+
+test("an update is refused while the origin job of an interrupted one runs", () => {
+    const begin = (job: string) => {
+        checkOriginJob({ members: [], claims: [], jobs: [job] }, acceptSpec(base).spec);
+    };
+    expect(() => begin("origin")).toThrow("Run the update again when that job has ended");
+    expect(() => begin("membership")).not.toThrow();
 });
 
 describe("an update that would wait for itself is refused", () => {

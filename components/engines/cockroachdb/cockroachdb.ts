@@ -93,11 +93,7 @@ export const cockroachdb = familyEngine({
         program: () => archiveProgram(__dirname),
         tools: rootClient,
         requests: { cpu: "10m", memory: "128Mi" },
-        dumps: {
-            means: "a full backup by CockroachDB's BACKUP",
-            caution:
-                "The members use the store by themselves, so they get its keys: use keys that reach only this prefix.",
-        },
+        dumps: { means: "a full backup by CockroachDB's BACKUP", isDirect: true },
     },
     upgradeRefusal,
     validate: (spec) => [...versionProblems(spec), ...memoryProblems(spec)],

@@ -58,6 +58,9 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
 const copyOf = ({ engine }: Pick<CompleteSpec, "engine">): string =>
     engineOf(engine).backup?.dumps ? "dump" : "base";
 
+export const SHARED_KEYS =
+    "The members use the store by themselves, so they get its keys: use keys that reach only this prefix.";
+
 /** What an archive of dumps is good for, for preview; empty for an engine whose log is archived. */
 export function dumpsOf({ engine, backup, name }: CompleteSpec): string[] {
     const dumps = engineOf(engine).backup?.dumps;
@@ -66,7 +69,7 @@ export function dumpsOf({ engine, backup, name }: CompleteSpec): string[] {
     const text =
         `stores ${dumps.means} in ${urlOf(backup.store, name)}, on the schedule "${backup.schedule}". No log is archived: ` +
         `a restore loses the writes since the last dump, those of up to ${period}.`;
-    return [dumps.caution === undefined ? text : `${text} ${dumps.caution}`];
+    return [dumps.isDirect ? `${text} ${SHARED_KEYS}` : text];
 }
 
 const storeRule = announced("backup.store", ({ backup: before, name }, wanted) => {

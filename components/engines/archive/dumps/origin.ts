@@ -1,14 +1,16 @@
-// A new cluster that starts from a dump. A dump is loaded into a running database, so there are two jobs: one before the cluster is formed,
-// and one after. Loading replaces databases. So it needs a permit, which the first job gives only to a cluster that is not formed yet, and
-// which the second job takes back when it is done.
+// A new cluster that starts from a dump. A dump is loaded into a running database, so there are two jobs: one chooses the dump before the
+// cluster is formed, and one loads it after. Loading replaces databases. So the jobs keep its state in a ConfigMap, and a cluster that was
+// formed without that state is never touched.
 
+import { Archive } from "../archive";
 import type { Base } from "../catalogue";
 import { Cluster } from "../cluster";
 import { send } from "../kubernetes";
 import { log, Refused } from "../log";
 import { findArchive, refuseOtherKind } from "../origin";
 import { recordId, type Workplace } from "../pod";
-import { originStatus, type Task } from "../task";
+import { Store } from "../store";
+import { originStatus, type OriginTask, type Task, urlOf } from "../task";
 import { formatDuration, now, parseTime, secondAfter } from "../time";
 import type { Dumper } from "./dumper";
 import { fetchDump, isSameSeries } from "./take";
@@ -22,48 +24,87 @@ export function chooseDump(dumps: readonly Base[], time: string | undefined): Ba
     );
 }
 
-async function findDump(task: Task) {
-    const origin = task.origin!;
-    if (origin.from !== "archive") throw new Error("only an archive has dumps");
-    const { archive, catalogue } = await findArchive(origin);
+/** The state of a load. */
+export interface Load {
+    /** The UID of the cluster record. A later cluster of the same name has another one. */
+    readonly cluster: string;
+    /** The origin as it was asked for, in words. */
+    readonly asked: string;
+    /** The chosen dump. Every attempt loads this one, also if the archive has got a newer one since. */
+    readonly archive: string;
+    readonly dump: string;
+    readonly stage: "chosen" | "begun" | "done";
+}
+
+/**
+ * Whether a dump must be chosen now.
+ *
+ * @throws Refused if the cluster has data of another origin.
+ */
+export function mustChoose(load: Load | undefined, asked: string, isFormed: boolean): boolean {
+    if (!load) return !isFormed;
+    if (load.stage === "chosen") return true;
+    if (load.asked === asked) return false;
+    throw new Refused(
+        `the cluster has ${load.stage === "done" ? "the" : "a part of the"} data of ${load.asked} already. Set quorum:origin back to ` +
+            "that, or remove this stack with its disks and begin again",
+    );
+}
+
+async function readLoad({ cluster }: Task): Promise<Load | undefined> {
+    const { data } = await send("GET", "configmaps", originStatus(cluster));
+    const load = JSON.parse(data?.["load"] ?? "{}") as Load;
+    return load.cluster === recordId() ? load : undefined;
+}
+
+const writeLoad = ({ cluster }: Task, load: Load) =>
+    send("PATCH", "configmaps", originStatus(cluster), { data: { load: JSON.stringify(load) } });
+
+const originOf = ({ origin }: Task) => origin as OriginTask & { from: "archive" };
+
+/** Chooses the dump, and refuses an origin that cannot be loaded. */
+export async function checkOrigin(task: Task): Promise<void> {
+    const origin = originOf(task);
+    const asked = `${urlOf(origin.store, origin.archive)}${origin.time ? ` at ${origin.time}` : ""}`;
+    const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
+    const isFormed = (await cluster.record("cluster-id")) !== "";
+    if (!mustChoose(await readLoad(task), asked, isFormed)) return;
+    const { id, archive, catalogue } = await findArchive(origin);
     const base = chooseDump(catalogue.bases, origin.time);
     const cannotOpen = (version: string) =>
         isSameSeries(version, task.cluster.version)
             ? undefined
             : `dump ${base.id} is of another release series`;
     refuseOtherKind({ task, database: { cannotOpen, permanent: {} } }, archive.store.url, base);
-    return { archive, base };
-}
-
-/** The permit has the UID of the cluster record, so it is of no use to a later cluster of the same name. */
-async function hasPermit({ cluster }: Task): Promise<boolean> {
-    const { data } = await send("GET", "configmaps", originStatus(cluster));
-    return data?.["permit"] === recordId();
-}
-
-const setPermit = ({ cluster }: Task, permit: string | null) =>
-    send("PATCH", "configmaps", originStatus(cluster), { data: { permit } });
-
-/** Refuses an origin that cannot be loaded, before the cluster is formed. */
-export async function checkOrigin(task: Task): Promise<void> {
-    const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
-    if ((await cluster.record("cluster-id")) !== "") return;
-    const { archive, base } = await findDump(task);
-    await setPermit(task, recordId());
+    await writeLoad(task, {
+        cluster: recordId(),
+        asked,
+        archive: id,
+        dump: base.id,
+        stage: "chosen",
+    });
     log(`the cluster starts from dump ${base.id} in ${archive.store.url}`);
 }
 
 export async function loadOrigin(place: Workplace, dumper: Dumper): Promise<void> {
     const { task } = place;
-    if (!(await hasPermit(task))) {
+    const load = await readLoad(task);
+    if (!load || load.stage === "done") {
         log("the cluster has its data already");
         return;
     }
     const start = now();
-    const { archive, base } = await findDump(task);
+    const archive = new Archive(new Store(originOf(task).store, load.archive));
+    const base = (await archive.bases()).find(({ id }) => id === load.dump);
+    if (!base) {
+        throw new Refused(
+            `dump ${load.dump} has left ${archive.store.url}: remove this stack with its disks, and begin again`,
+        );
+    }
     const dump = await fetchDump(place, archive, base);
+    await writeLoad(task, { ...load, stage: "begun" });
     log("load the dump");
     await dumper.load(dump);
-    await setPermit(task, null);
+    await writeLoad(task, { ...load, stage: "done" });
     log(`the cluster has the data of dump ${base.id}, after ${formatDuration(now() - start)}`);
 }

@@ -54,18 +54,20 @@ async function connect({ runner, cluster }: Dump) {
 }
 
 /**
- * The statements of `ysql_dumpall --roles-only` that a cluster with these roles can run. Existing roles are not created again, and the
- * cluster's own roles keep their passwords and attributes.
+ * The statements of `ysql_dumpall --roles-only` that a cluster with these roles can run. Existing roles are not created again. YugabyteDB's
+ * own roles stay as they are, and the application's user keeps its password.
  */
 export function newRoles(statements: string, existing: readonly string[], application: string) {
-    const isOwn = (role: string) => [...BUILT_IN, application].includes(role) || /^yb_/.test(role);
-    const isKept = (line: string) => {
+    const rewritten = (line: string): string | [] => {
         const [, verb, name] =
             /^(CREATE|ALTER) ROLE ("(?:[^"]|"")*"|\w+)(?:;| WITH )/.exec(line) ?? [];
         const role = name?.replace(/^"(.*)"$/, "$1").replaceAll('""', '"');
-        return role === undefined || !(verb === "CREATE" ? existing.includes(role) : isOwn(role));
+        if (role === undefined) return line;
+        if (verb === "CREATE") return existing.includes(role) ? [] : line;
+        if (BUILT_IN.includes(role) || role.startsWith("yb_")) return [];
+        return role === application ? line.replace(/ PASSWORD '[^']*'/, "") : line;
     };
-    return statements.split("\n").filter(isKept).join("\n");
+    return statements.split("\n").flatMap(rewritten).join("\n");
 }
 
 /** A database's name may have any character, so the files have numbers, and this file has the names. */
