@@ -279,6 +279,14 @@ export class Namespace {
         await eventually(`${count} ready members in ${this.name}`, seconds, async () => {
             const pods = [...(await this.members()).values()];
             return pods.length === count && pods.every(isReady);
+        }).catch(async (error: unknown) => {
+            // The next test replaces the pods, and with them the evidence.
+            for (const [name, pod] of await this.members()) {
+                if (isReady(pod)) continue;
+                const log = this.kubectl("logs", `${name}-0`, "--all-containers", "--tail=20");
+                console.log(`${name} is not ready:\n${await log.catch(String)}`);
+            }
+            throw error;
         });
     }
 }
