@@ -135,13 +135,18 @@ export function adoption(
             });
             const written = Date.now();
             acknowledged.push(id);
-            const started = [...(await namespace.members()).values()]
-                .flatMap(({ status }) => status.containerStatuses ?? [])
-                .filter(({ name }) => name === subject.container)
-                .flatMap(({ state }) =>
-                    state?.running ? [Date.parse(state.running.startedAt)] : [],
-                )
-                .sort((one, other) => one - other);
+            // The write may come before Kubernetes reports a second member as started.
+            let started: number[] = [];
+            await eventually("two members that have started", WRITES_SECONDS, async () => {
+                started = [...(await namespace.members()).values()]
+                    .flatMap(({ status }) => status.containerStatuses ?? [])
+                    .filter(({ name }) => name === subject.container)
+                    .flatMap(({ state }) =>
+                        state?.running ? [Date.parse(state.running.startedAt)] : [],
+                    )
+                    .sort((one, other) => one - other);
+                return started.length >= 2;
+            });
             return (written - started[1]!) / 1000;
         };
 
