@@ -12,7 +12,7 @@ PACKAGES := node_modules/.package-lock.json
 SANDBOX := node --import tsx sandbox/cli.ts
 NAMES := $(if $(ENGINE),$(ENGINE)) $(if $(IMAGE),$(IMAGE)) $(if $(ADDON),$(ADDON))
 
-.PHONY: help up sandbox status down stop clean kubeconfig pulumi sql zone-down zone-up tools images tenants test torture bench \
+.PHONY: help up sandbox status down stop clean kubeconfig pulumi shell sql zone-down zone-up tools images tenants test torture bench \
 	verify verify-gke
 
 help: ## Print this
@@ -22,6 +22,7 @@ help: ## Print this
 	@echo 'make sql             open a client of the database'
 	@echo 'make status          show what runs'
 	@echo 'make pulumi ARGS=... run the Pulumi CLI on the stack, for example ARGS="config set quorum:replicas 5"'
+	@echo 'make shell           open a shell in which pulumi and kubectl reach the sandbox, for further stacks'
 	@echo 'make zone-down ZONE=b, make zone-up ZONE=b   cut the power of a zone, and restore it'
 	@echo 'make down            destroy the database; the sandbox stays'
 	@echo 'make stop            stop the sandbox, and delete its disks'
@@ -58,6 +59,9 @@ images: $(PACKAGES)
 
 pulumi: $(PACKAGES)
 	@$(SANDBOX) pulumi -- $(ARGS)
+
+shell: $(PACKAGES)
+	@$(SANDBOX) shell
 
 zone-down zone-up: $(PACKAGES)
 	@$(SANDBOX) $@ '$(ZONE)'

@@ -37,6 +37,7 @@ import {
     refuseWhileInUse,
     runCommandLine,
     runPulumi,
+    runShell,
     stackOutputs,
     type Platform,
     type Toolbox,
@@ -284,6 +285,18 @@ program
     .action(async (args: string[]) => {
         const tools = await requireStack();
         await runPulumi(tools, args);
+    });
+
+program
+    .command("shell")
+    .description("open a shell in which pulumi and kubectl reach the sandbox")
+    .action(async () => {
+        const tools = await requireStack();
+        console.log(
+            'Here "pulumi" and "kubectl" reach the sandbox. "exit" leaves this shell. A further stack like that of "make up":\n' +
+                '  cp "$SANDBOX_CONFIG" Pulumi.NAME.yaml && pulumi stack init NAME',
+        );
+        await runShell(tools);
     });
 
 program

@@ -320,12 +320,43 @@ async function runInForeground(
 
 /** Runs `pulumi ARGS` on the stack, with its configuration. */
 export async function runPulumi(tools: Toolbox, args: readonly string[]): Promise<void> {
+    const isAboutOther =
+        args[0] === "stack" && ["init", "select", "rename"].includes(args[1] ?? "");
+    if (isAboutOther || args.some((word) => /^(-s|--stack)(=|$)/.test(word))) {
+        throw new SandboxError(
+            `"make pulumi" always works on the stack "${STACK}". For another stack, run "make shell".`,
+        );
+    }
     const runsProgram = RUNS_PROGRAM.has(args[0] ?? "");
     await runInForeground(
         tools.pulumi,
         runsProgram ? [...args, "--config-file", configFile()] : args,
         { cwd: runsProgram ? programDirectory : projectDirectory(), env: tools.env },
     );
+}
+
+/**
+ * Runs a shell in which `pulumi` and `kubectl` reach the sandbox, for further stacks. SANDBOX_CONFIG is the file with this stack's
+ * configuration, from which they can start.
+ */
+export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
+    const ignore = () => undefined;
+    process.on("SIGINT", ignore);
+    try {
+        await execa(process.env["SHELL"] ?? "sh", {
+            cwd: programDirectory,
+            env: {
+                ...env,
+                PATH: `${dirname(pulumi)}:${env["PATH"]!}`,
+                PULUMI_STACK: undefined,
+                SANDBOX_CONFIG: configFile(),
+            },
+            stdio: "inherit",
+            reject: false,
+        });
+    } finally {
+        process.off("SIGINT", ignore);
+    }
 }
 
 /** The provider's ID of a resource whose creation was interrupted. Undefined if it does not follow from the inputs. */

@@ -1,6 +1,7 @@
 // Progress of the membership job: what it prints also appears in the log of the update, each line beside the member that it
 // names. Pulumi shows the newest line of a member and drops the others.
 
+import type { V1Pod } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "./connection";
 import { knowsHooks } from "./hooks";
@@ -28,12 +29,15 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
     }
     let timer: NodeJS.Timeout | undefined;
     let told = 0;
+    let lastObstacle: string | undefined;
     const tell = async () => {
-        const lines = (await logLines(args)) ?? [];
-        for (const line of lines.slice(told)) {
+        const { lines = [], obstacle } = (await lookAtJob(args)) ?? {};
+        const isNews = obstacle !== undefined && obstacle !== lastObstacle;
+        for (const line of [...(isNews ? [obstacle] : []), ...lines.slice(told)]) {
             await pulumi.log.info(line, args.placeOf(line), undefined, true).catch(() => undefined);
         }
         told = Math.max(told, lines.length);
+        lastObstacle = obstacle;
         if (timer !== undefined) {
             lookLater();
         }
@@ -48,18 +52,31 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
             async () => {
                 clearTimeout(timer);
                 timer = undefined;
-                const last = args.keepsLastLine && (await logLines(args, "Succeeded"))?.at(-1);
+                const last =
+                    args.keepsLastLine && (await lookAtJob(args, "Succeeded"))?.lines.at(-1);
                 if (last) await pulumi.log.info(last, args.placeOf(last)).catch(() => undefined);
             },
         ],
     };
 }
 
-/** Reads the lines that the newest job in this phase has printed so far. */
-async function logLines(
+/** Why a pod does not start, if Kubernetes names a reason: no node takes it, or an image cannot be pulled. */
+export function obstacleOf({ status }: V1Pod): string | undefined {
+    const refused = status?.conditions?.find(({ reason }) => reason === "Unschedulable");
+    if (refused) return `no node takes the job's pod: ${refused.message ?? ""}`;
+    const containers = [
+        ...(status?.initContainerStatuses ?? []),
+        ...(status?.containerStatuses ?? []),
+    ];
+    const unpulled = containers.find(({ state }) => /ImagePull/.test(state?.waiting?.reason ?? ""));
+    return unpulled && `the job's pod cannot pull image ${unpulled.image}`;
+}
+
+/** Reads the lines that the newest job in this phase has printed so far, and why a job's pod does not start. */
+async function lookAtJob(
     { connection, namespace, labels }: ProgressArgs,
     phase = "Running",
-): Promise<string[] | undefined> {
+): Promise<{ lines: string[]; obstacle: string | undefined } | undefined> {
     const labelSelector = Object.entries(labels)
         .map((label) => label.join("="))
         .join(",");
@@ -74,7 +91,7 @@ async function logLines(
             .sort((one, other) => startOf(other) - startOf(one))[0];
         const log =
             newest && (await api.readNamespacedPodLog({ namespace, name: newest.metadata!.name! }));
-        return progressIn(log ?? "");
+        return { lines: progressIn(log ?? ""), obstacle: items.map(obstacleOf).find(Boolean) };
     });
 }
 

@@ -1,7 +1,7 @@
 // The lines of a job's log that an update shows, and the member that each line is about. test/cluster/tenants.test.ts shows that the
 // log is read from a real pod.
 import { expect, test } from "vitest";
-import { memberIn, progressIn } from "../../components/running/progress.js";
+import { memberIn, obstacleOf, progressIn } from "../../components/running/progress.js";
 
 test("an update shows the job's sentences without their time, and no output of other programs", () => {
     const log = [
@@ -21,4 +21,34 @@ test("a line is about the first member that it names, and not about one whose na
     expect(memberIn("orders-a-10 is seeded from orders-b-0", members)?.name).toBe("orders-a-10");
     expect(memberIn("still waiting: orders-b-0 has not joined", members)?.name).toBe("orders-b-0");
     expect(memberIn("settings: {}", members)).toBeUndefined();
+});
+
+test("a job's pod that does not start is explained, and one that is starting is not", () => {
+    const waiting = (reason: string) => ({
+        status: {
+            initContainerStatuses: [
+                {
+                    name: "",
+                    image: "rclone:none",
+                    imageID: "",
+                    ready: false,
+                    restartCount: 0,
+                    state: { waiting: { reason } },
+                },
+            ],
+        },
+    });
+    const refused = {
+        type: "PodScheduled",
+        status: "False",
+        reason: "Unschedulable",
+        message: "1 Insufficient memory",
+    };
+    expect(obstacleOf({ status: { conditions: [refused] } })).toBe(
+        "no node takes the job's pod: 1 Insufficient memory",
+    );
+    expect(obstacleOf(waiting("ImagePullBackOff"))).toBe(
+        "the job's pod cannot pull image rclone:none",
+    );
+    expect(obstacleOf(waiting("PodInitializing"))).toBeUndefined();
 });

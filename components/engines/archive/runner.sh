@@ -20,4 +20,5 @@ while read -r -u 3 id; do
     wait $! 2>/dev/null
     echo $? >"$id.ending" && mv "$id.ending" "$id.exit"
   ) &
+  disown # Otherwise bash logs each command that is killed.
 done

@@ -23,7 +23,7 @@ function problems(input: unknown, isNamed: boolean): Problem[] {
     }
     if (!isNamed) {
         const reason =
-            'belongs to the add-on backup: add it (quorum:addons ["backup"]), or remove this key';
+            'belongs to the add-on backup: add it (quorum:addons ["backup"]), or remove this key. To restore without the add-on, move its store to quorum:origin.store';
         return [{ path: "backup", value: part, reason }];
     }
     return ["backup.schedule", "backup.verify.schedule"].flatMap((path) => {
