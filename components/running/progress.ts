@@ -1,7 +1,6 @@
 // Progress of the membership job: what it prints also appears in the log of the update, each line beside the member that it
 // names. Pulumi shows the newest line of a member and drops the others.
 
-import type { V1Pod } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "./connection";
 import { knowsHooks } from "./hooks";
@@ -60,8 +59,19 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
     };
 }
 
+interface ContainerStatus {
+    readonly image: string;
+    readonly state?: { readonly waiting?: { readonly reason?: string } };
+}
+
+interface PodStatus {
+    readonly conditions?: readonly { readonly reason?: string; readonly message?: string }[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+}
+
 /** Why a pod does not start, if Kubernetes names a reason: no node takes it, or an image cannot be pulled. */
-export function obstacleOf({ status }: V1Pod): string | undefined {
+export function obstacleOf({ status }: { readonly status?: PodStatus }): string | undefined {
     const refused = status?.conditions?.find(({ reason }) => reason === "Unschedulable");
     if (refused) return `no node takes the job's pod: ${refused.message ?? ""}`;
     const containers = [

@@ -26,24 +26,10 @@ test("a line is about the first member that it names, and not about one whose na
 test("a job's pod that does not start is explained, and one that is starting is not", () => {
     const waiting = (reason: string) => ({
         status: {
-            initContainerStatuses: [
-                {
-                    name: "",
-                    image: "rclone:none",
-                    imageID: "",
-                    ready: false,
-                    restartCount: 0,
-                    state: { waiting: { reason } },
-                },
-            ],
+            initContainerStatuses: [{ image: "rclone:none", state: { waiting: { reason } } }],
         },
     });
-    const refused = {
-        type: "PodScheduled",
-        status: "False",
-        reason: "Unschedulable",
-        message: "1 Insufficient memory",
-    };
+    const refused = { reason: "Unschedulable", message: "1 Insufficient memory" };
     expect(obstacleOf({ status: { conditions: [refused] } })).toBe(
         "no node takes the job's pod: 1 Insufficient memory",
     );
