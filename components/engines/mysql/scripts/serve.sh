@@ -87,9 +87,10 @@ while true; do
   # server would refuse to start.
   rm -f "$ASKED" "$SERVER" "$PROGRESS" "$SOCKET.lock"
   touch "$STARTING"
-  choose_settings
+  # The check of the settings fails without this directory.
   mkdir -p "$TEMPORARY"
   rm -rf "${TEMPORARY:?}"/*
+  choose_settings
   if ! can_start; then echo "The disk is full: the server waits for room to start." >&2; fi
   until can_start; do
     sleep 2
