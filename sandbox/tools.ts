@@ -1,18 +1,18 @@
-// The sandbox's Go programs, built once from their modules. The cache keeps them by name and version.
+// The sandbox's Go programs, built once from their modules, or taken from conda-forge. The cache keeps them by name and version.
 
 import { execa } from "execa";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import project from "../package.json" with { type: "json" };
+import { hasMicromamba, installCommand } from "./conda.js";
 import { SandboxError } from "./failure.js";
 import { withLock } from "./lock.js";
 import { cacheDirectory, programDirectory } from "./places.js";
 import * as kubernetesProvider from "./pulumi/kubernetes-provider.js";
 
-const KUBERNETES_VERSION = "1.34.10";
-/** The version that `npx pulumi` downloads. */
-const PULUMI_VERSION = project.devDependencies.pulumi;
+const KUBERNETES_VERSION = "1.34.3";
+/** The nearest release to that of `npx pulumi` whose Go module can be had. */
+const PULUMI_VERSION = "3.260.0";
 const KINE_VERSION = "0.16.4";
 
 /** The oldest CLI with the component hooks that the program uses. */
@@ -73,6 +73,8 @@ interface Tool {
     readonly recipe?: number;
     /** Binary name -> main package. */
     readonly binaries: Readonly<Record<string, string>>;
+    /** conda-forge's packages with these binaries. On a machine with micromamba they replace the build. */
+    readonly packages?: readonly string[];
     readonly requires: readonly string[];
     readonly replaces?: readonly string[];
     readonly tags?: string;
@@ -113,6 +115,7 @@ const TOOLS: readonly Tool[] = [
                 "kubeadm",
             ].map((name) => [name, `k8s.io/kubernetes/cmd/${name}`]),
         ),
+        packages: ["kubernetes-server", "kubernetes-node", "kubernetes-client"],
         requires: [`k8s.io/kubernetes@v${KUBERNETES_VERSION}`],
         replaces: KUBERNETES_STAGING_MODULES.map(
             (name) => `k8s.io/${name}=k8s.io/${name}@v0.${KUBERNETES_VERSION.slice(2)}`,
@@ -125,7 +128,7 @@ const TOOLS: readonly Tool[] = [
                 [`${name}.gitMinor`, "34"],
             ]),
         ),
-        usually: "8 min",
+        usually: "10 s with micromamba, and 8 min without",
     },
     {
         name: "pulumi",
@@ -338,7 +341,15 @@ async function build(tool: Tool): Promise<void> {
     );
     const flags = ["-trimpath", "-ldflags", ["-s", "-w", ...variables].join(" ")];
     if (tool.tags !== undefined) flags.push("-tags", tool.tags);
-    if (tool.install === true) {
+    if (tool.packages !== undefined && (await hasMicromamba())) {
+        const prefix = join(work, "packages");
+        const pinned = tool.packages.map((name) => `${name}=${tool.version}`);
+        const [program, ...words] = installCommand(prefix, pinned);
+        await execa(program!, words);
+        for (const file of Object.keys(tool.binaries)) {
+            renameSync(join(prefix, "bin", file), join(output, file));
+        }
+    } else if (tool.install === true) {
         for (const name of Object.values(tool.binaries)) {
             await go(["install", ...flags, `${name}@v${tool.version}`], { GOBIN: output });
         }

@@ -1,11 +1,11 @@
 // Dumps on real pods: a real MongoDB with its own tools, and a real S3 server. The other engines with dumps run the same program with other
 // commands (test/unit/dumpers.test.ts). The tests build on one another.
-import { execa } from "execa";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { objectNames } from "../../components/plan/names.js";
 import { MONGODB_SERVER } from "../../sandbox/images/mongodb-server.js";
+import { hasMicromamba } from "../../sandbox/conda.js";
 import { ensureSandbox, storeKeys } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP } from "./backup.js";
 import { eventually } from "./kubernetes.js";
@@ -15,7 +15,7 @@ import { mongodb } from "./subjects.js";
 import { countingHere, Workload } from "./workload.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
 
-const { failed: isMissing } = await execa("micromamba", ["--version"], { reject: false });
+const isMissing = !(await hasMicromamba());
 const test = testUnless(isMissing ? "MongoDB's image needs micromamba" : undefined);
 
 const { version, image } = MONGODB_SERVER;
