@@ -53,6 +53,9 @@ const BACKUP = {
     },
 };
 
+/** The project `backup` runs these files with their long lists. */
+const SERVERS = "test/servers/**/*.test.ts";
+
 /** Zones lose power, which affects all clusters. */
 const TORTURE = ["test/cluster/torture.test.ts"];
 
@@ -137,6 +140,15 @@ export default defineConfig({
                     include: both("stand-ins"),
                     // It shares the machine with `unit`.
                     testTimeout: 900_000,
+                    hookTimeout: 900_000,
+                },
+            },
+            {
+                // The backup program with real servers, without Kubernetes.
+                test: {
+                    name: "servers",
+                    include: [SERVERS],
+                    testTimeout: 600_000,
                     hookTimeout: 900_000,
                 },
             },
@@ -230,8 +242,8 @@ export default defineConfig({
             {
                 test: {
                     name: "backup",
-                    include: [BACKUP.file, ...BACKUP.more],
-                    env: BACKUP.all,
+                    include: [SERVERS, BACKUP.file, ...BACKUP.more],
+                    env: { ...BACKUP.all, QUORUM_LONG: "1" },
                     testTimeout: 1_800_000,
                     hookTimeout: 900_000,
                     ...ONE_AT_A_TIME,

@@ -10,6 +10,7 @@ import { mongodb } from "./mongodb.js";
 import { mongodbServer } from "./mongodb-server.js";
 import { mysql } from "./mysql.js";
 import { node, NODE_IMAGE } from "./node.js";
+import { olderServers } from "./older-servers.js";
 import { pooler } from "./pooler.js";
 import { postgresql } from "./postgresql.js";
 import type { ImageRecipe } from "./recipe.js";
@@ -27,6 +28,7 @@ export const RECIPES: readonly ImageRecipe[] = [
     mongodb,
     mongodbServer,
     node,
+    olderServers,
     pooler,
     yugabytedb,
     backup,

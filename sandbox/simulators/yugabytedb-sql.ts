@@ -11,9 +11,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { run } from "../command.js";
-import { archiveOf, ensureImages } from "../images.js";
 import { DATABASE_USER_ID } from "../images/debian.js";
 import { postgresql } from "../images/postgresql.js";
+import { unpackImage } from "../roots.js";
 import { freePort } from "../cluster/bare-control-plane.js";
 
 const START_SECONDS = 60;
@@ -54,7 +54,6 @@ export async function delayRows(session: pg.Client): Promise<void> {
 }
 
 export async function startYugabytedbSql(): Promise<YugabytedbSql> {
-    await ensureImages([postgresql], (line) => console.log(line));
     const root = mkdtempSync(join(tmpdir(), "quorum-postgresql-"));
     const sessions: pg.Client[] = [];
     let server: ResultPromise | undefined;
@@ -103,19 +102,9 @@ const inImage = (root: string, program: string): string[] => [
     "/var/lib/postgresql/data",
 ];
 
-/** Unpacks the image, which has one layer, and creates an empty database. */
+/** Unpacks the image, and creates an empty database. */
 async function preparePostgresql(root: string): Promise<void> {
-    const archive = archiveOf(postgresql);
-    const blob = async (digest: string) =>
-        run("tar", ["-xOf", archive, `./blobs/${digest.replace(":", "/")}`]);
-    const index = JSON.parse(await run("tar", ["-xOf", archive, "./index.json"])) as {
-        manifests: { digest: string }[];
-    };
-    const manifest = JSON.parse(await blob(index.manifests[0]!.digest)) as {
-        layers: { digest: string }[];
-    };
-    const layer = `./blobs/${manifest.layers[0]!.digest.replace(":", "/")}`;
-    await run("sh", ["-c", 'tar -xOf "$1" "$2" | tar -xC "$3"', "sh", archive, layer, root]);
+    await unpackImage(postgresql, root);
     await run("chroot", [...inImage(root, "initdb"), "--username=postgres", "--no-sync"]);
 }
 

@@ -1,0 +1,209 @@
+// The pods that back up, restore and migrate, without Kubernetes. The bundled program and runner.sh run in the sandbox's images, against a
+// stand-in for the API server. The cluster's only member is a plain server (servers.ts): there is no Patroni, no agent and no failover.
+import { randomInt, randomUUID } from "node:crypto";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ARCHIVE_FILE, runnerScript } from "../../components/engines/archive/bundle.js";
+import { FOLDERS, type Role, type Task } from "../../components/engines/archive/task.js";
+import { type Engine, PATHS } from "../../components/engines/engine.js";
+import { scriptsOf } from "../../components/objects/files.js";
+import { objectNames } from "../../components/plan/names.js";
+import { backup } from "../../sandbox/images/backup.js";
+import { DATABASE_USER_ID } from "../../sandbox/images/debian.js";
+import { recipeFor } from "../../sandbox/images/index.js";
+import { node } from "../../sandbox/images/node.js";
+import { ensureRoot } from "../../sandbox/roots.js";
+import { Authority } from "../../sandbox/test/authority.js";
+import { given } from "../unit/given.js";
+import { ApiServer } from "./api-server.js";
+import { type Container, type ContainerPlan, type Ending, startContainer } from "./container.js";
+
+/** Whether the long lists run. The project `backup` sets it. */
+export const IS_LONG = process.env["QUORUM_LONG"] === "1";
+
+/** What the clusters and servers of one test file share: a folder, names, a CA and the API server. */
+export class Bench {
+    public readonly folder = fs.mkdtempSync(join(tmpdir(), "quorum-servers-"));
+    public readonly authority = new Authority(join(this.folder, "authority"));
+    public readonly api = new ApiServer(this.authority.issue("api", "IP:127.0.0.1"));
+    public readonly apiPort = this.api.listen();
+    public readonly authorityText = fs.readFileSync(this.authority.file("ca.crt"), "utf8");
+    private readonly hosts = join(this.folder, "hosts");
+    private readonly containers: Container[] = [];
+
+    public constructor() {
+        fs.writeFileSync(this.hosts, "127.0.0.1 localhost\n");
+    }
+
+    /** Gives names a loopback address of their own, so that their server can have the usual port. */
+    public address(...names: readonly string[]): string {
+        const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
+        fs.appendFileSync(this.hosts, `${address} ${names.join(" ")}\n`);
+        return address;
+    }
+
+    /** A new folder that the containers' user owns. */
+    public newFolder(files: Readonly<Record<string, string>> = {}): string {
+        const folder = fs.mkdtempSync(join(this.folder, "volume-"));
+        fs.chownSync(folder, DATABASE_USER_ID, DATABASE_USER_ID);
+        for (const [name, content] of Object.entries(files)) {
+            fs.writeFileSync(join(folder, name), content, { mode: 0o600 });
+            fs.chownSync(join(folder, name), DATABASE_USER_ID, DATABASE_USER_ID);
+        }
+        return folder;
+    }
+
+    /** A folder with ca.crt, node.crt and node.key for these names. */
+    public certificates(...names: readonly string[]): string {
+        const file = this.authority.issue(randomUUID(), ...names.map((name) => `DNS:${name}`));
+        const pair = fs.readFileSync(file, "utf8");
+        const certificate = pair.slice(pair.indexOf("-----BEGIN CERTIFICATE"));
+        const files = { "ca.crt": this.authorityText, "node.crt": certificate, "node.key": pair };
+        return this.newFolder(files);
+    }
+
+    public async start(plan: Omit<ContainerPlan, "hosts">): Promise<Container> {
+        const container = await startContainer({ ...plan, hosts: this.hosts });
+        this.containers.push(container);
+        return container;
+    }
+
+    public async close(): Promise<void> {
+        await Promise.all(this.containers.map((container) => container.kill()));
+        this.api.close();
+        fs.rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+    }
+}
+
+/** A database cluster of one member, as the backup program sees it. */
+export class LocalCluster {
+    public readonly spec;
+    /** The host of the Service for writes, and its address. */
+    public readonly host: string;
+    public readonly address: string;
+    /** The member's disk. The origin job fills it. */
+    public readonly disk: string;
+    public readonly certificates: string;
+    /** The UID of the cluster record. */
+    public readonly record = randomUUID();
+    /** The scripts and the configuration, by the paths at which pods have them. */
+    public readonly files: Readonly<Record<string, string>>;
+    private readonly facts;
+
+    /** `changes` are keys of the specification. */
+    public constructor(
+        public readonly bench: Bench,
+        public readonly engine: Engine,
+        changes: object = {},
+    ) {
+        const { spec, facts } = given(engine);
+        this.spec = spec({ replicas: 1, zones: ["a"], ...changes });
+        this.facts = facts(this.spec);
+        const { name, namespace, clusterDomain } = this.spec;
+        const hosts = [name, this.facts.first.name].map(
+            (each) => `${each}.${namespace}.svc.${clusterDomain}`,
+        );
+        this.host = hosts[0]!;
+        this.address = bench.address(...hosts);
+        this.disk = bench.newFolder();
+        this.certificates = bench.certificates(...hosts);
+        const program = { [ARCHIVE_FILE]: engine.backup!.program(), "runner.sh": runnerScript() };
+        this.files = {
+            [PATHS.scripts]: bench.newFolder(scriptsOf(engine, this.spec)),
+            [PATHS.configuration]: bench.newFolder(engine.configuration(this.facts)),
+            [FOLDERS.program]: bench.newFolder(program),
+        };
+        this.createObjects();
+    }
+
+    /** The password of an account: `admin`, `app`. */
+    public password(account: string): string {
+        return `${account}-of-${this.spec.name}-Aa1`;
+    }
+
+    /** Starts a pod of the program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
+    public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
+        const { bench, engine, spec } = this;
+        const shared = {
+            ...this.files,
+            [FOLDERS.run]: bench.newFolder(),
+            [FOLDERS.work]: role === "origin" ? this.disk : bench.newFolder(),
+        };
+        const tools = await bench.start({
+            image: recipeFor(engine.name)!,
+            command: ["bash", `${FOLDERS.program}/runner.sh`],
+            mounts: shared,
+            env: {
+                ...engine.backup!.tools(this.facts).env,
+                HOME: FOLDERS.run,
+                TMPDIR: FOLDERS.run,
+            },
+        });
+        const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
+        const fixed = engine.choices.settings?.permanent ?? {};
+        const permanent = Object.fromEntries(
+            Object.entries(settings).filter(([key]) => key in fixed),
+        );
+        const cluster = { name, namespace, clusterDomain, version, database, permanent };
+        const program = await bench.start({
+            image: node,
+            command: ["node", `${FOLDERS.program}/${ARCHIVE_FILE}`, role],
+            mounts: {
+                ...shared,
+                [FOLDERS.rclone]: await this.rcloneFolder(),
+                "/run/secrets/kubernetes.io/serviceaccount": bench.newFolder({
+                    token: "token-of-the-pod",
+                    "ca.crt": bench.authorityText,
+                }),
+            },
+            env: {
+                HOME: FOLDERS.rclone,
+                KUBERNETES_SERVICE_HOST: "127.0.0.1",
+                KUBERNETES_SERVICE_PORT: `${await bench.apiPort}`,
+                QUORUM_TASK: JSON.stringify({
+                    cluster: { ...cluster, engine: engine.name },
+                    ...task,
+                }),
+                QUORUM_ARCHIVE: this.record,
+            },
+        });
+        const ended = program.ended.finally(tools.kill);
+        return { ...program, ended, kill: () => program.kill().then(() => ended) };
+    }
+
+    /** Runs a pod of the program to its end. */
+    public async runPod(role: Role, task: Omit<Task, "cluster">): Promise<Ending> {
+        return (await this.startPod(role, task)).ended;
+    }
+
+    private async rcloneFolder(): Promise<string> {
+        const folder = this.bench.newFolder();
+        fs.copyFileSync(`${await ensureRoot(backup)}/usr/bin/rclone`, `${folder}/rclone`);
+        return folder;
+    }
+
+    private createObjects(): void {
+        const { api, authorityText } = this.bench;
+        const { name, namespace } = this.spec;
+        const names = objectNames(this.spec);
+        const passwords = this.engine.credentials.map(({ key }): [string, string] => [
+            key,
+            this.password(key.replace("-password", "")),
+        ]);
+        api.putSecret(namespace, names.credentials, Object.fromEntries(passwords));
+        const configMaps = {
+            [names.certificates]: { "ca.crt": authorityText },
+            [names.reached]: { "specification.json": JSON.stringify(this.spec) },
+            [`${name}-backup`]: {},
+            [`${name}-follower`]: {},
+        };
+        for (const [each, data] of Object.entries(configMaps)) {
+            api.put(`${namespace}/configmaps/${each}`, { data });
+        }
+        api.put(`${namespace}/deployments/${name}-backup-extra-base/scale`, {});
+        api.put(`${namespace}/endpointslices/${names.record}`, {
+            metadata: { annotations: { "quorum.dev/members": this.facts.first.name } },
+        });
+    }
+}

@@ -1,0 +1,143 @@
+// Plain database servers for the tests of this folder: the member of a LocalCluster, and an old server that Quorum has not made. Both
+// accept TLS, with a certificate of the bench's CA.
+import { existsSync } from "node:fs";
+import { PATHS } from "../../components/engines/engine.js";
+import { recipeFor } from "../../sandbox/images/index.js";
+import { type OlderRelease, olderServers } from "../../sandbox/images/older-servers.js";
+import type { ImageRecipe } from "../../sandbox/images/recipe.js";
+import { eventually } from "../cluster/kubernetes.js";
+import type { Container } from "./container.js";
+import type { Bench, LocalCluster } from "./pods.js";
+
+type EngineName = "postgresql" | "mysql";
+const [DISK, SOCKETS, TLS] = ["/quorum/data", "/quorum/sockets", PATHS.certificates];
+
+/** The password of an old server's administrator. It has characters that need quoting everywhere. */
+export const OLD_PASSWORD = "it's a: \\secret";
+
+const DIALECTS = {
+    postgresql: {
+        data: "pgdata",
+        initialise: `initdb -D ${DISK}/pgdata -U postgres --no-sync --data-checksums --encoding=UTF8 --locale=C.UTF-8`,
+        serve: (address: string) =>
+            `printf '%s\\n' 'local all all trust' 'host all,replication all all scram-sha-256' >/tmp/hba.conf &&
+            exec postgres -D ${DISK}/pgdata -h ${address} -k ${SOCKETS} --hba_file=/tmp/hba.conf --fsync=off --ssl=on \\
+                --ssl_cert_file=${TLS}/node.crt --ssl_key_file=${TLS}/node.key --wal_retrieve_retry_interval=500ms "$@"`,
+        client: (database = "postgres") => [
+            ...["psql", "-X", "-h", SOCKETS, "-U", "postgres", "-qAt", "-v", "ON_ERROR_STOP=1"],
+            database,
+        ],
+        oldOptions: ["--wal_level=logical"],
+        oldAccounts: `ALTER ROLE postgres PASSWORD '${OLD_PASSWORD.replace("'", "''")}'`,
+        administrator: "postgres",
+    },
+    mysql: {
+        data: "data",
+        initialise: `mysqld --no-defaults --initialize-insecure --datadir=${DISK}/data`,
+        serve: (address: string) =>
+            `exec mysqld --no-defaults --datadir=${DISK}/data --bind-address=${address} --socket=${SOCKETS}/mysql.sock --mysqlx=OFF \\
+                --secure-file-priv=NULL --gtid-mode=ON --enforce-gtid-consistency=ON --log-bin=binlog --relay-log=relay \\
+                --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 \\
+                --ssl-ca=${TLS}/ca.crt --ssl-cert=${TLS}/node.crt --ssl-key=${TLS}/node.key "$@"`,
+        client: (database = "mysql") => [
+            ...["mysql", "--no-defaults", "-uroot", "-S", `${SOCKETS}/mysql.sock`, "-NB"],
+            ...["--default-character-set=utf8mb4", database],
+        ],
+        oldOptions: ["--server-id=4711"],
+        oldAccounts: `CREATE USER root@'%' IDENTIFIED BY '${OLD_PASSWORD.replaceAll(/['\\]/g, "\\$&")}';
+            GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
+        administrator: "root",
+    },
+};
+
+interface ServerPlan {
+    readonly engine: EngineName;
+    readonly image: ImageRecipe;
+    readonly host: string;
+    readonly address: string;
+    readonly mounts: Readonly<Record<string, string>>;
+    readonly env: Readonly<Record<string, string>>;
+    readonly options: readonly string[];
+}
+
+export class Server {
+    public readonly host: string;
+    public readonly address: string;
+    public container!: Container;
+    private readonly dialect;
+
+    private constructor(
+        private readonly bench: Bench,
+        private readonly plan: ServerPlan,
+    ) {
+        ({ host: this.host, address: this.address } = plan);
+        this.dialect = DIALECTS[plan.engine];
+    }
+
+    /** Starts the member on the data that an origin job has left on its disk. */
+    public static async member(cluster: LocalCluster, ...options: readonly string[]) {
+        const { bench, host, address, disk, certificates, files } = cluster;
+        const engine = cluster.engine.name as EngineName;
+        const server = new Server(bench, {
+            ...{ engine, image: recipeFor(engine)!, host, address, options },
+            mounts: { ...files, [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
+            env: engine === "mysql" ? { MYSQL_PWD: cluster.password("root") } : {},
+        });
+        return server.start();
+    }
+
+    /** Starts an empty server, and creates the Secret `default/<first label of its host>` with its administrator's login and its CA. */
+    public static async old(
+        bench: Bench,
+        release: OlderRelease | EngineName,
+        ...options: readonly string[]
+    ) {
+        const engine = release.split("-")[0] as EngineName;
+        const { oldOptions, oldAccounts, administrator } = DIALECTS[engine];
+        const name = `old-${Math.random().toString(36).slice(2, 8)}`;
+        const host = `${name}.example`;
+        const server = new Server(bench, {
+            ...{ engine, host, address: bench.address(host), options: [...oldOptions, ...options] },
+            image: release === engine ? recipeFor(engine)! : olderServers,
+            mounts: {
+                [DISK]: bench.newFolder(),
+                [TLS]: bench.certificates(host),
+                [SOCKETS]: bench.newFolder(),
+            },
+            env: release === engine ? {} : { PATH: `/opt/${release}/bin:/usr/bin:/bin` },
+        });
+        await (await server.start()).run(oldAccounts);
+        const login = { username: administrator, password: OLD_PASSWORD };
+        bench.api.putSecret("default", name, { ...login, "ca.crt": bench.authorityText });
+        return server;
+    }
+
+    /** The Secret of an old server. */
+    public get secret() {
+        return { namespace: "default", name: this.host.split(".")[0]! };
+    }
+
+    /** Runs statements as the superuser, by the vendor's client on the server's socket. Resolves to the output. */
+    public run(statements: string, database?: string): Promise<string> {
+        return this.execute(this.dialect.client(database), statements);
+    }
+
+    /** Runs a command in a container that has the server's image and folders. */
+    public async execute(command: readonly string[], input = ""): Promise<string> {
+        const { ended } = await this.bench.start({ ...this.plan, command, input });
+        const { exitCode, output } = await ended;
+        if (exitCode !== 0) throw new Error(output);
+        return output.trimEnd();
+    }
+
+    /** Starts the server, also after `container.kill()`. A disk without data is initialised. */
+    public async start(): Promise<this> {
+        const { data, initialise, serve } = this.dialect;
+        const { mounts, address, options } = this.plan;
+        if (!existsSync(`${mounts[DISK]!}/${data}`)) await this.execute(["sh", "-c", initialise]);
+        const command = ["bash", "-c", serve(address), "serve", ...options];
+        this.container = await this.bench.start({ ...this.plan, command });
+        await eventually(`the server ${this.host}`, 120, () => this.run("SELECT 1").then(Boolean));
+        return this;
+    }
+}
