@@ -1,4 +1,4 @@
-// With `origin.server`: the follower, which keeps the cluster replicating from that server until the cutover (engines/archive/follower.ts).
+// With `origin.server`: the follower, which keeps the cluster replicating from that server until the cutover (engines/archive/migration).
 
 import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
@@ -46,7 +46,9 @@ class Follower extends pulumi.ComponentResource {
             record,
             program: registerProgram(cluster, COMPONENT),
         };
-        const follower = registerDeployment(crew, name, 1, {
+        // The job asks for the cutover. The follower keeps its pod.
+        const following = { ...crew, task: { origin: { ...origin, cutover: false } } };
+        const follower = registerDeployment(following, name, 1, {
             role: "follow",
             work: { emptyDir: {} },
         });

@@ -20,7 +20,7 @@ export const storeOf = ({ namespace }: Pick<ClusterSpec, "namespace">, store: St
 
 /** The origin of a cluster's first data; `undefined` if it starts empty. Only the origin job needs `members`. */
 export function originOf(
-    spec: Pick<ClusterSpec, "namespace" | "engine" | "origin" | "backup">,
+    spec: Pick<ClusterSpec, "namespace" | "engine" | "database" | "origin" | "backup">,
     members: readonly Member[] = [],
 ) {
     const {
@@ -38,6 +38,7 @@ export function originOf(
             from: "server",
             host,
             port,
+            database: server.database ?? spec.database,
             tls,
             secret,
             cutover,

@@ -3,9 +3,9 @@
 import { allowance } from "../specification/allowances";
 import { at } from "../specification/input";
 import type { Problem } from "../specification/problems";
-import type { CompleteSpec } from "../specification/spec";
+import { type CompleteSpec, durabilityOf } from "../specification/spec";
 import { originOf } from "../plan/backup";
-import { urlOf } from "../engines/archive/task";
+import { type ServerOrigin, urlOf } from "../engines/archive/task";
 import { formatDuration, formatTime, now, parseTime } from "../engines/archive/time";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
@@ -67,6 +67,7 @@ export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     if (spec.layout === "cluster-per-zone") {
         return refuse("needs all members in one Kubernetes cluster: use layout multi-zone");
     }
+    if (origin.from === "server") return asynchronousProblems(spec, engine);
     if (origin.from !== "cluster") return [];
     return origin.cluster.name === spec.name && origin.cluster.namespace === spec.namespace
         ? refuse("names this cluster itself: give the copy another quorum:name")
@@ -77,6 +78,32 @@ export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
           : [];
 }
 
+/** PostgreSQL's old server forgets a write once the new primary has confirmed it. A failover to a replica that lacks it would lose it. */
+function asynchronousProblems(spec: CompleteSpec, { choices }: Engine): Problem[] {
+    const value = durabilityOf(spec);
+    const reason =
+        "can lose rows of quorum:origin.server in a failover. Until the key origin is removed, use quorum:durability quorum, or one member";
+    return choices.durability && value === "async" && spec.replicas > 1
+        ? [{ path: "durability", value, reason }]
+        : [];
+}
+
+/** What each mode that does not verify the old server costs. */
+const PRICES = {
+    "verify-ca":
+        "every server with a certificate of that CA is taken for the old server, and can get its administrator's password",
+    required:
+        "whoever answers at that host is taken for the old server. An attacker on the network can read and change all data, and use or crack the administrator's password",
+    off: "nothing is encrypted. An attacker on the network can read and change all data, and use or crack the administrator's password",
+};
+
+const priceOf = (tls: ServerOrigin["tls"]): string[] =>
+    tls === "verify" ? [] : [`with quorum:origin.server.tls ${tls}, ${PRICES[tls]}.`];
+
+const cutoverOf = ({ host, database }: Pick<ServerOrigin, "host" | "database">): string =>
+    `Quorum compares both sides, closes database ${database} on ${host} to all of its clients, and ends the replication for good. A ` +
+    "difference refuses the cutover, and leaves that database open.";
+
 /** What a new cluster starts with, for preview. Preview cannot read the store, so the job checks the rest before anything is formed. */
 export function beginningOf(spec: CompleteSpec): string[] {
     const origin = originOf(spec);
@@ -85,11 +112,11 @@ export function beginningOf(spec: CompleteSpec): string[] {
         "Quorum's accounts and the application's get new passwords; other accounts keep theirs.";
     if (origin.from === "server") {
         const end = origin.cutover
-            ? "until it refuses writes"
-            : "until quorum:origin.cutover is true";
+            ? `Then ${cutoverOf(origin)}`
+            : "The cluster follows that server until quorum:origin.cutover is true. Do not write to it before.";
         return [
-            `starts as a copy of database ${spec.database} on ${origin.host}, with its users, and follows that server ${end}. Do not ` +
-                "write to the new cluster, or change the schema of the old one, before the cutover.",
+            `starts as a copy of database ${origin.database} on ${origin.host}, with its users. ${end}`,
+            ...priceOf(origin.tls),
         ];
     }
     if (origin.from === "cluster") {
@@ -145,15 +172,23 @@ function followingFindings(old: Side, wanted: Side, { completed }: Circumstances
             },
         ];
     }
-    const reason = `the replication from ${before.server!.host} ends for good, as soon as that server refuses writes and the lag is zero.`;
-    return found(!before.cutover && after.cutover && { ...cutover, severity: "announced", reason });
+    const origin = originOf(wanted) as ServerOrigin;
+    const tls = { path: "origin.server.tls", old: before.server!.tls, new: origin.tls };
+    const prices = tls.old === tls.new ? [] : priceOf(origin.tls);
+    return found(
+        !before.cutover &&
+            after.cutover && { ...cutover, severity: "announced", reason: cutoverOf(origin) },
+        ...prices.map((reason): Finding => ({ ...tls, severity: "announced", reason })),
+    );
 }
 
 /** A cluster gets data from its origin once. After that the key may stay, or be removed. */
 export const originRule: Rule = (old, wanted, circumstances) => {
     const { isFormed, isReached } = circumstances;
     const [before, after] = [old.origin?.server, wanted.origin?.server];
-    const isSameServer = before?.host === after?.host && before?.port === after?.port;
+    const isSameServer = (["host", "port", "database"] as const).every(
+        (key) => before?.[key] === after?.[key],
+    );
     if (isFormed && before && (isSameServer || !wanted.origin))
         return followingFindings(old, wanted, circumstances);
     const change = { path: "origin", old: old.origin, new: wanted.origin };

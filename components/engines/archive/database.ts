@@ -2,7 +2,7 @@
 
 import type { Cluster } from "./cluster";
 import type { Runner } from "./runner";
-import type { Migration } from "./source";
+import type { Migration } from "./migration/link";
 import type { DataKind } from "./task";
 import type { Time } from "./time";
 

@@ -25,7 +25,10 @@ const APIS = {
 type Kind = keyof typeof APIS;
 
 interface Found {
-    readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+    readonly metadata: {
+        readonly annotations?: Readonly<Record<string, string>>;
+        readonly resourceVersion?: string;
+    };
     readonly data?: Readonly<Record<string, string>>;
 }
 

@@ -8,13 +8,14 @@
 //   node archive.js report        prints the status
 //   node archive.js check         prints the status, and fails if a bound is passed
 //   node archive.js first-check   waits until the archive can be restored
-//   node archive.js follow        keeps the replication from an origin running, and does the cutover
-//   node archive.js following     prints the lag of that replication
-//   node archive.js await-follower   waits until that replication runs, or until the cutover is done
+//   node archive.js follow        keeps the replication from an origin running, compares both sides, and does the cutover
+//   node archive.js following     prints the lag of that replication, and the last comparison
+//   node archive.js await-follower   waits until that replication runs, or asks for the cutover and waits for it
 
 import { takeBase } from "./base";
 import type { OpenDatabase } from "./database";
-import { awaitFollower, describeFollowing, follow } from "./follower";
+import { follow } from "./migration/follower";
+import { awaitFollower, describeFollowing } from "./migration/update";
 import { fillDisk } from "./origin";
 import { openWorkplace, type Pod, taskOf } from "./pod";
 import { baseRoles, runRole, statusRoles } from "./program";

@@ -11,7 +11,7 @@ import { send } from "./kubernetes";
 import { log, Refused } from "./log";
 import { type Pod, recordId } from "./pod";
 import { restore, restoredIn } from "./restore";
-import { sourceOf } from "./source";
+import { sourceOf } from "./migration/source";
 import { Store } from "./store";
 import {
     type DataKind,
@@ -32,7 +32,7 @@ export async function fillDisk(pod: Pod): Promise<void> {
     const target = `${FOLDERS.work}/${database.dataFolder}`;
     const mark = JSON.stringify([
         recordId(),
-        { ...origin, cutover: undefined, memberIds: undefined },
+        { ...origin, cutover: undefined, tls: undefined, secret: undefined, memberIds: undefined },
     ]);
     const isFilled = existsSync(target) && existsSync(MARK) && readFileSync(MARK, "utf8") === mark;
     if (isFilled || (await cluster.record("cluster-id")) !== "") {

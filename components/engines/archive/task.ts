@@ -38,7 +38,9 @@ export interface ServerOrigin {
     readonly from: "server";
     readonly host: string;
     readonly port: number;
-    readonly tls: "required" | "off";
+    /** The database's name on that server. */
+    readonly database: string;
+    readonly tls: "verify" | "verify-ca" | "required" | "off";
     readonly secret: Reference;
     readonly cutover: boolean;
     /** MySQL's server_id of each member. */

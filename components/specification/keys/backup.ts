@@ -193,7 +193,7 @@ export const originSchema = z.strictObject({
      */
     cluster: reference("a cluster", "orders").optional(),
     /**
-     * Any MySQL from 8.0 or PostgreSQL from 14 that the pods can reach. Its database `database` and its users are copied, and the cluster
+     * Any MySQL from 8.0 or PostgreSQL from 14 that the pods can reach. One database and its users are copied, and the cluster
      * follows it by replication until the cutover (docs/migrate.md).
      */
     server: z
@@ -216,19 +216,35 @@ export const originSchema = z.strictObject({
                 .max(65_535, "must be at most 65535")
                 .optional(),
             /**
-             * A Secret that you create, with `username` and `password` of an administrator there: `NAMESPACE/NAME`, or `NAME` in the
-             * cluster's namespace.
+             * The database's name on that server. In the new cluster its name is `database`.
+             *
+             * @default `database`
+             * @example shop-production
+             */
+            database: z
+                .string()
+                .regex(
+                    /^\P{Cc}{1,64}$/u,
+                    "must be the name of a database, with at most 64 characters",
+                )
+                .optional(),
+            /**
+             * A Secret that you create, with `username` and `password` of an administrator there, and the server's CA as `ca.crt`:
+             * `NAMESPACE/NAME`, or `NAME` in the cluster's namespace.
              *
              * @example default/old-database
              */
             secret: reference("a Secret", "default/old-database"),
-            /** `required`: connections are encrypted, but the server's certificate is not verified. `off`: for a server without TLS. */
-            tls: z.enum(["required", "off"]).default("required"),
+            /**
+             * `verify`: the server's certificate must be signed by the Secret's `ca.crt`, and must name `host`. `verify-ca`: it may name
+             * any host. `required`: connections are encrypted, but whoever answers at `host` is taken for the server. `off`: no TLS.
+             */
+            tls: z.enum(["verify", "verify-ca", "required", "off"]).default("verify"),
         })
         .optional(),
     /**
-     * With `server`: ends the replication as soon as that server refuses writes and the cluster has all of them. The update waits for
-     * that, and prints what to change in applications.
+     * With `server`: the update compares both sides, closes the old database to its clients, and ends the replication. It prints what
+     * to change in applications. A difference refuses the cutover, and leaves the old database open.
      *
      * @default false
      */

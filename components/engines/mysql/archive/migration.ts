@@ -4,7 +4,12 @@
 import { statfsSync } from "node:fs";
 import type { Cluster } from "../../archive/cluster";
 import { log, messageOf } from "../../archive/log";
-import { about, type Migration, refuseObstacles, type Source } from "../../archive/source";
+import {
+    about,
+    type Migration,
+    refuseObstacles,
+    type Source,
+} from "../../archive/migration/source";
 import { FOLDERS } from "../../archive/task";
 import { lacking, parseTransactions } from "../agent/decide/transactions";
 import { definersOf, IS_REPLICA, obstaclesOf, OTHERS_ACCOUNT } from "./obstacles";

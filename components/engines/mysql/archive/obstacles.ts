@@ -1,6 +1,6 @@
 // What stands in the way of bringing a MySQL database along by mysqldump and replication.
 
-import { about, type Source } from "../../archive/source";
+import { about, type Source } from "../../archive/migration/source";
 import { seriesOf, type Sql } from "./servers";
 
 /** What mysqldump needs for a consistent copy with GTIDs, and what replication needs. */

@@ -1,7 +1,7 @@
 // Decides when a PostgreSQL source has sent its last write. A database has no switch that stops writes at once: a new default holds only
 // for new sessions, and the WAL keeps growing with the writes of other databases.
 
-import { about, type Following, type Source } from "../../archive/source";
+import { about, type Following, type Source } from "../../archive/migration/source";
 import { type Ask, relations } from "./obstacles";
 import { parseLsn } from "./wal";
 

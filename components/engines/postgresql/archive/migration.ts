@@ -5,7 +5,12 @@ import { readFileSync, statfsSync } from "node:fs";
 import type { Cluster } from "../../archive/cluster";
 import { log, messageOf } from "../../archive/log";
 import type { Runner } from "../../archive/runner";
-import { about, type Migration, refuseObstacles, type Source } from "../../archive/source";
+import {
+    about,
+    type Migration,
+    refuseObstacles,
+    type Source,
+} from "../../archive/migration/source";
 import { type DataKind, FOLDERS } from "../../archive/task";
 import { waitFor } from "../../archive/wait";
 import { psql, QUERY_SECONDS, serverAt } from "./clients";

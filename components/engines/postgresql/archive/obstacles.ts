@@ -1,7 +1,7 @@
 // What stands in the way of bringing a PostgreSQL database along by logical replication.
 // https://www.postgresql.org/docs/18/logical-replication-restrictions.html
 
-import { about } from "../../archive/source";
+import { about } from "../../archive/migration/source";
 
 /** Runs a query, and resolves to its rows. */
 export type Ask = (query: string) => Promise<string[]>;

@@ -1,0 +1,111 @@
+// The cutover. It ends the replication only after it has compared both sides, closed the old database, and compared them again:
+//
+//   1. The new cluster is closed to all but the replication. So nothing else changes what step 2 has read.
+//   2. Every row is compared, while clients still write to the old server.
+//   3. The old database is closed. The time without writes begins.
+//   4. Definitions, obstacles and sequences are compared again. So are the tables that may have changed beside the replication, and as
+//      many others as a second allows.
+//   5. Neither side may show a later write. Then the new cluster is opened.
+//
+// The caller opens both sides again after an error.
+
+import { Refused } from "../log";
+import { now, SECOND, type Time } from "../time";
+import { catchUp, compare, compareDefinitions, type Observer, type Reading } from "./comparison";
+import {
+    asObstacles,
+    type Difference,
+    differencesIn,
+    formatDifferences,
+    rowDifferences,
+} from "./differences";
+import type { Link } from "./link";
+import { about } from "./source";
+
+/** How long the new cluster may take to catch up, in seconds: while clients write, and while they wait. */
+const PATIENCE = { open: 120, closed: 20 };
+/** The seconds without writes that are spent on tables: on those that need not be read again, and on those that must. */
+const BUDGET = { spare: 1, needed: 10 };
+
+/** What was compared, and when. */
+export interface Proof {
+    /** When the comparison of all rows began and ended. */
+    readonly began: Time;
+    readonly ended: Time;
+    readonly tables: number;
+    readonly rows: number;
+    /** When Quorum began to close the old database. */
+    readonly closedAt: Time;
+    /** The number of tables that were compared again after that. */
+    readonly again: number;
+    readonly notes: readonly string[];
+}
+
+/** How far a cutover is. Each stage is recorded before it begins, so that a restarted follower knows what to take back. */
+export type Stage =
+    | { readonly name: "comparing" | "closing" }
+    | { readonly name: "finishing"; readonly at: Time; readonly proof: Proof };
+
+export interface Journal extends Observer {
+    readonly enter: (stage: Stage) => Promise<void>;
+}
+
+function refuse(differences: readonly Difference[]): void {
+    if (differences.length > 0) throw new Refused(formatDifferences(differences));
+}
+
+/** Resolves when the new cluster takes writes. */
+export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
+    const early = await compareDefinitions(link);
+    refuse([...asObstacles(await link.obstacles()), ...early.differences]);
+    await catchUp(link, PATIENCE.open);
+    await journal.enter({ name: "comparing" });
+    await link.closeNew();
+    const { began, ended, readings, differences } = await compare(link, journal);
+    refuse(differences);
+    await catchUp(link, PATIENCE.open);
+
+    await journal.enter({ name: "closing" });
+    const closedAt = now();
+    await link.closeOld();
+    await catchUp(link, PATIENCE.closed);
+    const definitions = await link.describe();
+    refuse([...asObstacles(await link.obstacles()), ...differencesIn(definitions)]);
+    const { tables, again } = await compareAgain(link, readings);
+    refuse(differencesIn(await link.carrySequences()));
+    refuse(asObstacles(await link.laterWrites()));
+
+    const rows = readings.reduce((sum, reading) => sum + reading.rows, 0);
+    const proof = { began, ended, tables, rows, closedAt, again, notes: definitions.notes };
+    await journal.enter({ name: "finishing", at: now(), proof });
+    await link.finish();
+    return proof;
+}
+
+/** Reads tables again, now that nobody writes. */
+async function compareAgain(link: Link, readings: readonly Reading[]) {
+    const earlier = new Map(readings.map((reading) => [reading.name, reading]));
+    const tables = (await link.tables()).map((table) => {
+        const { isSettled, stamp, seconds = 0 } = earlier.get(table.name) ?? {};
+        return { table, seconds, isNeeded: !isSettled || stamp !== table.stamp };
+    });
+    const needed = tables.filter(({ isNeeded }) => isNeeded);
+    if (needed.reduce((sum, { seconds }) => sum + seconds, 0) > BUDGET.needed) {
+        const names = needed.map(({ table }) => table.name);
+        const text = (list: string) =>
+            `${list} could not be compared while clients wrote, and are too large to be compared without writes. Wait until long ` +
+            "transactions and changes of these tables have ended";
+        refuse(asObstacles([about(names, text)!]));
+    }
+    const spare = tables.filter(({ isNeeded }) => !isNeeded).sort((a, b) => a.seconds - b.seconds);
+    const end = now() + BUDGET.spare * SECOND;
+    const differences: Difference[] = [];
+    let again = 0;
+    for (const { table, seconds, isNeeded } of [...needed, ...spare]) {
+        if (!isNeeded && now() + seconds * SECOND > end) break;
+        differences.push(...rowDifferences(table.name, (await link.checksums(table, false))!));
+        again++;
+    }
+    refuse(differences);
+    return { tables: tables.length, again };
+}
