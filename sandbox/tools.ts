@@ -59,8 +59,8 @@ export type ToolName =
 interface ChangedModule {
     /** MODULE@VERSION */
     readonly module: string;
-    /** Replacements in its go.mod that point outside of the module. */
-    readonly dropReplaces: readonly string[];
+    /** Dependency -> the version whose source is compiled in its place. All other dependencies keep their versions. */
+    readonly replaced: Readonly<Record<string, string>>;
     /** Changes the files in a copy of the module. */
     readonly prepare: (folder: string) => void;
 }
@@ -152,7 +152,7 @@ const TOOLS: readonly Tool[] = [
         requires: [],
         changed: {
             module: `${kubernetesProvider.MODULE}@${kubernetesProvider.MODULE_VERSION}`,
-            dropReplaces: ["github.com/pulumi/pulumi-kubernetes/sdk/v4"],
+            replaced: kubernetesProvider.REPLACED,
             prepare: kubernetesProvider.prepareSource,
         },
         variables: {
@@ -357,15 +357,23 @@ async function build(tool: Tool): Promise<void> {
         const target = join(output, tool.name);
         await go(["build", "-C", tool.folder, ...flags, "-o", target], { GOFLAGS: "" });
     } else if (tool.changed !== undefined) {
-        const { module, dropReplaces, prepare } = tool.changed;
-        const { stdout } = await go(["mod", "download", "-json", module]);
-        const source = join(work, "source");
+        const { module, replaced, prepare } = tool.changed;
         // Go's cache of modules is read-only.
-        const { Dir: original } = JSON.parse(stdout) as { Dir: string };
-        await execa("cp", ["--recursive", "--no-preserve=mode", original, source]);
+        const copyOf = async (name: string) => {
+            const { stdout } = await go(["mod", "download", "-json", name]);
+            const copy = join(work, name.replaceAll(/\W/g, "-"));
+            const { Dir: original } = JSON.parse(stdout) as { Dir: string };
+            await execa("cp", ["--recursive", "--no-preserve=mode", original, copy]);
+            return copy;
+        };
+        const source = await copyOf(module);
         prepare(source);
-        const drop = dropReplaces.map((replaced) => `-dropreplace=${replaced}`);
-        await go(["mod", "edit", ...drop, join(source, "go.mod")]);
+        for (const [name, version] of Object.entries(replaced)) {
+            const copy = await copyOf(`${name}@${version}`);
+            // With its own requirements, Go would raise the versions of other dependencies.
+            writeFileSync(join(copy, "go.mod"), `module ${name}\ngo 1.24\n`);
+            await go(["mod", "edit", `-replace=${name}=${copy}`, join(source, "go.mod")]);
+        }
         for (const [file, name] of Object.entries(tool.binaries)) {
             await go(["build", "-C", source, ...flags, "-o", join(output, file), name]);
         }

@@ -13,6 +13,16 @@ export const MODULE = "github.com/pulumi/pulumi-kubernetes/provider/v4";
 /** The version under which the Go module of the release is published. */
 export const MODULE_VERSION = "v4.0.0-20260115033456-f47bc2d6f199";
 
+/** Dependencies of that release whose own versions can no longer be had, each with a near one that can. */
+export const REPLACED = {
+    "github.com/fluxcd/pkg/ssa": "v0.48.0",
+    "github.com/pgavlin/fx/v2": "v2.0.12",
+    "github.com/pulumi/esc": "v0.22.0",
+    "github.com/pulumi/pulumi-kubernetes/sdk/v4": "v4.22.2",
+    "github.com/theory/jsonpath": "v0.12.2",
+    "golang.org/x/exp": "v0.0.0-20260410095643-746e56fc9e2f",
+};
+
 /** The main package, as a path inside the module. */
 export const MAIN_PACKAGE = "cmd/pulumi-resource-kubernetes";
 
