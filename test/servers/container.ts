@@ -75,3 +75,9 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
         kill: () => (child.kill(), ended),
     };
 }
+
+/** The output of a container that has succeeded. */
+export function succeeded({ exitCode, output }: Ending): string {
+    if (exitCode !== 0) throw new Error(output);
+    return output;
+}

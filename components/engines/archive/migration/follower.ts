@@ -100,9 +100,11 @@ class Follower {
 
     /** A replication often stops because a definition has changed on one side. */
     private async explain(link: Link, error: unknown): Promise<never> {
-        const differences = await link.describe().then(differencesIn, () => []);
-        const cause =
-            differences.length > 0 ? `. Both sides differ: ${formatDifferences(differences)}` : "";
+        const differences = [
+            ...(await link.describe().then(differencesIn, () => [])),
+            ...(await link.obstacles().then(asObstacles, () => [])),
+        ];
+        const cause = differences.length > 0 ? `. Also: ${formatDifferences(differences)}` : "";
         const reason = `${messageOf(error)}${cause}`;
         const { waiting, progress } = this.writer;
         const isLasting = now() - (progress.failure?.since ?? now()) > FAILING;

@@ -14,7 +14,7 @@ interface BackupManifest {
     readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
 }
 
-main((runner, kind) => ({
+main((runner, kind, folder) => ({
     dataFolder: "pgdata",
     permanent: {},
     cannotOpen: (version) =>
@@ -38,5 +38,5 @@ main((runner, kind) => ({
         return positionOf({ history, byte: parseLsn(end["End-LSN"]) });
     },
     open: (data, replay) => open(runner, kind, data, replay),
-    migration: migrationOf(runner, kind),
+    migration: migrationOf({ runner, kind, folder }),
 }));

@@ -42,9 +42,9 @@ const PRIVATE: Settings = {
 export async function startServer(runner: Runner, data: string, more: Settings): Promise<Process> {
     const settings = {
         ...PRIVATE,
-        ...more,
         hba_file: runner.file("pg_hba.conf", "local all postgres trust\n"),
         ident_file: runner.file("pg_ident.conf", ""),
+        ...more,
     };
     const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
     const file = runner.file("postgresql.conf", lines.join(""));

@@ -1,0 +1,264 @@
+// The first copy: the old database as of the first byte of a new replication slot, in a new data directory.
+
+import { readFileSync, statfsSync, writeFileSync } from "node:fs";
+import type { Opened } from "../../../archive/database";
+import { log, messageOf } from "../../../archive/log";
+import { refuseDifferences } from "../../../archive/migration/differences";
+import { refuseObstacles, type Source } from "../../../archive/migration/source";
+import type { Runner } from "../../../archive/runner";
+import { type DataKind, FOLDERS } from "../../../archive/task";
+import { FORM, opened, socketOf, startServer } from "../recover";
+import { describe, PAIRS } from "./description";
+import { BOOTSTRAP, load } from "./dump";
+import { firstObstacles } from "./obstacles";
+import { openOld, openOutside } from "./old-server";
+import { relations, storedTables } from "./relations";
+import {
+    AUTHORITY_FILE,
+    createSlot,
+    dropPublication,
+    dropSlot,
+    FOLLOWER_SETTINGS,
+    subscribing,
+} from "./replication";
+import {
+    completionOf,
+    creationOf,
+    FOLLOWER,
+    newName,
+    planRoles,
+    type Role,
+    rolesOf,
+} from "./roles";
+import { type Address, named, Session } from "./session";
+import { copyBehaviour, copyStored } from "./settings";
+
+export interface Workshop {
+    readonly runner: Runner;
+    readonly kind: DataKind;
+    /** A folder on a disk. */
+    readonly folder: string;
+}
+
+const local = (username: string, database = "postgres"): Address => ({
+    host: FOLDERS.run,
+    username,
+    database,
+    tls: "off",
+});
+
+export async function copy(
+    workshop: Workshop,
+    source: Source,
+    data: string,
+    passwordOf: (account: string) => string,
+): Promise<Opened> {
+    const { runner, kind } = workshop;
+    const old = await openOld(source);
+    const server = await initialise(runner, data);
+    await prepare(old, source, kind.database, data);
+    try {
+        await fill(workshop, old, source);
+        await createAccounts(runner, passwordOf);
+        await complete(old, source, kind.database);
+    } catch (error) {
+        await Session.with(source, (session) => withdraw(session, source)).catch((cause: unknown) =>
+            log(
+                `the replication slot ${source.label} may be left on ${source.host}: ${messageOf(cause)}`,
+            ),
+        );
+        throw error;
+    } finally {
+        old.end();
+    }
+    if (source.authority) writeFileSync(`${data}/${AUTHORITY_FILE}`, source.authority);
+    const { renew, ...rest } = opened(runner, kind, data, server);
+    return {
+        ...rest,
+        // `renew` disables all subscriptions.
+        renew: async (passwords) => {
+            await renew(passwords);
+            await Session.with(local("postgres", kind.database), (target) =>
+                target.run(subscribing(source)),
+            );
+        },
+    };
+}
+
+/** A new server as Patroni would make it. Every role can log in by its socket. */
+async function initialise(runner: Runner, data: string) {
+    const { bootstrap } = JSON.parse(readFileSync(FORM, "utf8")) as {
+        bootstrap: { initdb: (string | Record<string, string>)[] };
+    };
+    const options = bootstrap.initdb.flatMap((option) =>
+        typeof option === "string"
+            ? `--${option}`
+            : Object.entries(option).map((pair) => `--${pair.join("=")}`),
+    );
+    await runner.run([
+        "initdb",
+        `--pgdata=${data}`,
+        `--username=${BOOTSTRAP}`,
+        "--no-sync",
+        ...options,
+    ]);
+    const server = await startServer(runner, data, {
+        hba_file: runner.file("loading_hba.conf", "local all all trust\n"),
+        // What members get from initdb's file.
+        default_text_search_config: "pg_catalog.english",
+    });
+    if (server.hasEnded()) throw server.failure();
+    return server;
+}
+
+/** Selects the options that create the database as the old server has it. The columns for locales differ between releases. */
+const DATABASE_OPTIONS = `SELECT format('TEMPLATE template0 ENCODING %L %s', pg_encoding_to_char(encoding),
+        CASE WHEN d->>'datlocprovider' = 'i' THEN format('LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(d->>'datlocale', d->>'daticulocale')) ||
+                coalesce(' ICU_RULES ' || quote_literal(d->>'daticurules'), '')
+            WHEN d->>'datlocprovider' = 'b' THEN format('LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', d->>'datlocale')
+            WHEN datcollate ~* '^C.UTF-?8$' AND datctype = datcollate THEN ''
+            ELSE format('LOCALE_PROVIDER libc LC_COLLATE %L LC_CTYPE %L', datcollate, datctype) END)
+    FROM pg_database, to_jsonb(pg_database) AS d WHERE datname = current_database()`;
+
+/** Creates the empty database, or refuses with all obstacles. */
+function prepare(old: Session, source: Source, database: string, data: string): Promise<void> {
+    return Session.with(local(BOOTSTRAP), async (target) => {
+        const { bavail, bsize } = statfsSync(data);
+        const obstacles = await firstObstacles(old, target, bavail * bsize);
+        const outside = await openOutside(source).then((session) => void session.end(), messageOf);
+        const creation = await target
+            .run(`CREATE DATABASE ${named(database)} ${await old.value(DATABASE_OPTIONS)}`)
+            .then(
+                () => copyBehaviour(old, target, database),
+                (error: unknown) => [
+                    `quorum:image lacks the database's locale (${messageOf(error)}): name an image that has it`,
+                ],
+            );
+        refuseObstacles(source, [...obstacles, outside, ...creation]);
+    });
+}
+
+async function withdraw(old: Session, source: Source): Promise<void> {
+    await dropSlot(old, source);
+    await dropPublication(old, source);
+}
+
+/** Copies roles, definitions and rows. `old` stays in their snapshot. */
+async function fill(
+    { runner, kind, folder }: Workshop,
+    old: Session,
+    source: Source,
+): Promise<void> {
+    await withdraw(old, source);
+    const published = (await relations(old, "relkind = 'r'")).map((name) => `ONLY ${name}`);
+    await old.run(
+        `CREATE PUBLICATION ${source.label} ${published.length > 0 ? `FOR TABLE ${published.join()}` : ""}`,
+    );
+    const snapshot = await createSlot(old, source);
+    // The follower brings along a table that is newer than the publication.
+    const tables = (await storedTables(old, source.label)).filter(({ isPublished }) => isPublished);
+    const roles = await rolesOf(old);
+    const planned = planRoles(roles, kind.database);
+    const target = local(BOOTSTRAP, kind.database);
+    await Session.with(local(BOOTSTRAP), (session) => session.run(creationOf(planned)));
+    await load({
+        runner,
+        source,
+        old,
+        snapshot,
+        target,
+        roles,
+        tables,
+        file: `${folder}/definitions.dump`,
+    });
+    await Session.with(target, async (session) => {
+        await session.run("ANALYZE", 0);
+        await copyDatabaseRights(old, session, kind.database, roles);
+        // A session cannot rename its own user.
+        await session.run(`${completionOf(planned)}; CREATE ROLE ${FOLLOWER} SUPERUSER; SET SESSION AUTHORIZATION ${FOLLOWER};
+            ALTER ROLE ${BOOTSTRAP} RENAME TO postgres; RESET SESSION AUTHORIZATION; DROP ROLE ${FOLLOWER}`);
+    });
+}
+
+async function copyDatabaseRights(
+    old: Session,
+    target: Session,
+    name: string,
+    roles: readonly Role[],
+) {
+    const [database, owner] = [
+        named(name),
+        named(roles.find(({ ownsDatabase }) => ownsDatabase)!.name),
+    ];
+    const rights = await old.rows<{
+        privilege: string;
+        grantee: string | null;
+        isGrantable: boolean;
+    }>(`
+        SELECT privilege_type AS privilege, (SELECT rolname FROM pg_roles WHERE oid = grantee) AS grantee, is_grantable AS "isGrantable"
+        FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) WHERE datname = current_database()`);
+    const limit = await old.value(
+        "SELECT datconnlimit FROM pg_database WHERE datname = current_database()",
+    );
+    const grants = rights.map(
+        ({ privilege, grantee, isGrantable }) =>
+            `GRANT ${privilege} ON DATABASE ${database} TO ${grantee === null ? "PUBLIC" : named(grantee)} ${isGrantable ? "WITH GRANT OPTION" : ""};`,
+    );
+    await target.run(`ALTER DATABASE ${database} OWNER TO ${owner}; ALTER DATABASE ${database} CONNECTION LIMIT ${Number(limit)};
+        REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);
+}
+
+/** Creates Quorum's accounts, as Patroni and accounts.sh do for an empty cluster. */
+async function createAccounts(
+    runner: Runner,
+    passwordOf: (account: string) => string,
+): Promise<void> {
+    runner.file("admin-password", passwordOf("admin"));
+    await runner.run([
+        "env",
+        `QUORUM_CREDENTIALS=${FOLDERS.run}`,
+        "bash",
+        "/quorum/scripts/accounts.sh",
+        socketOf("postgres"),
+    ]);
+    // patroni/postgresql/bootstrap.py
+    const functions = [
+        "pg_ls_dir(text, boolean, boolean)",
+        "pg_stat_file(text, boolean)",
+        "pg_read_binary_file(text)",
+        "pg_read_binary_file(text, bigint, bigint, boolean)",
+    ];
+    await Session.with(local("postgres"), (target) =>
+        target.run(
+            `CREATE ROLE replication LOGIN REPLICATION; CREATE ROLE rewind LOGIN; GRANT EXECUTE ON FUNCTION ${functions.join()} TO rewind`,
+        ),
+    );
+}
+
+/** Copies the settings, compares all definitions, and gives the follower its rights. */
+function complete(old: Session, source: Source, database: string): Promise<void> {
+    return Session.with(local("postgres"), async (outside) => {
+        // The owners' code may have changed the settings of their own roles.
+        await outside.run("DELETE FROM pg_db_role_setting WHERE setrole <> 0");
+        await copyStored(old, outside, database);
+        const owners = (await rolesOf(old))
+            .filter(({ isOwner }) => isOwner)
+            .map(({ name }) => named(newName(name)));
+        const pairs: string[] = [];
+        await Session.with(local("postgres", database), async (target) => {
+            refuseDifferences(
+                source,
+                await describe({ old, new: target }, database, (pair) => pairs.push(pair) > 0),
+            );
+            const forced = await relations(target, "relforcerowsecurity");
+            await target.run(
+                forced.map((name) => `ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY;`).join(""),
+            );
+        });
+        await outside.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE pg_read_all_data, pg_signal_backend; ${FOLLOWER_SETTINGS}
+            GRANT ${owners.join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum WITH ADMIN OPTION;
+            GRANT CONNECT ON DATABASE ${named(database)} TO quorum;
+            CREATE TABLE ${PAIRS} (hash text); ALTER TABLE ${PAIRS} OWNER TO ${FOLLOWER}`);
+        await outside.rows(`INSERT INTO ${PAIRS} SELECT unnest($1::text[])`, pairs);
+    });
+}

@@ -1,0 +1,183 @@
+// Loads the old database into a private server.
+//
+// Creating an object can run its owner's code: a default, a CHECK constraint, the expression of an index. SET ROLE does not contain that
+// code, because it can reset the role. So each object is created, and each table is filled, in a session that has logged in as its owner.
+
+import { log } from "../../../archive/log";
+import type { Source } from "../../../archive/migration/source";
+import type { Runner } from "../../../archive/runner";
+import { NAME, OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
+import { FOLLOWER, isSuperuser, type Role } from "./roles";
+import { type Address, loginOptions, named, Session } from "./session";
+
+/** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
+export const BOOTSTRAP = `${FOLLOWER}_bootstrap`;
+/** While the owners are members of this role, they may create what a superuser has created for them on the old server. */
+const LOADING = `${FOLLOWER}_loading`;
+
+/** A line of `pg_restore --list`. */
+interface Entry {
+    readonly line: string;
+    readonly catalog: number;
+    readonly oid: number;
+    /** Its kind, schema, name and owner, with blanks between them. */
+    readonly words: string;
+}
+
+const entriesIn = (list: string): Entry[] =>
+    [...list.matchAll(/^\d+; (\d+) (\d+) (.*)$/gm)].map(([line, catalog, oid, words]) => ({
+        ...{ line, catalog: Number(catalog), oid: Number(oid), words: words! },
+    }));
+
+/** Catalogs by their fixed OIDs. An entry of another catalog could have the words of these in its name. */
+const [EXTENSIONS, DEFAULT_RIGHTS] = [3079, 826];
+/** Objects without an expression, some of which only a superuser may create: schemas, casts, operator classes and families, foreign servers. */
+const WITHOUT_CODE = [2615, 2605, 2616, 2753, 1417, EXTENSIONS, DEFAULT_RIGHTS];
+
+const isKind = ({ catalog, words }: Entry, ...kinds: readonly string[]) =>
+    catalog === 0 && kinds.some((kind) => words.startsWith(`${kind} `));
+
+export interface Load {
+    readonly runner: Runner;
+    readonly source: Source;
+    /** A session of the old server, in the snapshot. */
+    readonly old: Session;
+    readonly snapshot: string;
+    /** The new database, for its superuser. */
+    readonly target: Address;
+    /** The roles as the old server has them. */
+    readonly roles: readonly Role[];
+    readonly tables: readonly StoredTable[];
+    /** The file for the dump of the definitions. */
+    readonly file: string;
+}
+
+export async function load(work: Load): Promise<void> {
+    const { old, target, roles } = work;
+    const section = await dumpDefinitions(work);
+    const [before, data, after] = [
+        await section("pre-data"),
+        await section("data"),
+        await section("post-data"),
+    ];
+    const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
+    const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
+    const isSchema = (entry: Entry) => entry.catalog === 2615;
+    const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
+    const restore = restorer(work, await extensionOwners(work));
+    await Session.with(target, async (superuser) => {
+        const owners = roles.filter(({ isOwner }) => isOwner).map(({ name }) => named(name));
+        const grant = async (query: string) =>
+            superuser.run((await superuser.column(query)).join(";"));
+        await superuser.run(`CREATE ROLE ${LOADING}; GRANT ${LOADING} TO ${owners.join()} WITH INHERIT true;
+            GRANT CREATE ON DATABASE ${named(target.database)} TO ${LOADING}`);
+        await restore(before.filter(isSchema));
+        await grant(
+            `SELECT format('GRANT ALL ON SCHEMA %I TO ${LOADING}', nspname) FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)'`,
+        );
+        await restore(before.filter((entry) => !isSchema(entry) && !isRights(entry)));
+        await copyRows(work);
+        await restore(
+            data.filter(
+                (entry) => isKind(entry, "SEQUENCE SET") || ofExtensions.includes(entry.oid),
+            ),
+        );
+        await grant(
+            `SELECT format('GRANT REFERENCES ON %s TO ${LOADING}', ${NAME}) FROM ${OWN_RELATIONS} AND relkind IN ('r', 'p')`,
+        );
+        await restore(after.filter((entry) => !isRefresh(entry) && !isRights(entry)));
+        await superuser.run(`DROP OWNED BY ${LOADING}; DROP ROLE ${LOADING}`);
+        await restore([...before, ...after].filter(isRights));
+        await restore([...data, ...after].filter(isRefresh));
+    });
+}
+
+/** Dumps everything but the rows of the tables. Resolves to a function that lists a section of that dump. */
+async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
+    const names = await old.rows<{ schema: string; name: string }>(
+        `SELECT (SELECT nspname FROM pg_namespace WHERE oid = relnamespace) AS schema, relname AS name FROM ${OWN_RELATIONS} AND relkind = 'r'`,
+    );
+    const pattern = (name: string) => named(name).replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
+    const filter = names.map(
+        ({ schema, name }) => `exclude table_data ${pattern(schema)}.${pattern(name)}\n`,
+    );
+    await runner.run([
+        ...[
+            "pg_dump",
+            "--format=custom",
+            `--file=${file}`,
+            `--snapshot=${snapshot}`,
+            "--encoding=UTF8",
+        ],
+        ...["--no-publications", "--no-subscriptions", "--no-tablespaces", "--no-security-labels"],
+        `--filter=${runner.file("tables", filter.join(""))}`,
+        ...loginOptions(runner, "source", source),
+    ]);
+    return async (section: string) =>
+        entriesIn(await runner.run(["pg_restore", "--list", `--section=${section}`, file]));
+}
+
+/** OID -> owner, of the extensions that their owners may create. A dump does not name them. */
+async function extensionOwners({ old, target, roles }: Load): Promise<Map<number, string>> {
+    const trusted = await Session.with(target, (session) =>
+        session.column("SELECT name FROM pg_available_extension_versions WHERE trusted"),
+    );
+    const rows = await old.rows<{ oid: number; owner: string }>(
+        "SELECT oid, pg_get_userbyid(extowner) AS owner FROM pg_extension WHERE extname = ANY ($1)",
+        trusted,
+    );
+    const isOrdinary = (name: string) =>
+        roles.some((role) => role.name === name && !isSuperuser(role));
+    return new Map(
+        rows.filter(({ owner }) => isOrdinary(owner)).map(({ oid, owner }) => [oid, owner]),
+    );
+}
+
+/** Returns a function that restores entries in their order, each by the right login. */
+function restorer({ runner, target, roles, file }: Load, extensions: ReadonlyMap<number, string>) {
+    const loginOf = (entry: Entry): string => {
+        if (entry.catalog === EXTENSIONS) return extensions.get(entry.oid) ?? BOOTSTRAP;
+        const kinds = [
+            "ACL",
+            "COMMENT",
+            "SEQUENCE SET",
+            "SEQUENCE OWNED BY",
+            "TABLE DATA",
+            "USER MAPPING",
+        ];
+        if (WITHOUT_CODE.includes(entry.catalog) || isKind(entry, ...kinds)) return BOOTSTRAP;
+        const [owner, other] = roles.filter(({ name }) => entry.words.endsWith(` ${name}`));
+        if (owner && !other) return owner.name;
+        throw new Error(
+            `the dump names no single owner of ${entry.words}: give it to a role with a plain name`,
+        );
+    };
+    return async (entries: readonly Entry[]) => {
+        const logins = entries.map(loginOf);
+        for (let first = 0, end = 1; first < entries.length; end++) {
+            const username = logins[first]!;
+            if (logins[end] === username) continue;
+            const list = entries.slice(first, end).map(({ line }) => `${line}\n`);
+            await runner.run([
+                ...["pg_restore", "--exit-on-error", "--no-tablespaces", file],
+                `--use-list=${runner.file("entries", list.join(""))}`,
+                ...(username === BOOTSTRAP ? [] : ["--no-owner"]),
+                ...loginOptions(runner, "target", { ...target, username }),
+            ]);
+            first = end;
+        }
+    };
+}
+
+/** The progress of smaller tables is not logged. */
+const LARGE = 64 * 1024 * 1024;
+
+async function copyRows({ old, source, target, tables }: Load): Promise<void> {
+    log(`copy ${tables.length} tables from ${source.host}`);
+    for (const table of tables) {
+        if (table.bytes > LARGE) log(`copy table ${table.name}`);
+        await Session.with({ ...target, username: table.owner }, (owner) =>
+            old.copyInto(owner, withColumns(table)),
+        );
+    }
+}

@@ -1,0 +1,102 @@
+// Closes a database to all clients, also to superusers. A read-only default would not do: lib/pq and others override it in every
+// transaction. Sessions that exist stay until they are ended, so Quorum's own session and the replication go on.
+
+import { about } from "../../../archive/migration/source";
+import { waitFor } from "../../../archive/wait";
+import { SUBSCRIPTION } from "./replication";
+import { type Address, codeOf, named, Session } from "./session";
+
+/** How long sessions may take to end, in seconds. */
+const PATIENCE = 5;
+/** The code of "database is not currently accepting connections". */
+const CLOSED = "55000";
+
+const HERE = "(SELECT oid FROM pg_database WHERE datname = current_database())";
+/** A session that is still starting has only a lock on the database. So the locks are read first. Autovacuum has no user. */
+const STARTING = `SELECT pid, 'a login' AS name FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = ${HERE} AND mode = 'RowExclusiveLock'`;
+const OTHERS = `SELECT pid, usename::text AS name FROM pg_stat_activity a WHERE datid = ${HERE} AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+    AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = a.pid)
+    AND NOT EXISTS (SELECT FROM pg_stat_subscription s WHERE s.pid = a.pid AND subname = '${SUBSCRIPTION}')`;
+/** Every ALTER DATABASE writes a new version of the row. */
+const VERSION =
+    "SELECT concat_ws(' ', xmin, datallowconn) FROM pg_database WHERE datname = current_database()";
+
+export const opening = (database: string): string =>
+    `ALTER DATABASE ${named(database)} ALLOW_CONNECTIONS true`;
+
+/** `outside` is a session in another database of the same server. */
+export async function open(outside: Session, database: string): Promise<void> {
+    const isClosed = await outside.value<boolean>(
+        "SELECT NOT datallowconn FROM pg_database WHERE datname = $1",
+        database,
+    );
+    if (isClosed) await outside.run(opening(database));
+}
+
+/** The prepared transactions of the database that are older than so many seconds, as an obstacle. They commit without a session. */
+export async function preparedIn(inside: Session, seconds: number): Promise<string | undefined> {
+    const query =
+        "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE database = current_database() AND prepared <= clock_timestamp() - $1::interval";
+    return about(
+        await inside.column(query, `${seconds} s`),
+        (names) =>
+            `the transactions ${names} are prepared: end them by COMMIT PREPARED or ROLLBACK PREPARED`,
+    );
+}
+
+export class Fence {
+    private constructor(
+        private readonly inside: Session,
+        private readonly host: string,
+        private readonly version: string,
+    ) {}
+
+    /** Resolves when `inside` is the database's only session, and a new login is refused. */
+    public static async close(address: Address, inside: Session, outside: Session): Promise<Fence> {
+        await outside.run(
+            `SET LOCAL lock_timeout = '${PATIENCE}s'; ALTER DATABASE ${named(address.database)} ALLOW_CONNECTIONS false`,
+        );
+        const fence = new Fence(inside, address.host, await inside.value(VERSION));
+        await waitFor({ seconds: PATIENCE, every: 0.02 }, async () => {
+            const others = await fence.others();
+            // Only a superuser may end a superuser's session. The next look names it.
+            for (const { pid } of others)
+                await inside.rows("SELECT pg_terminate_backend($1)", pid).catch(() => undefined);
+            return others.length === 0;
+        });
+        const login = await Session.with(address, () => Promise.resolve("it succeeds")).catch(
+            (error: unknown) => codeOf(error),
+        );
+        const [breach] = await fence.breaches();
+        if (breach !== undefined) throw new Error(breach);
+        if (login !== CLOSED)
+            throw new Error(
+                `${address.host} does not refuse a new login to the closed database (${login ?? "no answer"})`,
+            );
+        return fence;
+    }
+
+    /** Every sign that somebody can write, or could since the database was closed. */
+    public async breaches(): Promise<string[]> {
+        const { inside, host } = this;
+        const others = (await this.others()).map(({ pid, name }) => `${name} (process ${pid})`);
+        return [
+            about(
+                others,
+                (names) =>
+                    `the sessions of ${names} on ${host} cannot be ended: stop these clients`,
+            ),
+            await preparedIn(inside, 0),
+            (await inside.value(VERSION)) !== this.version &&
+                `somebody has changed the closed database on ${host} by ALTER DATABASE: stop that`,
+        ].filter((sign) => typeof sign === "string");
+    }
+
+    private async others() {
+        type Other = { pid: number; name: string };
+        return [
+            ...(await this.inside.rows<Other>(STARTING)),
+            ...(await this.inside.rows<Other>(OTHERS)),
+        ];
+    }
+}

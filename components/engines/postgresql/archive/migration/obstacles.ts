@@ -1,0 +1,116 @@
+// What stands in the way of bringing a PostgreSQL database along by logical replication.
+// https://www.postgresql.org/docs/18/logical-replication-restrictions.html
+
+import { about } from "../../../archive/migration/source";
+import { relations, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
+import { named, type Session } from "./session";
+
+const LEAST_MAJOR = 14;
+
+export const majorOfServer = (session: Session): Promise<number> =>
+    session.value<number>("SELECT current_setting('server_version_num')::int / 10000");
+
+/** A condition on the old server -> the obstacle. */
+const OF_SERVER = {
+    "pg_is_in_recovery()": "it is a standby: name its primary",
+    "current_setting('wal_level') <> 'logical'":
+        "wal_level is not logical: set it, and restart the server (RDS: rds.logical_replication; Cloud SQL: cloudsql.logical_decoding)",
+    "(SELECT count(*) FROM pg_replication_slots) >= current_setting('max_replication_slots')::int":
+        "it has no free replication slot: raise max_replication_slots",
+    [`NOT EXISTS (SELECT FROM pg_roles WHERE rolname = current_user AND (rolsuper OR rolreplication)
+        OR rolname = 'rds_replication' AND pg_has_role(oid, 'member'))`]:
+        "the user may not replicate: ALTER ROLE ... REPLICATION (RDS: GRANT rds_replication)",
+};
+
+const OF_DATABASE = {
+    "NOT (SELECT pg_has_role(datdba, 'usage') FROM pg_database WHERE datname = current_database())":
+        "the user may not close the database for the cutover: grant it the role of the database's owner",
+    "NOT pg_has_role('pg_signal_backend', 'usage')":
+        "the user may not end sessions for the cutover: GRANT pg_signal_backend TO ...",
+    "EXISTS (SELECT FROM pg_largeobject_metadata)":
+        "it has large objects, which would not be replicated: stop the writes, and use pg_dump (docs/import.md)",
+};
+
+/** A condition on relations -> the obstacle that names them. */
+const OF_RELATIONS: Record<string, (names: string) => string> = {
+    "relkind IN ('r', 'p', 'S', 'm') AND NOT pg_has_role(relowner, 'usage')": (names) =>
+        `the user does not own ${names}: grant it the role of their owner`,
+    [WITHOUT_IDENTITY]: (names) =>
+        `${names} have no primary key, so the old server would refuse their updates: add one, or set REPLICA IDENTITY FULL`,
+    [WITHOUT_COMPARISON]: (names) =>
+        `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key instead`,
+    "relkind = 'r' AND relpersistence = 'u'": (names) =>
+        `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
+    "relkind = 'r' AND row_security_active(c.oid)": (names) =>
+        `row-level security hides rows of ${names} from the user: ALTER ROLE ... BYPASSRLS`,
+    "relkind = 'r' AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R'))":
+        (names) =>
+            `${names} have triggers that would run again for replicated rows: ALTER TABLE ... ENABLE TRIGGER ..., without ALWAYS or REPLICA`,
+};
+
+const notOfExtension = (catalog: string) =>
+    `NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid AND deptype = 'e')`;
+
+/** A query -> the obstacle that names what it selects. Each object is created by its owner, who is no superuser in the new cluster. */
+const OF_OBJECTS: Record<string, (names: string) => string> = {
+    [`SELECT quote_ident(evtname) FROM pg_event_trigger o WHERE ${notOfExtension("pg_event_trigger")}`]:
+        (names) =>
+            `the event triggers ${names} would run in the sessions of superusers: drop them, and create them again after the cutover`,
+    [`SELECT o.oid::regprocedure::text FROM pg_proc o JOIN pg_language l ON l.oid = prolang WHERE o.oid >= 16384 AND prokind <> 'a'
+        AND (proleakproof OR NOT lanpltrusted) AND ${notOfExtension("pg_proc")}
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = o.oid AND deptype = 'i')`]:
+        (names) =>
+            `only a superuser may create the functions ${names}: drop them, and create them again after the cutover`,
+};
+
+async function whichHold(session: Session, obstacles: Record<string, string>): Promise<string[]> {
+    const holds = await session.value<boolean[]>(`SELECT ARRAY[${Object.keys(obstacles).join()}]`);
+    return Object.values(obstacles).filter((_, at) => holds[at]);
+}
+
+/** The obstacles that can appear at any time. */
+export async function obstaclesIn(old: Session): Promise<string[]> {
+    const found: (string | undefined)[] = [];
+    for (const [condition, text] of Object.entries(OF_RELATIONS)) {
+        found.push(about(await relations(old, condition), text));
+    }
+    for (const [query, text] of Object.entries(OF_OBJECTS)) {
+        found.push(about(await old.column(query), text));
+    }
+    return [...found.filter((text) => text !== undefined), ...(await whichHold(old, OF_DATABASE))];
+}
+
+const USED_COLLATIONS = `SELECT DISTINCT collname FROM pg_collation WHERE collnamespace = 'pg_catalog'::regnamespace
+    AND oid IN (SELECT attcollation FROM pg_attribute UNION SELECT unnest(indcollation::oid[]) FROM pg_index)`;
+
+/** All obstacles before the copy. `target` is a new server of this cluster's image. */
+export async function firstObstacles(old: Session, target: Session, freeBytes: number) {
+    const [theirs, ours] = [await majorOfServer(old), await majorOfServer(target)];
+    if (theirs < LEAST_MAJOR || theirs > ours) {
+        return [`it is PostgreSQL ${theirs}, and must be one from ${LEAST_MAJOR} to ${ours}`];
+    }
+    const unusable: string[] = [];
+    for (const name of await old.column("SELECT extname FROM pg_extension")) {
+        await target
+            .run(`BEGIN; CREATE EXTENSION IF NOT EXISTS ${named(name)} CASCADE`)
+            .catch(() => unusable.push(name));
+        await target.run("ROLLBACK");
+    }
+    const collations = await target.column("SELECT collname FROM pg_collation");
+    return [
+        ...(await whichHold(old, OF_SERVER)),
+        ...(await obstaclesIn(old)),
+        about(
+            unusable,
+            (names) =>
+                `quorum:image lacks the extensions ${names}, or they must be preloaded: drop them, or name an image that has them`,
+        ),
+        about(
+            (await old.column(USED_COLLATIONS)).filter((name) => !collations.includes(name)),
+            (names) =>
+                `quorum:image lacks the collations ${names}: change these columns, or name an image that has them`,
+        ),
+        Number(await old.value("SELECT pg_database_size(current_database())")) > freeBytes &&
+            "the database is larger than the disk: raise quorum:storage.size",
+    ];
+}
