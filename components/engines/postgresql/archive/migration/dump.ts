@@ -6,6 +6,16 @@
 import { log } from "../../../archive/log";
 import type { Source } from "../../../archive/migration/source";
 import type { Runner } from "../../../archive/runner";
+import {
+    DEFAULT_RIGHTS,
+    type Entry,
+    entriesIn,
+    EXTENSIONS,
+    isKind,
+    listOption,
+    SCHEMAS,
+    SUPERUSERS_OWN,
+} from "./entries";
 import { NAME, OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { type Address, loginOptions, named, Session } from "./session";
@@ -15,27 +25,8 @@ export const BOOTSTRAP = `${FOLLOWER}_bootstrap`;
 /** While the owners are members of this role, they may create what a superuser has created for them on the old server. */
 const LOADING = `${FOLLOWER}_loading`;
 
-/** A line of `pg_restore --list`. */
-interface Entry {
-    readonly line: string;
-    readonly catalog: number;
-    readonly oid: number;
-    /** Its kind, schema, name and owner, with blanks between them. */
-    readonly words: string;
-}
-
-const entriesIn = (list: string): Entry[] =>
-    [...list.matchAll(/^\d+; (\d+) (\d+) (.*)$/gm)].map(([line, catalog, oid, words]) => ({
-        ...{ line, catalog: Number(catalog), oid: Number(oid), words: words! },
-    }));
-
-/** Catalogs by their fixed OIDs. An entry of another catalog could have the words of these in its name. */
-const [EXTENSIONS, DEFAULT_RIGHTS] = [3079, 826];
-/** Objects without an expression, some of which only a superuser may create: schemas, casts, operator classes and families, foreign servers. */
-const WITHOUT_CODE = [2615, 2605, 2616, 2753, 1417, EXTENSIONS, DEFAULT_RIGHTS];
-
-const isKind = ({ catalog, words }: Entry, ...kinds: readonly string[]) =>
-    catalog === 0 && kinds.some((kind) => words.startsWith(`${kind} `));
+/** The catalogs of objects that have no expression. */
+const WITHOUT_CODE = [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, ...SUPERUSERS_OWN];
 
 export interface Load {
     readonly runner: Runner;
@@ -62,7 +53,7 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const isSchema = (entry: Entry) => entry.catalog === 2615;
+    const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
     await Session.with(target, async (superuser) => {
@@ -157,10 +148,9 @@ function restorer({ runner, target, roles, file }: Load, extensions: ReadonlyMap
         for (let first = 0, end = 1; first < entries.length; end++) {
             const username = logins[first]!;
             if (logins[end] === username) continue;
-            const list = entries.slice(first, end).map(({ line }) => `${line}\n`);
             await runner.run([
                 ...["pg_restore", "--exit-on-error", "--no-tablespaces", file],
-                `--use-list=${runner.file("entries", list.join(""))}`,
+                listOption(runner, entries.slice(first, end)),
                 ...(username === BOOTSTRAP ? [] : ["--no-owner"]),
                 ...loginOptions(runner, "target", { ...target, username }),
             ]);

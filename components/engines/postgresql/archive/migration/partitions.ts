@@ -7,7 +7,8 @@ import type { Both } from "../../../archive/migration/link";
 import type { Source } from "../../../archive/migration/source";
 import { verifierOf } from "../recover";
 import type { Workshop } from "./copy";
-import { NAME, type StoredTable, storedTables } from "./relations";
+import { type Entry, entriesIn, isKind, listOption, TRIGGERS } from "./entries";
+import { forcing, NAME, type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation, SUBSCRIPTION } from "./replication";
 import { FOLLOWER, newName } from "./roles";
 import { type Address, loginOptions, named, Session } from "./session";
@@ -56,6 +57,9 @@ export async function followTables(ends: Ends): Promise<string[]> {
         if (ours.has(table.name) || table.parent === null || !ours.has(table.parent)) continue;
         await createPartition(ends, table).then(() => ours.add(table.name), failing(table));
     }
+    await sessions.new.run(
+        `SET LOCAL lock_timeout = '2s'; ${await forcing(sessions.new, "NO FORCE")}`,
+    );
     const wanted = old.filter(
         ({ name, hasRows, isReplicable }) => hasRows && isReplicable && ours.has(name),
     );
@@ -101,12 +105,23 @@ async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
         "--encoding=UTF8",
     ];
     await run([...dump, `--file=${file}`, `--table=${table.name}`], "source", ends.source);
+    // A dump expects a parent without indexes. So the partition gets its own first, and attaching it attaches them too.
+    const entries = entriesIn(await runner.run(["pg_restore", "--list", file])).filter(
+        (entry) => !isKind(entry, "INDEX ATTACH"),
+    );
+    const turnOf = (entry: Entry) =>
+        entry.catalog === TRIGGERS ? 2 : Number(isKind(entry, "TABLE ATTACH"));
+    const list = listOption(
+        runner,
+        entries.toSorted((a, b) => turnOf(a) - turnOf(b)),
+    );
     const restore = [
         "pg_restore",
         "--single-transaction",
         "--no-owner",
         "--no-tablespaces",
         `--role=${owner}`,
+        list,
         file,
     ];
     await asGuest(ends, owner, (guest) => run(restore, "guest", guest));
