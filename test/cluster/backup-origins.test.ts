@@ -52,9 +52,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             120,
             async () => (await moved.rows()).length > written,
         );
-        expect(await moved.command("origin")).toMatch(
-            /follows \S+, with a lag of .*Before the cutover: close the source/,
-        );
+        expect(await moved.command("origin")).toMatch(/follows \S+, with a lag of /);
         expect(writers.failed).toEqual([]);
     });
 
@@ -79,32 +77,17 @@ describe.each(BACKED_UP)("$title", (subject) => {
         );
     });
 
-    test("the cutover waits until the source is closed, and loses nothing", async () => {
-        const update = moved.up({ origin: { server: plain.origin, cutover: true } });
-        const jobs = "--selector=quorum.dev/task=await-follower";
-        await eventually("the update to wait for the source", 300, async () => {
-            const pods = await moved.namespace.kubectl(
-                "get",
-                "pods",
-                jobs,
-                "--field-selector=status.phase=Running",
-                "--output=name",
-            );
-            return (
-                pods !== "" &&
-                (await moved.namespace.kubectl("logs", pods)).includes("close the source")
-            );
-        });
-        await plain.run(plain.dialect.closing);
-        const result = await update;
+    test("the cutover compares both sides, closes the old one, and loses nothing", async () => {
+        const result = await moved.up({ origin: { server: plain.origin, cutover: true } });
         await writers.stop();
         succeeded(result);
         const last =
-            /the replication from \S+ ended at .*Writes were not possible for at most [\d.]+ s\. In applications, replace/.exec(
+            /the replication from \S+ has ended.*Writes were not possible for ([\d.]+) s.*Quorum found no difference.*/.exec(
                 result.output,
             );
         console.log(`${subject.title}: ${last?.[0] ?? result.output}`);
-        expect(last).not.toBeNull();
+        expect(Number(last![1])).toBeLessThanOrEqual(5);
+        await plain.reopen();
         const rows = await moved.rows();
         expect(writers.wrongAt(Date.now(), rows).lost).toEqual([]);
         expect(rows).toEqual(

@@ -41,7 +41,7 @@ const postgresql = {
     ballast: (megabytes: number) =>
         `CREATE TABLE ballast AS SELECT n, repeat(md5(n::text), 31) AS pad FROM generate_series(1, ${megabytes * 1000}) n;
         ALTER TABLE ballast ADD PRIMARY KEY (n)`,
-    closing: "ALTER DATABASE app SET default_transaction_read_only = on",
+    opening: "ALTER DATABASE app ALLOW_CONNECTIONS true",
     leftovers:
         "SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)",
     special: [
@@ -84,7 +84,7 @@ const mysqlDialect: typeof postgresql = {
     ) => `SET sql_log_bin=0, cte_max_recursion_depth=1000; CREATE TABLE ballast (n INT PRIMARY KEY, pad VARCHAR(1000));
         INSERT INTO ballast WITH RECURSIVE t (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM t WHERE n < 999)
         SELECT a.n * 1000 + b.n AS n, REPEAT(SHA2(a.n * 1000 + b.n, 256), 15) FROM t a STRAIGHT_JOIN t b WHERE a.n < ${megabytes}`,
-    closing: "SET GLOBAL super_read_only = ON",
+    opening: "ALTER SCHEMA app READ ONLY = 0",
     leftovers: "SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name LIKE 'quorum%'",
     special: ["SELECT status = 'ENABLED' FROM information_schema.events", "1"],
 };
@@ -156,6 +156,12 @@ export class PlainServer {
             ...this.dialect.client("app"),
             statements,
         );
+    }
+
+    /** Opens the database after a cutover. */
+    public async reopen(): Promise<void> {
+        const { client, opening } = this.dialect;
+        await this.namespace.kubectl("exec", "plain", "--", ...client("postgres"), opening);
     }
 
     /** Returns a function that connects as the administrator, as many applications do. */

@@ -81,5 +81,5 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     // The trap works.
     await expect(
         move.run("old", "RESET ROLE; SELECT FROM public.traps WHERE id > 0"),
-    ).rejects.toThrow(/GAINED as postgres/);
+    ).rejects.toThrow(/GAINED/);
 });

@@ -12,7 +12,7 @@ import { describe, PAIRS } from "./description";
 import { BOOTSTRAP, load } from "./dump";
 import { firstObstacles } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
-import { relations, storedTables } from "./relations";
+import { forcing, relations, storedTables } from "./relations";
 import {
     AUTHORITY_FILE,
     createSlot,
@@ -250,10 +250,7 @@ function complete(old: Session, source: Source, database: string): Promise<void>
                 source,
                 await describe({ old, new: target }, database, (pair) => pairs.push(pair) > 0),
             );
-            const forced = await relations(target, "relforcerowsecurity");
-            await target.run(
-                forced.map((name) => `ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY;`).join(""),
-            );
+            await target.run(await forcing(target, "NO FORCE"));
         });
         await outside.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE pg_read_all_data, pg_signal_backend; ${FOLLOWER_SETTINGS}
             GRANT ${owners.join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum WITH ADMIN OPTION;

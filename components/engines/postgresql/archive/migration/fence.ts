@@ -12,8 +12,9 @@ const PATIENCE = 5;
 const CLOSED = "55000";
 
 const HERE = "(SELECT oid FROM pg_database WHERE datname = current_database())";
-/** A session that is still starting has only a lock on the database. So the locks are read first. Autovacuum has no user. */
-const STARTING = `SELECT pid, 'a login' AS name FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = ${HERE} AND mode = 'RowExclusiveLock'`;
+/** A session that is still starting has only a lock on the database. One that starts later is refused. */
+const STARTING = `SELECT pid FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = ${HERE} AND mode = 'RowExclusiveLock'`;
+/** Autovacuum has no user. */
 const OTHERS = `SELECT pid, usename::text AS name FROM pg_stat_activity a WHERE datid = ${HERE} AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
     AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = a.pid)
     AND NOT EXISTS (SELECT FROM pg_stat_subscription s WHERE s.pid = a.pid AND subname = '${SUBSCRIPTION}')`;
@@ -57,13 +58,19 @@ export class Fence {
             `SET LOCAL lock_timeout = '${PATIENCE}s'; ALTER DATABASE ${named(address.database)} ALLOW_CONNECTIONS false`,
         );
         const fence = new Fence(inside, address.host, await inside.value(VERSION));
+        let starting = await inside.column<number>(STARTING);
         await waitFor({ seconds: PATIENCE, every: 0.02 }, async () => {
-            const others = await fence.others();
+            starting = await inside.column<number>(`${STARTING} AND pid = ANY ($1)`, starting);
+            const others = await inside.column<number>(OTHERS);
             // Only a superuser may end a superuser's session. The next look names it.
-            for (const { pid } of others)
+            for (const pid of others)
                 await inside.rows("SELECT pg_terminate_backend($1)", pid).catch(() => undefined);
-            return others.length === 0;
+            return starting.length + others.length === 0;
         });
+        if (starting.length > 0)
+            throw new Error(
+                `a login to ${address.host} hangs (process ${starting.join()}): end it`,
+            );
         const login = await Session.with(address, () => Promise.resolve("it succeeds")).catch(
             (error: unknown) => codeOf(error),
         );
@@ -79,7 +86,9 @@ export class Fence {
     /** Every sign that somebody can write, or could since the database was closed. */
     public async breaches(): Promise<string[]> {
         const { inside, host } = this;
-        const others = (await this.others()).map(({ pid, name }) => `${name} (process ${pid})`);
+        const others = (await inside.rows<{ pid: number; name: string }>(OTHERS)).map(
+            ({ pid, name }) => `${name} (process ${pid})`,
+        );
         return [
             about(
                 others,
@@ -90,13 +99,5 @@ export class Fence {
             (await inside.value(VERSION)) !== this.version &&
                 `somebody has changed the closed database on ${host} by ALTER DATABASE: stop that`,
         ].filter((sign) => typeof sign === "string");
-    }
-
-    private async others() {
-        type Other = { pid: number; name: string };
-        return [
-            ...(await this.inside.rows<Other>(STARTING)),
-            ...(await this.inside.rows<Other>(OTHERS)),
-        ];
     }
 }

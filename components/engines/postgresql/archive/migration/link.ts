@@ -10,7 +10,7 @@ import { Fence, open, preparedIn } from "./fence";
 import { obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
 import { followTables, GUEST, subscribedTables } from "./partitions";
-import { relations, type StoredTable, storedTables } from "./relations";
+import { forcing, type StoredTable, storedTables } from "./relations";
 import * as replication from "./replication";
 import { FOLLOWER } from "./roles";
 import { carrySequences, checksumOf, withoutWriters } from "./rows";
@@ -105,7 +105,18 @@ export class PostgresqlLink implements Link {
                 to_jsonb(r) AS j WHERE prpubid = p.oid AND coalesce(j->>'prqual', j->>'prattrs') IS NOT NULL) FROM pg_publication p WHERE pubname = $1`,
             label,
         );
+        const hasFailed = await sessions.new.value<boolean>(
+            "SELECT sync_error_count > 0 FROM pg_stat_subscription_stats WHERE subname = $1",
+            SUBSCRIPTION,
+        );
         return [
+            about(
+                [...subscribed]
+                    .filter(([, isReady]) => hasFailed && !isReady)
+                    .map(([name]) => name),
+                (names) =>
+                    `the first copy of ${names} fails: empty them in the new cluster, and give them the old server's columns`,
+            ),
             ...(await obstaclesIn(sessions.old)),
             await preparedIn(sessions.old, PREPARED_SECONDS),
             !isWhole &&
@@ -238,10 +249,6 @@ export class PostgresqlLink implements Link {
     public async finish(): Promise<void> {
         if (await this.isFollowing()) {
             const sessions = await this.both();
-            const forcing = async (session: Session, word: string) =>
-                (await relations(session, "relforcerowsecurity"))
-                    .map((name) => `ALTER TABLE ${name} ${word} ROW LEVEL SECURITY;`)
-                    .join("");
             await sessions.new
                 .run(`BEGIN; ${await forcing(sessions.new, "NO FORCE")} ${await forcing(sessions.old, "FORCE")}
                 ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; COMMIT`);
