@@ -78,6 +78,10 @@ describe("a configuration is refused", () => {
         ],
         [{ ...MONGODB, origin: { server } }, /^origin: must be an archive for MongoDB/],
         [{ ...MONGODB, origin: { cluster: "shop" } }, /^origin: must be an archive for MongoDB/],
+        [
+            { engine: "postgresql", version: "18", replicas: 2, origin: { server } },
+            /^durability: can lose rows of quorum:origin.server in a failover/,
+        ],
         [{ origin: {} }, /^origin: needs one of archive, cluster, server/],
         [{ origin: { archive: "orders" } }, /^origin.store: it says where the archive is/],
         [{ origin: { cluster: "shop", server } }, /^origin.server: is a second origin/],
@@ -190,6 +194,18 @@ describe("an upgrade", () => {
     });
 });
 
+test("an old server is verified by default, and each weaker mode is announced with its price", () => {
+    const lines = (tls?: string) =>
+        beginningOf(spec({ origin: { server: { ...server, tls } } })).slice(1);
+    expect(spec({ origin: { server } }).origin!.server!.tls).toBe("verify");
+    expect(lines()).toEqual([]);
+    for (const tls of ["verify-ca", "required", "off"]) {
+        expect(lines(tls)).toEqual([
+            expect.stringMatching(`^with quorum:origin.server.tls ${tls}, .*password`),
+        ]);
+    }
+});
+
 describe("on a running cluster", () => {
     const following = { origin: { server } };
     const cutOver = { origin: { server, cutover: true } };
@@ -238,7 +254,19 @@ describe("on a running cluster", () => {
             "the cutover is asked for",
             following,
             cutOver,
-            /^announced: the replication from old.example.com ends for good/,
+            /^announced: Quorum compares both sides, closes database app on old.example.com to all of its clients/,
+        ],
+        [
+            "the followed database changes",
+            following,
+            { origin: { server: { ...server, database: "Other" } } },
+            /^refused: the cluster has data/,
+        ],
+        [
+            "the server is no longer verified",
+            following,
+            { origin: { server: { ...server, tls: "required" } } },
+            /^announced: with quorum:origin.server.tls required, whoever answers at that host is taken for the old server/,
         ],
         ["it is taken back", cutOver, following, /^refused: the replication has ended for good/],
         ["it is removed after the cutover", cutOver, {}, undefined],
