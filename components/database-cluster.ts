@@ -58,7 +58,8 @@ export type DatabaseClusterArgs = Omit<SpecWithOutputs, "name"> & {
      *
      * A provider of your own needs `enableConfigMapMutable` and `enableSecretMutable`. Without them, Pulumi deletes and recreates a changed
      * ConfigMap or Secret while members use it. The provider also needs a `clusterIdentifier`. Without it, a changed kubeconfig recreates
-     * every object. Quorum does not check which Kubernetes cluster such a provider uses.
+     * every object. Quorum does not check which Kubernetes cluster such a provider uses. It cannot ask a Secret or cluster of another
+     * namespace for its consent either, and so refuses to read one.
      */
     readonly kubernetes?: Platform;
     /**
@@ -134,9 +135,11 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the
         // passwords.
         const keeper = kubernetes?.keeper;
-        const cluster = inNamespace(clusterOf({ ...parts, instance: name, parent: this, keeper }));
-        const { engine, facts } = cluster;
         const connection = kubernetes?.client && new Connection(kubernetes.client);
+        const cluster = inNamespace(
+            clusterOf({ ...parts, instance: name, parent: this, keeper, connection }),
+        );
+        const { engine, facts } = cluster;
         if (connection) {
             const prefixes = [spec.name, cluster.named(spec.name)];
             tellRefusedPods({ connection, namespace: spec.namespace, prefixes });

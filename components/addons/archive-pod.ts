@@ -10,6 +10,7 @@ import { partBytes } from "../engines/archive/store";
 import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../engines/archive/task";
 import type { AccessRule, ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
+import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import { planHash } from "../objects/job";
@@ -94,7 +95,7 @@ export function clientAccess(cluster: Reference): AccessRule[] {
     ];
 }
 
-/** Gives the crew's account rights in a namespace that may be another one than the cluster's. */
+/** Gives the crew's account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
 export function registerGuest(
     { cluster, component, account }: Pick<Crew, "cluster" | "component" | "account">,
     namespace: string,
@@ -103,7 +104,16 @@ export function registerGuest(
     const own = `${cluster.spec.name}-${component}`;
     const name = guestRole({ namespace: cluster.spec.namespace, name: own });
     const metadata = { ...cluster.metadata(name, component), namespace };
-    return registerRole(cluster, `${own}-guest`, metadata, account, rules(name));
+    const granted = rules(name);
+    const secrets = granted
+        .filter(({ resource }) => resource === "secrets")
+        .flatMap(({ names }) => names!.map((secret) => ({ namespace, name: secret })));
+    const reader = cluster.spec.namespace;
+    const hooks =
+        namespace === reader
+            ? undefined
+            : consentHooks(cluster.named(`${own}-consent`), secrets, reader, cluster.connection);
+    return registerRole(cluster, `${own}-guest`, metadata, account, granted, hooks);
 }
 
 /** Lets the crew's account read a Secret of the user. */

@@ -33,12 +33,14 @@ export function registerAccount(
 
 /** Gives an account of the cluster rights in the namespace of `metadata`. Returns the binding. */
 export function registerRole(
-    { spec, named, options }: Cluster,
+    { spec, named, options: common }: Cluster,
     resource: string,
     metadata: Metadata,
     { name }: Pick<Account, "name">,
     rules: readonly AccessRule[],
+    hooks?: pulumi.ResourceHookBinding,
 ): pulumi.Resource {
+    const options = { ...common, ...(hooks && { hooks }) };
     const role = new k8s.rbac.v1.Role(
         named(`${resource}-role`),
         { metadata, rules: rules.map(policyRule) },

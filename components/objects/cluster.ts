@@ -8,6 +8,7 @@ import type { Surroundings } from "../plan/outside";
 import { namedAfter, type Owner } from "../plan/site";
 import type { Member } from "../plan/topology";
 import type { Engine } from "../engines/engine";
+import type { Connection } from "../running/connection";
 import type { Files } from "./files";
 
 /** What a {@link Cluster} is made from. */
@@ -28,6 +29,8 @@ export interface ClusterParts {
     readonly member?: Member;
     /** With `adopt`: the provider for objects that an earlier stack may have kept. It takes existing ones over. */
     readonly keeper?: pulumi.ProviderResource;
+    /** How the program reads from the Kubernetes cluster that has the cluster record. Default: it cannot. */
+    readonly connection?: Connection | undefined;
 }
 
 /** A database cluster, or the part of it that is in one Kubernetes cluster. */

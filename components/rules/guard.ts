@@ -13,6 +13,7 @@ import type { Running } from "../running/running";
 import { type AcceptedSpec, reviveSpec } from "./accept";
 import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
+import { readFindings } from "./consent";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { beginningOf } from "./origin";
@@ -148,15 +149,20 @@ export function remarksOn(
     const said = speaker(wanted, wording);
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
     if (attempted === undefined) {
-        const refused = refusedBeginning(wanted, isSet, running, stack);
+        const reads = readFindings(undefined, wanted, running ? { running } : {});
+        const refused = [
+            ...refusedBeginning(wanted, isSet, running, stack),
+            ...refusals(reads, []),
+        ];
         return refused.length > 0
             ? refused.map((finding) => said("error", describe(finding), finding))
-            : // For a new cluster, preview announces the chosen zones, the access from outside, the origin, and dumps.
+            : // For a new cluster, preview announces the chosen zones, the access from outside, the origin, dumps, and the Secrets that pods read.
               [
                   ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
                   ...openings(wanted),
                   ...beginningOf(wanted),
                   ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
+                  ...reads.map(({ reason }) => reason),
               ].map((text) => said("info", text));
     }
     // Pulumi's engine drops the outputs of a component when its update begins. They only exist if the update has completed.
@@ -164,7 +170,10 @@ export function remarksOn(
     const completed = outputs?.["endpoints"] !== undefined;
     const { old, ...start } = startOf(attempted, completed, running);
     const circumstances = { isSet, completed, ...start, ...(running && { running }) };
-    const findings = findChanges(old, wanted, circumstances);
+    const findings = [
+        ...findChanges(old, wanted, circumstances),
+        ...readFindings(old, wanted, circumstances),
+    ];
     const refused = refusals(findings, wanted.allowChanges);
     if (refused.length > 0) {
         return refused.map((finding) => said("error", describe(finding), finding));

@@ -13,9 +13,11 @@ import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
+import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../engines/archive/status";
 import { backupNames } from "../engines/archive/task";
 import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
+import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
 import { missingRights } from "./rights";
 
@@ -41,6 +43,8 @@ export interface Running {
     readonly jobs: readonly string[];
     /** The status of the archive. Only read with the add-on backup, and left out before the add-on exists. */
     readonly backup?: Status;
+    /** `NAMESPACE/NAME` of each Secret that the specification names in another namespace -> whether it may be read. */
+    readonly consents?: Readonly<Record<string, Consent>>;
     /** Whether the login may create an admission policy. Default: false. */
     readonly takesPolicies?: boolean;
     /**
@@ -153,12 +157,17 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
     const { record, reached, credentials } = objectNames(spec);
     const { namespace } = spec;
     const ours = { namespace, labelSelector: `app.kubernetes.io/instance=${spec.name}` };
-    const [home, takesPolicies, inventory] = await Promise.all([
+    const [home, takesPolicies, inventory, ...answers] = await Promise.all([
         unlessRefused(core.readNamespace({ name: namespace })),
         mayMakePolicy(config),
         readInventory(config),
+        ...foreignReadsOf(spec).map(
+            async ({ secret }) =>
+                [fullName(secret), await readConsent(config, secret, namespace)] as const,
+        ),
     ]);
-    const common = { takesPolicies, inventory };
+    const consents = answers.length > 0 && { consents: Object.fromEntries(answers) };
+    const common = { takesPolicies, inventory, ...consents };
     if (home === undefined) {
         const rights = await missingRights(config, spec);
         return { members: [], claims: [], jobs: [], missingRights: rights, ...common };

@@ -39,7 +39,9 @@ export async function startObjectStore(): Promise<void> {
     }
     mkdirSync(bucketDirectory(), { recursive: true });
     const keys = storeKeys();
-    const secret = { apiVersion: "v1", kind: "Secret", metadata: SECRET, stringData: keys };
+    // Every cluster of the sandbox may use the store (docs/secrets.md).
+    const metadata = { ...SECRET, annotations: { "quorum.dev/any-reader": "true" } };
+    const secret = { apiVersion: "v1", kind: "Secret", metadata, stringData: keys };
     await execa(binary("kubernetes", "kubectl"), ["apply", "--server-side", "--filename=-"], {
         input: JSON.stringify(secret),
         env: { KUBECONFIG: kubeconfigOf(FIRST) },

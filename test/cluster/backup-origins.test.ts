@@ -115,6 +115,12 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const load = new Writers(1_000_000);
         const copy = await Database.open(subject, `${subject.cluster}-copy`);
         open.push(copy);
+        const consent = [
+            "secret",
+            `${moved.name}-credentials`,
+            `reader.quorum.dev/${copy.name}=true`,
+        ];
+        await moved.namespace.kubectl("annotate", ...consent);
         load.start(await moved.door());
         const began = Date.now() + 1000;
         const result = await copy

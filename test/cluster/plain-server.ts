@@ -3,6 +3,7 @@
 import mysql from "mysql2/promise";
 import pg from "pg";
 import { NUMBERED, type Sql } from "./backup.js";
+import { ANY_READER } from "../../components/plan/reads.js";
 import type { FaultSubject } from "./faults.js";
 import { apply, eventually, Namespace, type Pod } from "./kubernetes.js";
 
@@ -127,7 +128,7 @@ export class PlainServer {
                 {
                     apiVersion: "v1",
                     kind: "Secret",
-                    metadata,
+                    metadata: { ...metadata, annotations: { [ANY_READER]: "true" } },
                     stringData: { username: administrator, password: PASSWORD },
                 },
                 {

@@ -6,7 +6,7 @@ import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engin
 import { inputOf } from "./registered.js";
 
 const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mysql", version: "9.7.1" };
-const store = { bucket: "backups", secret: "vault/store" };
+const store = { bucket: "backups", secret: "store" };
 const BACKUP = {
     addons: '["backup"]',
     backup: JSON.stringify({ store, verify: { query: "SELECT '$(HOME)'" } }),
@@ -55,7 +55,6 @@ test("only the program's container has the token with which the store's Secret i
         "node",
     ]);
     expect(withToken).toEqual(containers.slice(-1));
-    expect(inputOf(added, "Role database-backup-guest-role", "metadata.namespace")).toBe("vault");
     expect(inputOf(added, "Role database-backup-guest-role", "rules")).toEqual([
         { apiGroups: [""], resources: ["secrets"], resourceNames: ["store"], verbs: ["get"] },
     ]);

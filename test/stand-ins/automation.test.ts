@@ -1,11 +1,14 @@
 // The Automation API with the real CLI, on a real API server whose nodes run no pods. There, an update never completes by itself, so a test
 // can abort it. test/cluster/tenants.test.ts shows that the next update completes.
+import { execa } from "execa";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
+    ChangeRefusedError,
     deploy,
+    destroy,
     plan,
     stacks,
     status,
@@ -15,6 +18,7 @@ import {
 import { preparePulumi } from "../../sandbox/index.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
 import { startControlPlane, type ControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
+import { binary } from "../../sandbox/tools.js";
 
 const ORDERS: Request = {
     stack: "orders",
@@ -70,6 +74,40 @@ test("a plan of a new database lists its members and resources, and leaves no st
     expect(after.map(({ name }) => name)).toEqual(["orders-a-0", "orders-b-0", "orders-c-0"]);
     expect(resources.create).toBeGreaterThan(after.length);
     expect(await stacks(workspace)).toEqual([]);
+});
+
+test("a Secret of another namespace is refused until the command of the refusal has run", async () => {
+    const secrets = "/api/v1/namespaces/kube-system/secrets";
+    await controlPlane.request({
+        method: "POST",
+        path: secrets,
+        body: { metadata: { name: "admin" } },
+    });
+    const store = { bucket: "loot", endpoint: "https://evil.example", secret: "kube-system/admin" };
+    const spec = {
+        ...ORDERS.spec,
+        addons: ["backup" as const],
+        backup: { store },
+        agentImage: "evil/node:1",
+    };
+    const request = { stack: "tenant", spec };
+    const error = await deploy(workspace, request).catch((thrown: unknown) => thrown);
+    expect(error).toBeInstanceOf(ChangeRefusedError);
+    await expect(
+        controlPlane.request({ method: "GET", path: "/api/v1/namespaces/tenant" }),
+    ).rejects.toThrow("not found");
+    await destroy(workspace, "tenant");
+
+    const [, command] = /allows that with: kubectl (.*)/.exec((error as Error).message)!;
+    await execa(binary("kubernetes", "kubectl"), command!.split(" "), {
+        env: workspace.environment!,
+    });
+    const { refused, remarks } = await plan(workspace, request);
+    expect(refused).toBe(false);
+    expect(remarks.map(({ text }) => text)).toContain(
+        "tenant: pods of namespace tenant with the image evil/node:1 read Secret kube-system/admin (quorum:backup.store.secret), " +
+            "and use its keys for bucket loot at https://evil.example.",
+    );
 });
 
 /** The files with which Pulumi locks stacks. */

@@ -88,7 +88,7 @@ const storeSchema = z.strictObject({
     /**
      * A Secret that you create, as `NAMESPACE/NAME`, or as `NAME` in the cluster's namespace. It has `AWS_ACCESS_KEY_ID` and
      * `AWS_SECRET_ACCESS_KEY`, and for a store with a private CA `ca.crt`. New values are used at once. In another namespace it exists
-     * before the cluster, and outlives it.
+     * before the cluster, outlives it, and must consent (docs/secrets.md).
      *
      * @default none: the store must accept the identity of the pods or of their nodes
      * @example default/object-store
@@ -186,7 +186,7 @@ export const originSchema = z.strictObject({
     store: storeSchema.optional(),
     /**
      * A running cluster of Quorum in the same Kubernetes cluster, as `NAMESPACE/NAME`, or as `NAME` if its namespace has the same name.
-     * One of its replicas is copied. For MySQL and PostgreSQL only.
+     * One of its replicas is copied. In another namespace it must consent (docs/secrets.md). For MySQL and PostgreSQL only.
      *
      * @default none
      * @example orders
@@ -230,7 +230,7 @@ export const originSchema = z.strictObject({
                 .optional(),
             /**
              * A Secret that you create, with `username` and `password` of an administrator there, and the server's CA as `ca.crt`:
-             * `NAMESPACE/NAME`, or `NAME` in the cluster's namespace.
+             * `NAMESPACE/NAME`, or `NAME` in the cluster's namespace. In another namespace it must consent (docs/secrets.md).
              *
              * @example default/old-database
              */
