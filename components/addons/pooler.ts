@@ -181,7 +181,7 @@ function processContainer(
 }
 
 /** PgBouncer's configuration (https://www.pgbouncer.org/config.html). */
-function poolerConfiguration(spec: ClusterSpec, host: string, port: number): string {
+export function poolerConfiguration(spec: ClusterSpec, host: string, port: number): string {
     const { connections, replicas } = spec.pooler!;
     const share = Math.floor(connections / 2 / replicas);
     const settings = {

@@ -337,6 +337,30 @@ describe.concurrent("the membership job", () => {
         expect(more.exitCode).toBe(0);
     });
 
+    test("does not take a primary without an answer for one without prepared transactions", async () => {
+        const silent = world({
+            own: ({ input }) => (input.includes("pg_prepared_xacts") ? { code: 2 } : undefined),
+        });
+        const { output, world: after } = await membership(silent, {
+            TUNED: '{"max_prepared_transactions":"0"}',
+        });
+        expect(output).toMatch(/REFUSED: \S+ does not say how many transactions are prepared/);
+        expect(after.parameters).toEqual(world().parameters);
+    });
+
+    test("refuses settings that only a replica does not take", async () => {
+        const overridden = world({
+            own: ({ args, input }) =>
+                input.includes("string_agg") && args[0]!.includes("host=orders-c-0.")
+                    ? { code: 0, out: "work_mem\n" }
+                    : undefined,
+        });
+        const { output } = await membership(overridden, { TUNED: '{"work_mem":"8MB"}' });
+        expect(output).toContain(
+            "REFUSED: PostgreSQL does not take these settings: work_mem. The log of orders-c-0",
+        );
+    });
+
     test("takes back the settings that a refused job had given to Patroni", async () => {
         const given = { TUNED: '{"random_page_cost":"1.5"}' };
         const SETTINGS = `{"postgresql":{"parameters":${given.TUNED}}}`;
@@ -660,7 +684,7 @@ describe.concurrent("the check before members are restarted", () => {
                 own: ({ program, args, input }) => {
                     const lines = input.includes("FROM pg_database")
                         ? ["database postgres", "database app"]
-                        : input.includes("probin") && args[0]!.includes("dbname=app ")
+                        : input.includes("probin") && args[0]!.includes("dbname='app' ")
                           ? libraries.map((name) => `library ${name}`)
                           : undefined;
                     return program === "psql" && lines

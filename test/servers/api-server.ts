@@ -26,7 +26,7 @@ export class ApiServer {
     public constructor(pair: string) {
         const pem = readFileSync(pair);
         this.server = createServer({ key: pem, cert: pem }, (request, response) => {
-            const key = request.url!.replace(/^.*?\/namespaces\//, "");
+            const key = request.url!.replace(/^.*?\/namespaces\/|\?.*/g, "");
             this.requests.push(`${request.method!} ${key}`);
             text(request).then(
                 (body) => {

@@ -118,6 +118,11 @@ export class Server {
         return server;
     }
 
+    /** The folder of this machine with the server's socket. */
+    public get sockets(): string {
+        return this.plan.mounts[SOCKETS]!;
+    }
+
     /** The Secret of an old server. */
     public get secret() {
         return { namespace: "default", name: this.host.split(".")[0]! };

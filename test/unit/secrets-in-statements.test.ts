@@ -13,7 +13,6 @@ const CLIENTS: Readonly<Record<string, { file: string; hides: RegExp }>> = {
 
 /** Scripts in which psql and ysqlsh may print their statements, with the reason. */
 const TALKATIVE: Readonly<Record<string, string>> = {
-    "engines/postgresql/scripts/before-stop.sh": "CHECKPOINT, and the question for the leader",
     "engines/postgresql/scripts/pooler.sh": "its errors are not shown",
     "engines/postgresql/scripts/client.sh": "a person's own statements, on that person's terminal",
     "engines/yugabytedb/scripts/client.sh": "a person's own statements, on that person's terminal",

@@ -153,7 +153,8 @@ export function opened(
                 "--username=postgres",
             ]);
         },
-        query: async (text) => (await sql(text, database)).split(/[|\n]/)[0]!,
+        query: async (text) =>
+            (await psql(runner, `${socketOf(database)} options=''`, text)).split(/[|\n]/)[0]!,
         renew: async (passwordOf) => {
             const roles = {
                 postgres: "superuser",

@@ -48,5 +48,5 @@ fi
 sql_as "$KINE_USER" "$OWNER" "$KINE_DATABASE" \
   <<<"ALTER DATABASE \"$KINE_DATABASE\" SET default_transaction_isolation = 'read committed'"
 step "make the schema"
-sql_as "$KINE_USER" "$OWNER" "$KINE_DATABASE" --single-transaction --file=/quorum/kine/schema.sql
+sql_as "$KINE_USER" "$OWNER" "$KINE_DATABASE" --single-transaction --command='SET search_path = public' --file=/quorum/kine/schema.sql
 log "done: database $KINE_DATABASE of user $KINE_USER"

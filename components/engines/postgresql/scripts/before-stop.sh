@@ -27,8 +27,7 @@ umask 077
 file=$(mktemp /tmp/before-stop.XXXXXX)
 password_file "$file" postgres superuser-password
 own() { # SECONDS SQL
-  timeout "$1" psql "host=/run/postgresql dbname=postgres user=postgres passfile=$file connect_timeout=3" \
-    --no-psqlrc --quiet --tuples-only --no-align --command "$2"
+  SQL_SECONDS=$1 sql "host=/run/postgresql dbname=postgres user=postgres passfile=$file connect_timeout=3" <<<"$2"
 }
 is_primary() { [[ $(own 5 'SELECT pg_is_in_recovery()') == f ]]; }
 

@@ -12,17 +12,26 @@ readonly USED="SELECT DISTINCT 'library ' || library FROM (
     CASE name WHEN 'local_preload_libraries' THEN 'plugins/' ELSE '' END || trim(unnest(string_to_array(setting, ',')), ' \"')
     FROM pg_settings WHERE name LIKE '%\\_preload\\_libraries' AND setting <> ''
 ) AS used (library) WHERE library <> ''"
-# Leaves out databases whose names have other characters: libpq would need them quoted.
-readonly DATABASES="SELECT 'database ' || datname FROM pg_database WHERE datallowconn AND datname ~ '^[[:alnum:]_-]+\$'"
+# A name may have any character, also a line break. So each byte is printed as \xNN.
+readonly DATABASES="SELECT 'database ' || regexp_replace(encode(convert_to(datname, 'UTF8'), 'hex'), '..', '\\\\x\\&', 'g')
+  FROM pg_database WHERE datallowconn"
 
-# Prints the libraries that the image lacks. Prints nothing when no member leads, or when the image does not say where its libraries are.
+# Sets `used` to the libraries that the databases use, one a line, and `unread` to the databases that did not answer.
+find_libraries() { # PRIMARY
+  local databases bytes database answer
+  used='' unread=''
+  databases=$(sql_at "$1" postgres <<<"$DATABASES") || { unread=postgres; return; }
+  while IFS= read -r bytes; do
+    printf -v database %b "$bytes"
+    if answer=$(sql_at "$1" "$database" <<<"$USED"); then used+=$answer$'\n'; else unread+="${unread:+, }${database@Q}"; fi
+  done < <(sed -n 's/^database //p' <<<"$databases")
+}
+
+# Prints those of `used` that the image lacks. In an image that does not say where its libraries are, none is found.
 missing_libraries() {
-  local primary own=/usr/lib/postgresql/$MAJOR/lib database library file
-  [[ -d $own ]] || own=$(pg_config --pkglibdir 2>/dev/null) || return 0
-  primary=$(leader) && [[ -n $primary ]] || return 0
-  for database in $({ sql_at "$primary" postgres <<<"$DATABASES" || true; } | sed -n 's/^database //p'); do
-    sql_at "$primary" "$database" <<<"$USED" || true
-  done | sed -n 's/^library //p' | sort -u | while IFS= read -r library; do
+  local own=/usr/lib/postgresql/$MAJOR/lib library file
+  [[ -d $own ]] || own=$(pg_config --pkglibdir 2>/dev/null) || own=/nowhere
+  sed -n 's/^library //p' <<<"$used" | sort -u | while IFS= read -r library; do
     file=${library/#\$libdir/$own}
     [[ $file == /* ]] || file=$own/$file
     [[ -e $file || -e $file.so ]] || echo "${library##*/}"
@@ -30,7 +39,14 @@ missing_libraries() {
 }
 
 refuse_missing_libraries() {
-  local missing
+  local primary used unread missing
+  # The check of the members has passed, so the leader was allowed to be away. The restart may be its repair.
+  primary=$(leader) || primary=''
+  [[ -n $primary ]] || { log 'no member leads, so the libraries of the image are not checked'; return; }
+  find_libraries "$primary"
+  [[ -z $unread ]] || is_allowed "${MAY_LACK:-}" unchecked ||
+    refuse "the account quorum cannot read which libraries these databases use: $unread. No member was touched. The server's reason is" \
+      "above; usually GRANT CONNECT ON DATABASE ... TO quorum helps. To go on all the same: $(allow image unchecked)."
   missing=$(missing_libraries | paste -s -d ' ')
   # shellcheck disable=SC2086 # one word a library
   [[ -z $missing ]] || is_allowed "${MAY_LACK:-}" $missing ||

@@ -55,11 +55,21 @@ password_file() { # FILE USER KEY
 # and is the other end of the same TLS connection (https://www.postgresql.org/docs/18/libpq-connect.html, channel_binding).
 verified() { echo "sslmode=verify-full sslrootcert=$AUTHORITY channel_binding=require connect_timeout=5"; }
 
-# Errors are terse: otherwise psql also prints the statement that failed, which may contain a password's verifier.
+# Start-up options, which take precedence over the settings of a database's owner. ../session-options.ts has the same, with the reasons.
+readonly SESSION_OPTIONS="-c search_path=pg_catalog,pg_temp -c role=none -c row_security=off \
+-c client_encoding=UTF8 -c standard_conforming_strings=on -c array_nulls=on -c transform_null_equals=off \
+-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c TimeZone=UTC -c extra_float_digits=1 -c bytea_output=hex -c quote_all_identifiers=off \
+-c client_min_messages=warning \
+-c statement_timeout=0 -c lock_timeout=0 -c transaction_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 \
+-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c synchronous_commit=on"
+
+# The only way in which scripts run SQL. SQL_SECONDS is its time limit. Errors are terse: otherwise psql also prints the statement that
+# failed, which may contain a password's verifier.
 sql() { # CONNECTION [OPTION...] <SQL
   local connection=$1
   shift
-  psql "$connection" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse "$@"
+  PGOPTIONS=$SESSION_OPTIONS ${SQL_SECONDS:+timeout "$SQL_SECONDS"} psql "$connection" \
+    --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse "$@"
 }
 
 # As superuser, on this member's own server.

@@ -87,7 +87,8 @@ refuse_fewer_prepared() {
   if are_in_force || ! list_has "$wanted_settings,$(annotation settings)" max_prepared_transactions; then return; fi
   primary=$(leader) && [[ -n $primary ]] || return 0
   [[ -z $wanted_settings ]] || allowed=$(json prepared_transactions <<<"$TUNED")
-  prepared=$(sql_at "$primary" postgres <<<'SELECT count(*) FROM pg_prepared_xacts') || return 0
+  prepared=$(sql_at "$primary" postgres <<<'SELECT count(*) FROM pg_prepared_xacts') ||
+    refuse "$primary does not say how many transactions are prepared. Nothing was changed; run pulumi up again when it answers."
   ((prepared <= allowed)) ||
     refuse "$prepared transactions are prepared, and with max_prepared_transactions $allowed no server that has them starts. Nothing was" \
       "changed; end them by COMMIT PREPARED or ROLLBACK PREPARED, or allow as many in quorum:settings."
@@ -108,7 +109,11 @@ give_settings() {
 readonly RELOAD_SECONDS=7
 # Time for the restart of a server, with a last checkpoint: as long as a member's grace period.
 readonly RESTART_SECONDS=300
-waits_for_restart() { ask "$1" patroni 2>/dev/null | json waits_for_restart; } # MEMBER
+says_state() { REPLY=$(ask "$1" patroni 2>/dev/null); } # MEMBER
+waits_for_restart() { # MEMBER
+  await "$1 does not say whether a setting needs a restart" says_state "$1"
+  json waits_for_restart <<<"$REPLY"
+}
 restart_server() { # MEMBER
   local ports=("$POOLED_READS") answered=true
   if leads "$1"; then ports+=("$POOLED_WRITES"); fi
@@ -135,23 +140,24 @@ put_settings_in_force() {
       await "$member does not stream from the primary" streams "$member"
     done
   done
-  await "the primary answers no SQL" find_untaken
-  [[ -z $REPLY ]] || refuse "PostgreSQL does not take these settings: $REPLY. The log of the members says why;" \
-    "correct quorum:settings, and run pulumi up again."
+  for member in $(words "$MEMBERS"); do
+    await "$member answers no SQL" find_untaken "$member"
+    [[ -z $REPLY ]] || refuse "PostgreSQL does not take these settings: $REPLY. The log of $member says why, unless ALTER SYSTEM has" \
+      "set them there. Correct quorum:settings, or run ALTER SYSTEM RESET on $member, and run pulumi up again."
+  done
   record_change settings_in_force
 }
-# Sets REPLY to the names of settings that are not in force on the primary.
-find_untaken() {
-  local primary
+# Sets REPLY to the names of settings that are not in force on a member. Those that this session sets for itself (`client`) hide the
+# server's value; the trial has accepted it.
+find_untaken() { # MEMBER
   REPLY=''
-  primary=$(leader) && [[ -n $primary ]] || return 1
   [[ -n $wanted_settings ]] || return 0
-  REPLY=$(sql_at "$primary" postgres <<SQL
-SELECT string_agg(name, ', ')
-  FROM unnest(string_to_array('${wanted_settings#*,}', ',')) AS given (name) LEFT JOIN pg_settings s USING (name)
-  WHERE CASE
-    WHEN name LIKE '%.%' THEN current_setting(name, true) IS NULL
-    ELSE coalesce(s.source, '') NOT IN ('configuration file', 'command line')
+  REPLY=$(sql_at "$1" postgres <<SQL
+SELECT string_agg(given.name, ', ')
+  FROM unnest(string_to_array('${wanted_settings#*,}', ',')) AS given (name) LEFT JOIN pg_settings s ON lower(s.name) = lower(given.name)
+  WHERE s.pending_restart OR s.sourcefile LIKE '%/postgresql.auto.conf' OR CASE
+    WHEN given.name LIKE '%.%' THEN current_setting(given.name, true) IS NULL
+    ELSE coalesce(s.source, '') NOT IN ('configuration file', 'command line', 'client')
   END
 SQL
   )

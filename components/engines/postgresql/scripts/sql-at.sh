@@ -3,5 +3,7 @@
 
 readonly PASSWORDS=/tmp/pgpass
 sql_at() { # MEMBER DATABASE <SQL
-  sql "host=$(address_of "$1") dbname=$2 user=quorum passfile=$PASSWORDS $(verified)"
+  # A database's name may have any character. Without quotes it could name another host, which would get the password.
+  local name=${2//\\/\\\\}
+  sql "host=$(address_of "$1") dbname='${name//\'/\\\'}' user=quorum passfile=$PASSWORDS $(verified)"
 }

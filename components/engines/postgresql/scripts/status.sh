@@ -22,7 +22,7 @@ SQL
 for member in ${record_members//,/ }; do
   # A member in Patroni's list may be down: Kubernetes keeps the last report of each.
   if rest GET "$(address_of "$member")" liveness &>/dev/null; then
-    said=$(failing_archive "$member") || true
+    said=$(failing_archive "$member") || said='its server answers no SQL, so the state of archive_command is unknown.'
     [[ -z $said ]] || echo "$member: $said"
   else
     echo "$member: does not answer. The list has what it said last. $(look_at "$member")"

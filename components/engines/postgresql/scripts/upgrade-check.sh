@@ -32,7 +32,6 @@ fi
 # shellcheck disable=SC2034 # cluster.sh asks them
 MEMBERS=$record_members
 password_file "$PASSWORDS" quorum admin-password
-refuse_missing_libraries
 for member in $(words "$(list_drop "$record_members" "$FIRST")"); do
   left=$((PATIENCE - SECONDS))
   why="$member neither leads nor follows the primary closely"
@@ -45,5 +44,6 @@ for member in $(words "$(list_drop "$record_members" "$FIRST")"); do
       "To go on all the same: $(allow membersAway "$member")."
   fi
 done
+refuse_missing_libraries
 note_checked
 log 'done: the members may be restarted, one by one'
