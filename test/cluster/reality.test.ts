@@ -10,8 +10,30 @@ import { mysqlGroup } from "./subjects.js";
 import { openTrial } from "./trial.js";
 
 const { engine, image, container } = mysqlGroup;
-const config = { ...mysqlGroup.config, ...WITH_KINE, engine, image };
+const settings = { default_time_zone: "+01:00" };
+const config = { ...mysqlGroup.config, ...WITH_KINE, engine, image, settings };
 const trial = openTrial({ cluster: "real", images: [engine, "kine"], container, config });
+
+test("every member of a new cluster runs with quorum:settings", async () => {
+    await trial.up();
+    const client = [
+        "bash",
+        "/quorum/scripts/client.sh",
+        "--root",
+        "--skip-column-names",
+        "--execute",
+    ];
+    for (const zone of ["a", "b", "c"]) {
+        const value = await trial.inside(
+            trial.member(zone),
+            ...client,
+            "SELECT @@global.time_zone",
+        );
+        expect(value.trim()).toBe("+01:00");
+    }
+    const status = await trial.inside(trial.member("a"), "bash", "/quorum/scripts/status.sh");
+    expect(status).toMatch(/TRANSACTIONS(\nreal-.* ONLINE .*){3}\n?$/);
+});
 
 carriesKine(trial, {
     title: "Kine on MySQL, group replication",

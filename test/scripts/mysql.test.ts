@@ -105,7 +105,7 @@ describe("accounts of machines", () => {
             answers: [],
             env: { QUORUM_SERVER_ID: "1" },
         });
-        expect(statements.trim().split("\n")).toEqual([
+        expect(statements.match(/^start: .*/gm)).toEqual([
             "start: SET sql_log_bin=0;",
             `start: ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%' WITH MAX_USER_CONNECTIONS 100000 ${EXEMPT}`,
             `start: ALTER USER IF EXISTS 'app'@'%' ${EXEMPT}`,
@@ -113,31 +113,29 @@ describe("accounts of machines", () => {
     });
 });
 
-test.concurrent.each([
-    ["accepts", "", "/quorum/configuration/settings.cnf"],
-    ["refuses", "[ERROR] Error while setting value 'STRICT' to 'sql_mode'.", "/disk/settings.cnf"],
-])(
-    "a member starts with the last valid settings: its server %s the new ones",
-    async (_, MYSQLD_SAYS, file) => {
-        const { statements } = await play({
-            script: "serve.sh",
-            replication: "group",
-            record: {},
-            answers: [],
-            files: {
-                "quorum/configuration/my.cnf":
-                    "!include /quorum/configuration/group.cnf\n!include /quorum/configuration/settings.cnf\n",
-                "quorum/configuration/settings.cnf": "[mysqld]\n",
-                "disk/settings.cnf": "[mysqld]\n",
-            },
-            env: { QUORUM_SERVER_ID: "1", MYSQLD_SAYS },
-        });
-        const [own, given, ...more] = [...statements.matchAll(/^options: !include (.*)$/gm)];
-        expect(own![1]).toBe("/quorum/configuration/group.cnf");
-        expect(given![1]!.endsWith(file)).toBe(true);
-        expect(more).toEqual([]);
-    },
-);
+test.concurrent("a member starts with the settings of its pod, and never with others", async () => {
+    const { statements } = await play({
+        script: "serve.sh",
+        replication: "group",
+        record: {},
+        answers: [],
+        files: {
+            "quorum/configuration/my.cnf":
+                "!include /quorum/configuration/group.cnf\n!include /quorum/configuration/settings.cnf\n",
+        },
+        env: {
+            QUORUM_SERVER_ID: "1",
+            QUORUM_SETTINGS: 'sql_mode = "ANSI"\n',
+            MYSQLD_SAYS: "[ERROR] anything",
+        },
+    });
+    expect(statements.match(/(?<=^options: ).*/gm)).toEqual([
+        "!include /quorum/configuration/group.cnf",
+        "[mysqld]",
+        "report_host = my-a-0.my.svc.cluster.local",
+        'sql_mode = "ANSI"',
+    ]);
+});
 
 describe("the membership job of a group", () => {
     const job = (
@@ -538,6 +536,17 @@ describe("the membership job with asynchronous replication", () => {
         expect(deleted).toEqual(["pods/my-c-0-0", claim, claim]);
     });
 
+    test.concurrent("fails, and retires nobody, if a claim cannot be deleted", async () => {
+        const { exitCode, log, patches } = await job({}, [["my-c-0", ".", AWAY]], {
+            ...{ DELETING: "200 403", DELETE_CLAIMS: "true", QUORUM_CLAIM_SECONDS: "1" },
+        });
+        expect(log).toMatch(
+            /REFUSED: claim my-c-0 could not be deleted.* kubectl --namespace my delete persistentvolumeclaim my-c-0/,
+        );
+        expect(exitCode).toBe(1);
+        expect(patches).not.toContain('"quorum.dev/retired":"my-c-0"');
+    });
+
     const EMPTY: Answers = [["my-a-0", "table_comment", "-"]];
     test.concurrent("retires no member while the primary has lost its data", async () => {
         const { exitCode, log, patches, deleted } = await job({}, EMPTY, {
@@ -597,6 +606,19 @@ describe("the membership job with asynchronous replication", () => {
             expect(exitCode).toBe(1);
             expect(log).toContain(
                 "REFUSED: leadership stays with my-b-0, which replicates from another server by the channel old.",
+            );
+            expect(statements).not.toContain("super_read_only=ON");
+        },
+    );
+
+    test.concurrent(
+        "does not move leadership if the primary does not say whether it replicates",
+        async () => {
+            const { log, statements } = await job({ primary: "my-b-0" }, [
+                ["my-b-0", "GROUP_CONCAT\\(channel_name\\)", AWAY],
+            ]);
+            expect(log).toContain(
+                "REFUSED: leadership stays with my-b-0, which does not say whether",
             );
             expect(statements).not.toContain("super_read_only=ON");
         },
@@ -795,6 +817,20 @@ test.concurrent(
         expect(log).toMatch(/my-b-0 .*\n {2}its channel old from shop.example is OFF/);
         expect(log).toMatch(/my-b-0 +SECONDARY +ONLINE +300 \+ 101 MiB/);
         expect(log).toMatch(/my-c-0 .*\n {2}Error 'Duplicate entry' on query/);
+    },
+);
+
+test.concurrent(
+    "status says when a member does not answer the question for its settings",
+    async () => {
+        const { log } = await play({
+            ...{ script: "status.sh", replication: "group", record: RECORD },
+            answers: [
+                ["my-b-0", "variables_info", "ERROR 2013 (HY000): Lost connection"],
+                ["*", "gtid_executed", "SECONDARY\\tONLINE\\t-"],
+            ],
+        });
+        expect(log).toMatch(/my-b-0 .*\n {2}does not say which settings it has/);
     },
 );
 

@@ -346,7 +346,7 @@ function plainAt(path: string, value: unknown, around: object): unknown {
 /** Databases and accounts of the engines and of Quorum, and reserved words of SQL. */
 const RESERVED: Readonly<Record<EngineName, readonly string[]>> = {
     mysql: [
-        ...["mysql", "sys", "information_schema", "performance_schema"],
+        ...["mysql", "sys", "information_schema", "performance_schema", "performance"],
         ...["quorum", "replication", "clone", "root"],
     ],
     postgresql: [

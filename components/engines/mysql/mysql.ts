@@ -127,6 +127,12 @@ const KEEPALIVE = {
     "net.ipv4.tcp_keepalive_probes": "6",
 };
 
+/** `quorum:settings` as lines of an option file. */
+const settingsOf = ({ settings = {} }: PodFacts["spec"]): string =>
+    Object.entries(settings)
+        .map(([name, value]) => `${name} = "${value}"\n`)
+        .join("");
+
 function configuration({ spec }: Pick<PodFacts, "spec">): Record<string, string> {
     const memory = memoryPlan(spec.resources.memory, isGroup(spec));
     // Every server starts as a read-only replica. Only the primary is opened for writes, by its agent or by its group.
@@ -175,15 +181,13 @@ super_read_only = ON
 skip_replica_start = OFF
 replica_net_timeout = 10
 `;
-    const given = Object.entries(spec.settings ?? {}).map(
-        ([name, value]) => `${name} = "${value}"\n`,
-    );
+    const given = settingsOf(spec);
     const files: Record<string, string> = {
         "primary.cnf": common,
         "replica.cnf": replica,
         ...(isGroup(spec) && { "group.cnf": groupConfiguration(memory) }),
         // MySQL uses the last value of a setting.
-        ...(given.length > 0 && { "settings.cnf": `[mysqld]\n${given.join("")}` }),
+        ...(given !== "" && { "settings.cnf": `[mysqld]\n${given}` }),
     };
     const includes = Object.keys(files).map((name) => `!include ${PATHS.configuration}/${name}\n`);
     return { "my.cnf": includes.join(""), ...files };
@@ -240,6 +244,7 @@ const environment = (facts: PodFacts, member?: Member): Record<string, string> =
         QUORUM_MEMBER: member.name,
         QUORUM_ADDRESS: facts.address(member),
         QUORUM_SERVER_ID: `${member.id}`,
+        ...(facts.spec.settings && { QUORUM_SETTINGS: settingsOf(facts.spec) }),
     }),
 });
 
@@ -459,6 +464,11 @@ export const mysql: Engine = {
             // https://dev.mysql.com/doc/refman/9.7/en/system-schema.html; ndbinfo: MySQL Cluster.
             names: ["mysql", "sys", "information_schema", "performance_schema", "ndbinfo"],
             reason: "is a schema of MySQL itself: an account that may write there is an administrator",
+        },
+        {
+            // The application's user gets every database whose name begins with its own and an underscore (membership.sh).
+            names: ["performance"],
+            reason: "is the beginning of performance_schema, on which the application would get all rights",
         },
         {
             names: ["root", "quorum", "replication", "clone"],

@@ -237,7 +237,7 @@ has_no_node() { # MEMBER
 }
 
 # Time limit of the request to delete a claim, in seconds.
-readonly CLAIM_SECONDS=60
+readonly CLAIM_SECONDS=${QUORUM_CLAIM_SECONDS:-60}
 # Deletes the claim of a retired member, if Pulumi does not (DELETE_CLAIMS). Otherwise a later stack would take its data over.
 delete_claim() { # MEMBER
   local claim=/api/v1/namespaces/$QUORUM_NAMESPACE/persistentvolumeclaims/$1
@@ -245,7 +245,8 @@ delete_claim() { # MEMBER
   if wait_until "$CLAIM_SECONDS" "claim $1 cannot be deleted" if_newest delete_object "$1" "$claim"; then
     log "claim $1 is deleted as soon as its pod is gone"
   else
-    log "claim $1 could not be deleted: delete it by hand"
+    refuse "claim $1 could not be deleted, and a later stack would take its data over. Delete it, and run pulumi up again:" \
+      "kubectl --namespace $QUORUM_NAMESPACE delete persistentvolumeclaim $1 --wait=false"
   fi
 }
 

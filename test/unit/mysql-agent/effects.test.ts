@@ -175,9 +175,10 @@ describe("scheduled events", () => {
             "ALTER DEFINER=`a@pp`@`%` EVENT `app`.`ti``dy` ENABLE",
             "ALTER DEFINER=`a@pp`@`%` EVENT `app`.`off` DISABLE",
         ]);
-        expect(statements[0]).toBe(
+        expect(statements.slice(1, 3)).toEqual([
+            "LOCK INSTANCE FOR BACKUP",
             "SET character_set_client=latin1, collation_connection=latin1_bin",
-        );
+        ]);
         expect(statements.at(-2)).toContain("INSERT INTO quorum.disabled_events");
     });
 

@@ -55,6 +55,44 @@ const NO_SUCH_TABLE = 1146;
 
 const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
+const nameOf = ({ schema, name }: MarkedEvent): string => `${quoted(schema)}.${quoted(name)}`;
+
+/**
+ * Whether a statement in the event's character set can name it. The driver sends UTF-8. In gbk or sjis, the last byte of such a character
+ * takes the backtick after it, and the rest of the name would be read as SQL.
+ */
+const canName = ({ schema, name, definer, charset }: MarkedEvent): boolean =>
+    charset.startsWith("utf8") || /^\p{ASCII}*$/u.test(schema + name + definer);
+
+/** Seconds to wait for a schema change that runs. Further schema changes wait meanwhile, and the next round tries again. */
+const LOCK_SECONDS = 1;
+
+/**
+ * Enables or disables the marked events. The lock keeps others from changing an event between the query and the statement. Otherwise the
+ * application could replace the body of another account's event, and the agent would make that account its definer again.
+ */
+async function unmarkEvents(sql: Sql, member: string, say: Say): Promise<void> {
+    await sql(`SET lock_wait_timeout=${LOCK_SECONDS}`);
+    await sql("LOCK INSTANCE FOR BACKUP");
+    try {
+        say(`scheduled events run on ${member} from now on`);
+        for (const event of (await sql<MarkedEvent>(MARKED_EVENTS)).filter(canName)) {
+            const { definer, charset, collation, isDisabled } = event;
+            // ALTER EVENT replaces the event's definer and character set by those of the session, so the statements name them.
+            const at = definer.lastIndexOf("@");
+            const account = `${quoted(definer.slice(0, at))}@${quoted(definer.slice(at + 1))}`;
+            await sql(`SET character_set_client=${charset}, collation_connection=${collation}`);
+            await sql(
+                `ALTER DEFINER=${account} EVENT ${nameOf(event)} ${isDisabled ? "DISABLE" : "ENABLE"}`,
+            ).catch((error: unknown) =>
+                say(`event ${nameOf(event)} stays disabled: ${messageOf(error)}`),
+            );
+        }
+    } finally {
+        await sql("UNLOCK INSTANCE");
+    }
+}
+
 /**
  * Lets scheduled events run on the primary. A server marks each replicated event as disabled, whether the event is enabled on the primary
  * or not (seen on 9.7.4; manual, "Replication of Invoked Features"). So the primary keeps a list of the events that are really disabled,
@@ -65,17 +103,12 @@ export async function tendEvents(sql: Sql, member: string, say: Say): Promise<vo
     if (own?.isReadOnly !== 0) return;
     try {
         const marked = await sql<MarkedEvent>(MARKED_EVENTS);
-        if (marked.length > 0) say(`scheduled events run on ${member} from now on`);
-        for (const { schema, name, definer, charset, collation, isDisabled } of marked) {
-            // ALTER EVENT replaces the event's definer and character set by those of the session, so the statements name them.
-            const at = definer.lastIndexOf("@");
-            const account = `${quoted(definer.slice(0, at))}@${quoted(definer.slice(at + 1))}`;
-            const event = `${quoted(schema)}.${quoted(name)}`;
-            await sql(`SET character_set_client=${charset}, collation_connection=${collation}`);
-            await sql(
-                `ALTER DEFINER=${account} EVENT ${event} ${isDisabled ? "DISABLE" : "ENABLE"}`,
-            ).catch((error: unknown) => say(`event ${event} stays disabled: ${messageOf(error)}`));
+        for (const event of marked.filter((each) => !canName(each))) {
+            say(
+                `event ${nameOf(event)} stays disabled: its name or definer is not ASCII, and its client's character set was ${event.charset}`,
+            );
         }
+        if (marked.some(canName)) await unmarkEvents(sql, member, say);
         for (const statement of LIST_DISABLED) await sql(statement);
     } catch (error) {
         if (errorNumber(error) !== NO_SUCH_TABLE) throw error;

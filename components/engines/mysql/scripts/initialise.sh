@@ -49,7 +49,7 @@ mkdir -m 0750 "$NEW"
 umask 077
 first_statements >/tmp/accounts.sql
 # lower_case_table_names is fixed at initialisation: a server does not start with another value.
-names=$(sed -n 's/^lower_case_table_names = "\(.*\)"$/--lower-case-table-names=\1/p' /quorum/configuration/settings.cnf 2>/dev/null || true)
+names=$(sed -n 's/^lower_case_table_names = "\(.*\)"$/--lower-case-table-names=\1/p' <<<"${QUORUM_SETTINGS:-}")
 mysqld --no-defaults --initialize-insecure ${names:+"$names"} --datadir="$NEW" --init-file=/tmp/accounts.sql --log-error-verbosity=1 \
   2> >(without_passwords >&2)
 rm -f /tmp/accounts.sql

@@ -243,7 +243,8 @@ open_transactions() {
 
 refuse_if_fed() { # MEMBER that leads and must hand over
   local channels
-  channels=$(value_at "$1" "SELECT GROUP_CONCAT(channel_name) $CHANNELS AND service_state <> 'OFF'") || return 0
+  channels=$(value_at "$1" "SELECT GROUP_CONCAT(channel_name) $CHANNELS AND service_state <> 'OFF'") ||
+    refuse "leadership stays with $1, which does not say whether it replicates from another server. Run pulumi up again when it answers."
   [[ ${channels:-NULL} == NULL ]] ||
     refuse "leadership stays with $1, which replicates from another server by the channel $channels." \
       "Stop the channel there (STOP REPLICA FOR CHANNEL), run pulumi up again, and start it on $PRIMARY (docs/import.md)."

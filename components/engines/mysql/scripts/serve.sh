@@ -45,21 +45,14 @@ ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%' WITH
 ALTER USER IF EXISTS '$QUORUM_DATABASE'@'%' $FOR_MACHINES;
 SQL
 
-# A job refuses quorum:settings that the server does not accept (upgrade-check.sh). But the mounted file has these settings until the
-# configuration is corrected. A member that starts in the meantime uses the settings of its last start.
-readonly SETTINGS=/quorum/configuration/settings.cnf KEPT=$DISK/settings.cnf OPTIONS=/run/mysqld/my.cnf
-choose_settings() {
-  cp "${SETTINGS%/*}/my.cnf" "$OPTIONS"
-  if [[ ! -e $SETTINGS ]]; then
-    rm -f "$KEPT"
-  elif mysqld --defaults-file="$OPTIONS" --validate-config 2>/dev/null; then
-    cp "$SETTINGS" "$KEPT"
-  else
-    echo "The server does not accept quorum:settings: it starts with those of its last start." >&2
-    touch "$KEPT"
-    sed -i "s|^!include .*/settings.cnf$|!include $KEPT|" "$OPTIONS"
-  fi
-}
+# The server gets the settings of its pod (QUORUM_SETTINGS), or does not start. The mounted settings.cnf is for the job that checks new
+# settings (upgrade-check.sh), and keeps refused ones until they are corrected. A pod is replaced only after that check.
+OPTIONS=$(options_file "${QUORUM_SETTINGS:-}")
+readonly OPTIONS
+write_options() {
+  grep -v '/settings\.cnf$' /quorum/configuration/my.cnf
+  printf '[mysqld]\nreport_host = %s\n%s' "$QUORUM_ADDRESS" "${QUORUM_SETTINGS:-}"
+} >"$OPTIONS"
 
 # Prints the size of one binary log file. Only whole files can be removed, so it is a hundredth of the disk, from 16 to 256 MiB. It depends
 # on the real size of the disk and not on the configuration, so that a growing disk restarts no member.
@@ -87,17 +80,16 @@ while true; do
   # server would refuse to start.
   rm -f "$ASKED" "$SERVER" "$PROGRESS" "$SOCKET.lock"
   touch "$STARTING"
-  # The check of the settings fails without this directory.
   mkdir -p "$TEMPORARY"
   rm -rf "${TEMPORARY:?}"/*
-  choose_settings
+  write_options
   if ! can_start; then echo "The disk is full: the server waits for room to start." >&2; fi
   until can_start; do
     sleep 2
     [[ -z $stopping ]] || exit 0
   done
   mysqld --defaults-file="$OPTIONS" --init-file="$ACCOUNTS" \
-    --server-id="$QUORUM_SERVER_ID" --report-host="$QUORUM_ADDRESS" --max-binlog-size="$(binlog_bytes)" \
+    --server-id="$QUORUM_SERVER_ID" --max-binlog-size="$(binlog_bytes)" \
     --ssl-ca="$CERTIFICATES/ca.crt" --ssl-cert="$CERTIFICATES/node.crt" --ssl-key="$CERTIFICATES/node.key" &
   child=$!
   echo "$child" >"$SERVER"

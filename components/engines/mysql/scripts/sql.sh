@@ -48,6 +48,13 @@ sql_at() { # HOST [OPTION...]
     --host="$host" --port=3306 --connect-timeout=3 --batch --skip-column-names "$@" 2> >(without_statement >&2)
 }
 
+# Prints the path of a server's option file, which has the hash of its settings. The server knows from which file each variable comes.
+options_file() { echo "/run/mysqld/my-$(sha256sum <<<"${1%$'\n'}" | cut -c -16).cnf"; } # SETTINGS
+# Prints quorum:settings as the newest update wants them, one a line.
+wanted_settings() { [[ ! -e /quorum/configuration/settings.cnf ]] || sed 1d /quorum/configuration/settings.cnf; }
+# Prints their names, as a list for IN.
+wanted_names() { echo "''$(wanted_settings | sed -E "s/ .*//; s/^default_(time_zone)$/\1/; s/.*/,'&'/" | tr -d '\n')"; }
+
 # Prints the address to which the member's name resolves: that of its pod, or in layout cluster-per-zone that of its load balancer.
 ip_of() { # MEMBER
   local ip

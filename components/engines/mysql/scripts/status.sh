@@ -48,6 +48,29 @@ channels_at() { # HOST
     IF(service_state = 'OFF', ': start it on the primary (docs/import.md)', '')) $CHANNELS"
 }
 
+# Prints where a server differs from quorum:settings. The server says from where it has each variable, and serve.sh writes report_host into
+# the file with the settings. SET GLOBAL is not seen: the server marks a variable in the same way after any session's own SET.
+settings_at() { # HOST
+  local others
+  others=$(sql_at "$1" 2>/dev/null <<<"SELECT variable_name FROM performance_schema.variables_info
+    WHERE variable_name = 'report_host' AND variable_path <> '$(options_file "$(wanted_settings)")'
+    UNION SELECT variable_name FROM performance_schema.persisted_variables WHERE variable_name IN ($(wanted_names)) ORDER BY 1") || others=-
+  case $others in
+    '') ;;
+    -) echo "  does not say which settings it has" ;;
+    *report_host*) echo "  runs without the newest quorum:settings: their update has not reached this member. Run pulumi up" ;;
+    *) echo "  has other values than quorum:settings, by SET PERSIST: ${others//$'\n'/, }. Run RESET PERSIST there, and delete its pod" ;;
+  esac
+}
+
+# Prints the scheduled events that replication has disabled, and the primary's agent has not enabled again (agent/chores.ts).
+events_at() { # HOST of the primary
+  sql_at "$1" 2>/dev/null <<<"SELECT CONCAT('  event ', event_schema, '.', event_name, ' does not run here. If that stays so, the log ',
+      'of the container agent says why, and its definer can run ALTER EVENT ... ENABLE')
+    FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED'
+      AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)"
+}
+
 record_read || { log "the cluster record cannot be read"; exit 1; }
 printf 'cluster %s, writes go to %s (%s)\n' "${record_cluster_id:-not formed}" "${record_primary:-nobody}" "${record_address:-no address}"
 printf '%-24s %-10s %-12s %-22s %s\n' MEMBER ROLE REPLICATION 'DATA + LOGS' TRANSACTIONS
@@ -62,6 +85,8 @@ for member in ${record_members//,/ }; do
   if [[ -n $answers ]]; then
     errors_at "$host"
     channels_at "$host"
+    settings_at "$host"
+    [[ $member != "$record_primary" ]] || events_at "$host"
     [[ -z $tables ]] || missing_at "$host"
   else
     echo "  $(look_at "$member")"

@@ -39,7 +39,13 @@ others_are_in() {
 refuse_bad_settings() {
   local answer name own=(--socket=/tmp/socket --pid-file=/tmp/pid)
   for name in datadir tmpdir innodb-tmpdir replica-load-tmpdir; do own+=("--$name=/tmp"); done
-  if answer=$(mysqld --defaults-file=/quorum/configuration/my.cnf "${own[@]}" --validate-config 2>&1); then return; fi
+  if answer=$(mysqld --defaults-file=/quorum/configuration/my.cnf "${own[@]}" --log-error-verbosity=2 --validate-config 2>&1); then
+    # For a value out of range the server only warns, and uses another one.
+    answer=$(sed -nE "s/.* option ('[^']*'): .*value ([^ ]*) adjusted to ([0-9.]*[0-9]).*/\1 would be \3 and not \2/p" <<<"$answer" |
+      sed -E ":name; s/^('[^'-]*)-/\1_/; t name" | sed -nE "/^($(wanted_names | tr , '|')) /p" | sort -u | paste -s -d ';')
+    [[ -z $answer ]] || refuse "MySQL would change these settings: $answer. No member was touched; correct quorum:settings."
+    return
+  fi
   answer=$(sed -nE '/Aborting/d; s/.*\[ERROR\] (\[[^]]*\] )*(.*[^.])[.]*$/\2/p' <<<"$answer" | paste -s -d ';')
   refuse "MySQL does not start with these settings: $answer. No member was touched; correct quorum:settings."
 }
@@ -50,6 +56,18 @@ refuse_unknown_zone() {
   answer=$(sql_at "$(address_of "$record_primary")" 2>&1 <<<"SET time_zone='$TIME_ZONE'") || [[ $answer != *'ERROR 1298'* ]] ||
     refuse "MySQL does not start with default_time_zone $TIME_ZONE: this cluster has no zone of that name." \
       "No member was touched; write an offset into quorum:settings, such as +02:00."
+}
+
+# A value of SET PERSIST takes precedence over the option files. The status shows that for a member that does not answer now.
+refuse_persisted_settings() {
+  local member names
+  [[ -n $(wanted_settings) ]] || return 0
+  for member in $(words "$record_members"); do
+    names=$(sql_at "$(address_of "$member")" 2>/dev/null <<<"SELECT variable_name FROM performance_schema.persisted_variables
+      WHERE variable_name IN ($(wanted_names))") || continue
+    [[ -z $names ]] || refuse "$member would ignore quorum:settings for ${names//$'\n'/, }, which SET PERSIST has set there." \
+      "No member was touched. Run RESET PERSIST with each name on $member, and pulumi up again."
+  done
 }
 
 missing='' out=''
@@ -64,6 +82,7 @@ if [[ -z $record_cluster_id ]]; then
   exit 0
 fi
 [[ -z ${TIME_ZONE:-} ]] || refuse_unknown_zone
+refuse_persisted_settings
 step 'check that all members but the first take part and are caught up'
 # shellcheck disable=SC2046 # one word a member
 wait_until "$SECONDS_FOR_MEMBERS" 'members that are away' others_are_in ||

@@ -1,0 +1,190 @@
+// A MySQL member as its own scripts start it: its settings, and the attacks of the application's user on the agent and the status. There is
+// no agent process and no replication: the tests open the server for writes, and call the agent's chore.
+import { type Connection, createConnection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { script } from "../../components/engines/engine.js";
+import { tendEvents } from "../../components/engines/mysql/agent/chores.js";
+import { SESSION, type Sql } from "../../components/engines/mysql/agent/connection.js";
+import { mysql } from "../../components/engines/mysql/mysql.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { Bench, LocalCluster } from "./pods.js";
+import { Scripts } from "./scripts.js";
+
+const SETTINGS = { default_time_zone: "+01:00", max_connections: "77" };
+const bench = new Bench();
+const clusterWith = (settings: object) =>
+    new LocalCluster(bench, mysql, { replication: "async", settings });
+const cluster = clusterWith(SETTINGS);
+const scripts = new Scripts(cluster);
+/** The scripts of a later update with other settings. Its jobs ask the same member, because the first address of a name counts. */
+const updated = (settings: object) => new Scripts(clusterWith(settings));
+const status = async (of = scripts) => (await of.run({ command: script("status.sh") })).output;
+
+let root: Connection;
+let app: Connection;
+const rowsOf = async (statement: string) => (await root.query(statement))[0];
+
+beforeAll(async () => {
+    const { init, containers } = mysql.member(scripts.facts, scripts.facts.first);
+    const run = bench.newFolder();
+    // The mounted settings are those of an update that was refused. Only this member's address is used, so that others can have the port.
+    const files = { ...mysql.configuration(updated({ sql_mode: "STRICT" }).facts) };
+    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", cluster.address);
+    const mounts = {
+        "/var/lib/mysql": cluster.disk,
+        "/run/mysqld": run,
+        "/quorum/configuration": bench.newFolder(files),
+    };
+    expect((await scripts.run(init[0]!, mounts)).output).toContain("An empty server was made");
+    await scripts.start(containers[0]!, mounts);
+    const as = (user: string) =>
+        createConnection({
+            socketPath: `${run}/mysqld.sock`,
+            user,
+            password: cluster.password(user),
+        });
+    await eventually("the server", 120, async () => Boolean((root = await as("root"))));
+    for (const statement of [
+        "SET GLOBAL read_only = OFF",
+        "CREATE DATABASE app",
+        `CREATE USER app IDENTIFIED BY '${cluster.password("app")}'`,
+        "GRANT ALL ON app.* TO app",
+        "CREATE DATABASE quorum",
+        `CREATE TABLE quorum.disabled_events (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name))
+            COLLATE utf8mb4_bin`,
+    ]) {
+        await root.query(statement);
+    }
+    app = await as("app");
+});
+afterAll(async () => {
+    for (const each of [root, app]) each.destroy();
+    await bench.close();
+});
+
+test("a new member runs with the settings of its pod, whatever the mounted file has", async () => {
+    const query = "SELECT @@global.time_zone AS zone, @@max_connections AS connections";
+    expect(await rowsOf(query)).toEqual([{ zone: "+01:00", connections: 77 }]);
+    expect(await status()).toMatch(/TRANSACTIONS\n\S+ +primary [^\n]*\n$/i);
+    expect((await scripts.upgradeCheck()).output).toMatch(/ done\n$/);
+});
+
+test("the status names a member that an update of the settings has not reached", async () => {
+    for (const settings of [{ ...SETTINGS, default_time_zone: "+02:00" }, {}]) {
+        expect(await status(updated(settings))).toContain(
+            "runs without the newest quorum:settings",
+        );
+    }
+});
+
+test("a value that the server would change is refused", async () => {
+    const settings = { max_connections: "200000", innodb_io_capacity: "5" };
+    expect((await updated(settings).upgradeCheck()).output).toContain(
+        "REFUSED: MySQL would change these settings: 'innodb_io_capacity' would be 100 and not 5;'max_connections' would be 100000 and not 200000.",
+    );
+});
+
+test("a value of SET PERSIST shows in the status, and refuses the update", async () => {
+    await root.query("SET PERSIST max_connections = 88, time_zone = '+03:00'");
+    expect(await status()).toContain(
+        "has other values than quorum:settings, by SET PERSIST: max_connections, time_zone.",
+    );
+    expect((await scripts.upgradeCheck()).output).toMatch(
+        /REFUSED: \S+ would ignore quorum:settings for max_connections, time_zone, which SET PERSIST has set there/,
+    );
+    await root.query("RESET PERSIST");
+    expect((await scripts.upgradeCheck()).exitCode).toBe(0);
+});
+
+/** Runs the agent's chore as root. `before` runs before each of its statements. Resolves to its log. */
+async function tend(before: (statement: string) => Promise<unknown> = () => Promise.resolve()) {
+    const said: string[] = [];
+    const sql = (async (statement) => (await before(statement), rowsOf(statement))) as Sql;
+    await root.query(SESSION);
+    await tendEvents(sql, "a", (text) => said.push(text));
+    await root.query("SET NAMES utf8mb4");
+    return said;
+}
+/** The rest of CREATE EVENT, for an event as a new primary has it. */
+const MARKED = "ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DISABLE ON REPLICA DO DO 1";
+const EVENTS = `SELECT event_schema AS db, event_name AS name, definer AS definer, event_definition AS body, status AS status
+    FROM information_schema.events ORDER BY 2`;
+const dropEvents = async () => {
+    for (const statement of ["DROP DATABASE app", "CREATE DATABASE app"])
+        await root.query(statement);
+};
+
+test("the application cannot put its code into the event of another account while the agent enables it", async () => {
+    // MySQL itself protects the events of accounts with SYSTEM_USER, such as root.
+    await root.query("CREATE USER reports");
+    await root.query("GRANT SELECT, EVENT ON *.* TO reports");
+    await root.query(`CREATE DEFINER = reports EVENT app.imported ${MARKED}`);
+    await app.query("SET lock_wait_timeout = 1");
+    const attack = "ALTER EVENT app.imported DO INSERT INTO app.stolen TABLE kine.kine";
+    await tend(
+        async (statement) =>
+            statement.startsWith("ALTER") && app.query(attack).catch(() => undefined),
+    );
+    expect(await rowsOf(EVENTS)).toEqual([
+        { db: "app", name: "imported", definer: "reports@%", body: "DO 1", status: "ENABLED" },
+    ]);
+    // The lock has ended.
+    await app.query("DROP EVENT app.imported");
+});
+
+test("names with tabs, line breaks and backticks stay names", async () => {
+    await dropEvents();
+    const name = "a\troot@localhost\n` DO GRANT ALL ON *.* TO app; -- é";
+    await app.query(`CREATE EVENT app.\`${name.replaceAll("`", "``")}\` ${MARKED}`);
+    expect(
+        (await status()).match(/^ {2}event app\.a\\troot.*\\n.* does not run here/gm),
+    ).toHaveLength(1);
+    await tend();
+    expect(await rowsOf(EVENTS)).toEqual([
+        { db: "app", name, definer: "app@%", body: "DO 1", status: "ENABLED" },
+    ]);
+    expect(await status()).not.toContain("event");
+});
+
+test("a name that ends a backtick in gbk is not read as SQL, and the status shows its event", async () => {
+    await dropEvents();
+    // In gbk, the UTF-8 of this name is the name of the second event, a backtick, and SQL.
+    const name = "中` RENAME TO quorum.planted #";
+    const bytes = Buffer.from("中`").toString("hex");
+    const [[decoy]] = (
+        await app.query({ sql: `SELECT CONVERT(X'${bytes}' USING gbk)`, rowsAsArray: true })
+    )[0] as [[string]];
+    await app.query(`CREATE EVENT app.\`${decoy}\` ${MARKED.replace(" ON REPLICA", "")}`);
+    await app.query(`CREATE EVENT app.\`${name.replace("`", "``")}\` ${MARKED}`);
+    // The client's character set is stored by each ALTER EVENT. These are the bytes of the first character in gbk.
+    const alter = String.raw`ALTER EVENT app.\x60\xd6\xd0\x60\x60${name.slice(2)}\x60 DISABLE ON REPLICA`;
+    const client = `printf '${alter}' | bash /quorum/scripts/client.sh --default-character-set=gbk`;
+    expect(await scripts.run({ command: ["bash", "-c", client] })).toEqual({
+        exitCode: 0,
+        output: "",
+    });
+    const said = await tend();
+    expect(
+        await rowsOf(
+            `SELECT event_name FROM information_schema.events WHERE event_schema <> 'app'`,
+        ),
+    ).toEqual([]);
+    expect(said).toEqual([
+        expect.stringContaining("stays disabled: its name or definer is not ASCII"),
+    ]);
+    expect(await status()).toMatch(/event app\..*planted # does not run here/);
+});
+
+test("the application gets no right from Kine's job, and reads neither Kine's table nor an account", async () => {
+    await root.query("CREATE TABLE app.`kine\n; GRANT ALL ON *.* TO app` (id INT PRIMARY KEY)");
+    expect((await scripts.kineJob()).output).toContain("done: database kine");
+    await status();
+    for (const table of ["kine.kine", "mysql.user", "quorum.disabled_events"]) {
+        await expect(app.query(`TABLE ${table}`)).rejects.toThrow("denied");
+    }
+    const [grants] = await app.query({ sql: "SHOW GRANTS", rowsAsArray: true });
+    expect(grants).toEqual([
+        ["GRANT USAGE ON *.* TO `app`@`%`"],
+        ["GRANT ALL PRIVILEGES ON `app`.* TO `app`@`%`"],
+    ]);
+});
