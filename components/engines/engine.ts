@@ -190,6 +190,8 @@ export interface BackupPart {
         readonly means: string;
         /** Whether the members write to the store by themselves. Then they get its keys, and a dump needs no scratch disk. */
         readonly isDirect?: true;
+        /** What preview says about the risks of a load, as sentences. */
+        readonly loadWarning?: string;
     };
 }
 

@@ -135,7 +135,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
         const text =
             `starts from ${which} in the archive ${urlOf(origin.store, origin.archive)}: writes after that dump do not come back. ` +
             `It is loaded when the cluster is formed; connect no application before the update has ended. ${renewed}`;
-        return [dumps.isDirect ? `${text} ${SHARED_KEYS}` : text];
+        return [[text, dumps.isDirect && SHARED_KEYS, dumps.loadWarning].filter(Boolean).join(" ")];
     }
     const when =
         time === undefined

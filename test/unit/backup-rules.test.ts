@@ -135,6 +135,9 @@ describe("with dumps", () => {
         expect(beginningOf(spec({ ...MONGODB, origin })).join()).toMatch(
             /^starts from the last dump that had ended by 2026-01-31T13:05:00Z .* do not come back/,
         );
+        expect(
+            beginningOf(spec({ engine: "yugabytedb", version: undefined, origin })).join(),
+        ).toContain("The dump is loaded as superuser");
     });
 
     test("after a failed load another dump may be chosen, but the key may not be removed", () => {

@@ -348,7 +348,12 @@ export const yugabytedb: Engine = {
         program: () => archiveProgram(__dirname),
         tools: () => ({ certificates: true }),
         requests: { cpu: "10m", memory: "64Mi" },
-        dumps: { means: "an export of each database by ysql_dump" },
+        dumps: {
+            means: "an export of each database by ysql_dump",
+            loadWarning:
+                "The dump is loaded as superuser, and functions in its constraints and indexes run with these rights: whoever could " +
+                "create a table in the original, or write to the archive, can become superuser here.",
+        },
     },
     kine,
 };

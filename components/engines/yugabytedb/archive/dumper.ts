@@ -25,6 +25,8 @@ async function connect({ runner, cluster }: Dump) {
     const environment = Object.entries({
         PGPASSFILE: runner.file("pgpass", `*:*:*:yugabyte:${password}\n`),
         PGCONNECT_TIMEOUT: "5",
+        // As in scripts/yugabyte.sh. This does not keep a load from running the functions of constraints (docs/engines/yugabytedb.md).
+        PGOPTIONS: "-c search_path=pg_catalog,pg_temp -c role=none",
         PGSSLMODE: "verify-full",
         PGSSLROOTCERT: `${PATHS.certificates}/ca.crt`,
         PGSSLCERT: `${PATHS.certificates}/node.crt`,

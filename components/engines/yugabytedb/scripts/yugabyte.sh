@@ -35,9 +35,12 @@ ysqlsh() { # HOST USER PASSWORD-FILE DATABASE [OPTION...]
   PGPASSFILE=$3 PGCONNECT_TIMEOUT=5 PGSSLMODE=verify-full PGSSLROOTCERT=$folder/ca.crt PGSSLCERT=${key%.key}.crt PGSSLKEY=$key \
     "$BIN/ysqlsh" -h "$1" -p "$YSQL_PORT" -U "$2" -d "$4" "${@:5}"
 }
-# Runs SQL from standard input. An error does not show the statement, which may contain a password.
+# Runs SQL from standard input. An error does not show the statement, which may contain a password. The superuser's names lead only
+# to the catalogue, whatever others have created or set in the database (../../postgresql/session-options.ts).
 ysql() { # HOST USER PASSWORD-FILE DATABASE [OPTION...] <SQL
-  ysqlsh "$@" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse
+  local options=''
+  [[ $2 != yugabyte ]] || options='-c search_path=pg_catalog,pg_temp -c role=none'
+  PGOPTIONS=$options ysqlsh "$@" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse
 }
 
 # Print ADDRESS STATE ROLE of each master, and ADDRESS STATE UUID of each tserver. Both need a leader among the masters. Output without a
