@@ -1,0 +1,125 @@
+// Each engine has one way to open a privileged session in its scripts, and one in each of its programs. This test reads the sources, and
+// fails for any other call of a database's client or driver. test/servers shows that these ways are safe.
+import { execa } from "execa";
+import { readdirSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { expect, test } from "vitest";
+import { SESSION_OPTIONS } from "../../components/engines/postgresql/session-options.js";
+
+const COMPONENTS = path.resolve(import.meta.dirname, "../../components");
+
+const CLIENTS =
+    "psql|pg_(?:dump|dumpall|restore|amcheck)|(?:vacuum|reindex|cluster|create|drop)db|" +
+    "mysql(?:dump|admin|check|import|sh)|ysqlsh|ysql_dump(?:all)?|mongo(?:sh|dump|restore)";
+const DRIVERS = "pg|pg-pool|postgres|mysql2?(?:/\\w+)?|mongodb";
+
+/** What opens a session, by the extension of a file. `mysql` is also the engine's name, so it counts only where a command stands. `mongosh --nodb` opens none. */
+const OPENS: Readonly<Record<string, RegExp>> = {
+    ".sh": new RegExp(
+        `(?<![\\w$.-])(?!mongosh .*--nodb)(?:${CLIENTS}|mysql|"\\$PROGRAM" sql|ask \\S+ sql)(?=["\\s]+(?:-|\\\\|"|<|\\$)|$)`,
+        "gm",
+    ),
+    ".ts": new RegExp(
+        [
+            // A program as a word of a command, or with options in a line of shell.
+            `(?<=["/])(?:${CLIENTS})(?=["\`])`,
+            `(?<=\\[\\s*")mysql(?=",(?!\\s*"\\w))`,
+            `(?<![\\w/]| by )(?:${CLIENTS}|mysql)(?= (?:-|"\\$))`,
+            // The client for people, with options.
+            `(?<=script\\(")client\\.sh(?=", "-)`,
+            `(?<=^import (?!type )[^;]*from "|(?:import|require)\\(")(?:${DRIVERS})(?=")`,
+        ].join("|"),
+        "gm",
+    ),
+    ".js": /new Mongo\(|\bconnect\(/g,
+    ".py": /psycopg|subprocess/g,
+};
+
+function callsIn(name: string, text: string): string[] {
+    const code = text.replace(/^\s*(#|\/\/|\/?\*).*$/gm, "");
+    return [...(code.match(OPENS[path.extname(name)] ?? /(?!)/) ?? [])];
+}
+
+/** File below components/engines -> its calls. A file that is added here needs a test with a hostile owner. */
+const ALLOWED: Readonly<Record<string, string>> = {
+    // The ways of the scripts. MySQL's function for its socket and that for other members share their options.
+    "postgresql/scripts/patroni.sh": "psql",
+    "mysql/scripts/sql.sh": "mysql mysql",
+    "yugabytedb/scripts/yugabyte.sh": "ysqlsh ysqlsh",
+    "cockroachdb/scripts/family.sh": 'ask "$1" sql ask "$1" sql',
+    "mongodb/scripts/replica-set.js": "new Mongo(",
+    // The ways of the programs.
+    "postgresql/archive/clients.ts": "psql",
+    "mysql/agent/connection.ts": "mysql2",
+    "mysql/archive/servers.ts": "mysql",
+    "yugabytedb/archive/dumper.ts": "ysqlsh ysql_dump ysql_dumpall",
+    "cockroachdb/archive/dumper.ts": "client.sh",
+    "mongodb/archive/dumper.ts": "mongorestore mongosh mongodump",
+    // It sets its own search_path, and runs index expressions as the table's owner.
+    "postgresql/archive/recover.ts": "pg_amcheck",
+    // The first migrations.
+    "postgresql/archive/migration.ts": "pg_dump psql psql",
+    "mysql/archive/migration.ts": "mysql mysqldump mysql",
+    // No privileged session in a database: PgBouncer's console, a login as Kine's user, and the driver's function that quotes values.
+    "postgresql/scripts/pooler.sh": "psql",
+    "mysql/kine/database.sh": "mysql",
+    "mysql/agent/perform.ts": "mysql2",
+    // Clients for people.
+    "postgresql/scripts/client.sh": "psql",
+    "mysql/scripts/client.sh": "mysql mysql",
+    "yugabytedb/scripts/client.sh": "ysqlsh",
+    "cockroachdb/scripts/client.sh": '"$PROGRAM" sql',
+    "mongodb/scripts/client.js": "connect(",
+};
+
+/** A migration may run the vendor's programs for dumps from any file of its folder. Its sessions come from one file. */
+const MIGRATION = /^(postgresql|mysql)\/archive\/migration\//;
+const DUMPS = ["pg_dump", "pg_restore", "mysqldump"];
+
+const found = readdirSync(COMPONENTS, { recursive: true, encoding: "utf8" })
+    .filter((file) => path.extname(file) in OPENS)
+    .map((file) => {
+        const name = file.replace(/^engines\//, "");
+        const calls = callsIn(file, readFileSync(path.join(COMPONENTS, file), "utf8"));
+        return [
+            name,
+            calls.filter((call) => !MIGRATION.test(name) || !DUMPS.includes(call)).join(" "),
+        ] as const;
+    })
+    .filter(([, calls]) => calls !== "");
+
+test("no file opens a session in another way than its engine's", () => {
+    expect(Object.fromEntries(found.filter(([name]) => !MIGRATION.test(name)))).toEqual(ALLOWED);
+});
+
+test.each(["postgresql", "mysql"])(
+    "the migration of %s opens its sessions in one file",
+    (engine) => {
+        const files = found.filter(([name]) => MIGRATION.exec(name)?.[1] === engine);
+        expect(files.length, files.join("\n")).toBeLessThanOrEqual(1);
+    },
+);
+
+test.each([
+    ["a.sh", 'timeout 5 psql "$connection" --command "$1"'],
+    ["a.sh", 'answer=$(mysql --host="$1")'],
+    ["a.sh", "echo 'SELECT 1' | /usr/bin/psql"],
+    ["a.sh", '"$BIN/ysqlsh" -h "$1"'],
+    ["a.ts", 'runner.run(["psql", connection])'],
+    ["a.ts", 'runner.run([\n    "mysql",\n    `--host=${host}`])'],
+    ["a.ts", 'const LOAD = `pg_dump "$1" | sed s/a/b/`'],
+    ["a.ts", 'import {\n    Client,\n} from "pg";'],
+    ["a.ts", 'await import("mysql2/promise")'],
+])("the search finds a call in %s: %s", (name, text) => {
+    expect(callsIn(name, text)).toHaveLength(1);
+});
+
+test("PostgreSQL's scripts and programs begin their sessions with the same options", async () => {
+    const script = readFileSync(
+        path.join(COMPONENTS, "engines/postgresql/scripts/patroni.sh"),
+        "utf8",
+    );
+    const [assignment] = /SESSION_OPTIONS="[^"]*"/.exec(script)!;
+    const { stdout } = await execa("bash", ["-c", `${assignment}; printf %s "$SESSION_OPTIONS"`]);
+    expect(stdout).toBe(SESSION_OPTIONS);
+});
