@@ -77,6 +77,13 @@ test("the status names a member that an update of the settings has not reached",
     }
 });
 
+test("the status names a member that has not loaded a renewed certificate", async () => {
+    // Each cluster of the bench gets a new certificate.
+    expect(await status(updated(SETTINGS))).toMatch(
+        /MiB .*\n {2}has not loaded the newest certificate, and its own ends at \w+ .*\n$/,
+    );
+});
+
 test("a value that the server would change is refused", async () => {
     const settings = { max_connections: "200000", innodb_io_capacity: "5" };
     expect((await updated(settings).upgradeCheck()).output).toContain(

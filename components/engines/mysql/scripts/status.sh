@@ -71,6 +71,16 @@ events_at() { # HOST of the primary
       AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)"
 }
 
+# Prints when a server has not loaded the newest certificate. Its agent does that, and only logs a failure.
+certificate_at() { # HOST
+  local newest
+  newest=$("$TOOLS/openssl" x509 -noout -enddate -in "$CERTIFICATES/node.crt" 2>/dev/null) || return
+  sql_at "$1" 2>/dev/null <<<"SELECT CONCAT('  has not loaded the newest certificate, and its own ends at ', value,
+      '. If that stays so for minutes, the log of the container agent says why')
+    FROM performance_schema.tls_channel_status
+    WHERE channel = 'mysql_main' AND property = 'Ssl_server_not_after' AND value <> '${newest#*=}'"
+}
+
 record_read || { log "the cluster record cannot be read"; exit 1; }
 printf 'cluster %s, writes go to %s (%s)\n' "${record_cluster_id:-not formed}" "${record_primary:-nobody}" "${record_address:-no address}"
 printf '%-24s %-10s %-12s %-22s %s\n' MEMBER ROLE REPLICATION 'DATA + LOGS' TRANSACTIONS
@@ -86,6 +96,7 @@ for member in ${record_members//,/ }; do
     errors_at "$host"
     channels_at "$host"
     settings_at "$host"
+    certificate_at "$host"
     [[ $member != "$record_primary" ]] || events_at "$host"
     [[ -z $tables ]] || missing_at "$host"
   else
