@@ -35,8 +35,11 @@ const OPENS: Readonly<Record<string, RegExp>> = {
     ".py": /psycopg|subprocess/g,
 };
 
+/** A migration creates Quorum's accounts on an empty server, which has nobody's code yet. */
+const FIRST_STATEMENTS = 'first_statements | mysql "$1"';
+
 function callsIn(name: string, text: string): string[] {
-    const code = text.replace(/^\s*(#|\/\/|\/?\*).*$/gm, "");
+    const code = text.replace(/^\s*(#|\/\/|\/?\*).*$/gm, "").replace(FIRST_STATEMENTS, "");
     return [...(code.match(OPENS[path.extname(name)] ?? /(?!)/) ?? [])];
 }
 
@@ -57,9 +60,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "mongodb/archive/dumper.ts": "mongorestore mongosh mongodump",
     // It sets its own search_path, and runs index expressions as the table's owner.
     "postgresql/archive/recover.ts": "pg_amcheck",
-    // The first migrations.
-    "postgresql/archive/migration.ts": "pg_dump psql psql",
-    "mysql/archive/migration.ts": "mysql mysqldump mysql",
+    // The first migration.
+    "mysql/archive/migration.ts": "mysqldump mysql",
     // No privileged session in a database: PgBouncer's console, a login as Kine's user, and the driver's function that quotes values.
     "postgresql/scripts/pooler.sh": "psql",
     "mysql/kine/database.sh": "mysql",
