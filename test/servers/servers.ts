@@ -43,13 +43,18 @@ const DIALECTS = {
         serve: (address: string) =>
             `exec mysqld --no-defaults --datadir=${DISK}/data --bind-address=${address} --socket=${SOCKETS}/mysql.sock --mysqlx=OFF \\
                 --secure-file-priv=NULL --gtid-mode=ON --enforce-gtid-consistency=ON --log-bin=binlog --relay-log=relay \\
-                --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 \\
+                --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 --skip-name-resolve \\
                 --ssl-ca=${TLS}/ca.crt --ssl-cert=${TLS}/node.crt --ssl-key=${TLS}/node.key "$@"`,
         client: (database = "mysql") => [
             ...["mysql", "--no-defaults", "-uroot", "-S", `${SOCKETS}/mysql.sock`, "-NB"],
             ...["--default-character-set=utf8mb4", database],
         ],
-        oldOptions: ["--server-id=4711"],
+        // The build of conda-forge has another default than Oracle's.
+        oldOptions: [
+            "--server-id=4711",
+            "--character-set-server=utf8mb4",
+            "--collation-server=utf8mb4_0900_ai_ci",
+        ],
         oldAccounts: `CREATE USER root@'%' IDENTIFIED BY '${OLD_PASSWORD.replaceAll(/['\\]/g, "\\$&")}';
             GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
         administrator: "root",

@@ -8,13 +8,13 @@ import { agentProgram } from "../../../components/engines/mysql/agent-program.js
 import {
     boundBinaryLogs,
     certificateLoader,
-    tendEvents,
 } from "../../../components/engines/mysql/agent/chores.js";
 import { type Sql, withOther } from "../../../components/engines/mysql/agent/connection.js";
 import {
     MARK,
     parseTransactions,
 } from "../../../components/engines/mysql/agent/decide/transactions.js";
+import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
 import { markerOf, setMarker } from "../../../components/engines/mysql/agent/files.js";
 import { messageOf } from "../../../components/engines/mysql/agent/log.js";
 import { perform, type ServerStep } from "../../../components/engines/mysql/agent/perform.js";
@@ -179,6 +179,12 @@ describe("scheduled events", () => {
             "SET character_set_client=latin1, collation_connection=latin1_bin",
         );
         expect(statements.at(-2)).toContain("INSERT INTO quorum.disabled_events");
+    });
+
+    test("are left alone while the cluster follows another server", async () => {
+        const answers = { read_only: [{ isReadOnly: 0 }], SIDE_DISABLED: [event] };
+        const following = { ...answers, "quorum.origin": [{ authority: "" }] };
+        expect(await changesOf(following, (sql) => tendEvents(sql, "a", quiet))).toEqual([]);
     });
 
     test("are left alone on a read-only server", async () => {

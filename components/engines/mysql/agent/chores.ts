@@ -1,13 +1,12 @@
-// Regular work that no failover waits for: certificates, scheduled events, binary logs, and the write Service of other zones.
+// Regular work that no failover waits for: certificates, binary logs, and the write Service of other zones.
 
 import { readFileSync } from "node:fs";
-import { errorNumber, type Sql, withOther } from "./connection";
+import { type Sql, withOther } from "./connection";
 import { localTarget } from "./decide/async";
 import type { ClusterRecord } from "./decide/record";
 import type { Space } from "./decide/seen";
 import { includes, parseTransactions, type Transactions } from "./decide/transactions";
 import type { RecordClient } from "./kubernetes";
-import { messageOf } from "./log";
 import { addressOf, type Pod } from "./pod";
 import { bytesOf, logsOf, serverOf } from "./queries";
 
@@ -25,61 +24,6 @@ export function certificateLoader(pod: Pod): (sql: Sql, say: Say) => Promise<voi
         loaded = mounted;
         say(`the server of ${pod.member} shows the newest certificate`);
     };
-}
-
-/** An event that replication has disabled. */
-interface MarkedEvent {
-    readonly schema: string;
-    readonly name: string;
-    readonly definer: string;
-    readonly charset: string;
-    readonly collation: string;
-    readonly isDisabled: number;
-}
-
-const MARKED_EVENTS = `SELECT event_schema AS \`schema\`, event_name AS name, definer AS definer,
-    character_set_client AS charset, collation_connection AS collation,
-    (event_schema, event_name) IN (SELECT * FROM quorum.disabled_events) AS isDisabled
-FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED'`;
-
-/** These statements update the list of disabled events, and write nothing when nothing has changed. */
-const LIST_DISABLED = [
-    `INSERT INTO quorum.disabled_events SELECT event_schema, event_name FROM information_schema.events
-        WHERE status = 'DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)`,
-    `DELETE FROM quorum.disabled_events WHERE (event_schema, event_name) NOT IN
-        (SELECT event_schema, event_name FROM information_schema.events WHERE status <> 'ENABLED')`,
-];
-
-/** The membership job has not created the list yet. */
-const NO_SUCH_TABLE = 1146;
-
-const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
-
-/**
- * Lets scheduled events run on the primary. A server marks each replicated event as disabled, whether the event is enabled on the primary
- * or not (seen on 9.7.4; manual, "Replication of Invoked Features"). So the primary keeps a list of the events that are really disabled,
- * and the next primary enables all others. The list and these changes are replicated.
- */
-export async function tendEvents(sql: Sql, member: string, say: Say): Promise<void> {
-    const [own] = await sql<{ isReadOnly: number }>("SELECT @@global.read_only AS isReadOnly");
-    if (own?.isReadOnly !== 0) return;
-    try {
-        const marked = await sql<MarkedEvent>(MARKED_EVENTS);
-        if (marked.length > 0) say(`scheduled events run on ${member} from now on`);
-        for (const { schema, name, definer, charset, collation, isDisabled } of marked) {
-            // ALTER EVENT replaces the event's definer and character set by those of the session, so the statements name them.
-            const at = definer.lastIndexOf("@");
-            const account = `${quoted(definer.slice(0, at))}@${quoted(definer.slice(at + 1))}`;
-            const event = `${quoted(schema)}.${quoted(name)}`;
-            await sql(`SET character_set_client=${charset}, collation_connection=${collation}`);
-            await sql(
-                `ALTER DEFINER=${account} EVENT ${event} ${isDisabled ? "DISABLE" : "ENABLE"}`,
-            ).catch((error: unknown) => say(`event ${event} stays disabled: ${messageOf(error)}`));
-        }
-        for (const statement of LIST_DISABLED) await sql(statement);
-    } catch (error) {
-        if (errorNumber(error) !== NO_SUCH_TABLE) throw error;
-    }
 }
 
 /** The share of the disk that binary logs may take. MySQL has no limit for their size, and the logs of one hour can fill a disk. */

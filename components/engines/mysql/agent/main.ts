@@ -6,18 +6,14 @@
 //   node agent.js keep-data    takes that request back
 
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-    appliedByOthers,
-    boundBinaryLogs,
-    certificateLoader,
-    mirrorAddress,
-    tendEvents,
-} from "./chores";
+import { appliedByOthers, boundBinaryLogs, certificateLoader, mirrorAddress } from "./chores";
 import { HeldConnection, type Sql, withOther, withOwn } from "./connection";
 import { CHECK_SECONDS } from "./decide/health";
+import { tendEvents } from "./events";
 import { hasEnded, hasOldData, request, spaceOf, withdraw } from "./files";
 import { RecordClient } from "./kubernetes";
 import { log, messageOf, RoundLog } from "./log";
+import { layOriginAuthority } from "./origin";
 import { now, type Pod, podOf } from "./pod";
 import { answerProbes, watchdog } from "./probes";
 import { serverOf } from "./queries";
@@ -53,6 +49,7 @@ function startChores(pod: Pod, held: HeldConnection, rounds: Rounds): void {
                 say(`could not ${what}: ${messageOf(error)}`);
             const others = () => appliedByOthers(pod, record);
             await loadCertificate(sql, say).catch(failed("load the certificate"));
+            await layOriginAuthority(sql, pod).catch(failed("write the CA of the origin"));
             await boundBinaryLogs(sql, await spaceOf(pod), others, say).catch(
                 failed("limit the binary logs"),
             );

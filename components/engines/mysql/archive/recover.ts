@@ -4,6 +4,7 @@ import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import type { Opened, Replay } from "../../archive/database";
 import { waitFor } from "../../archive/wait";
 import { eventsOf, Gtids, transactionOf } from "./binlog";
+import { APPLIER } from "./migration/applier";
 import { relayName } from "./relay";
 import {
     named,
@@ -36,7 +37,17 @@ export async function open(workshop: Workshop, data: string, replay?: Replay): P
         });
         await server.sql("STOP REPLICA; RESET REPLICA ALL");
     }
+    await forgetOrigin(workshop, server);
     return opened(workshop, server);
+}
+
+/** Data from the time of a migration has a read-only database, and its events wait for a cutover that never comes (migration/state.ts). */
+async function forgetOrigin({ kind }: Workshop, { sql }: PrivateServer): Promise<void> {
+    const exists = `SELECT 1 FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'origin'`;
+    if ((await sql(exists)).length === 0) return;
+    await sql(
+        `ALTER SCHEMA ${named(kind.database)} READ ONLY = 0; DROP USER IF EXISTS ${APPLIER}; DROP TABLE quorum.origin`,
+    );
 }
 
 /** Names the files as relay logs, and cuts them before the first commit after the time. Returns the GTIDs that are left. */

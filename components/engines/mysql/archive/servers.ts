@@ -33,6 +33,11 @@ export function optionFile(
     return `--defaults-file=${runner.file(`${name}.cnf`, `[client]\n${lines.join("")}`)}`;
 }
 
+/** The client escapes tabs and line breaks, so a name with one stays one value. */
+const ESCAPES: Record<string, string> = { t: "\t", n: "\n", 0: "\0", "\\": "\\" };
+const unescaped = (value: string): string =>
+    value.replaceAll(/\\([tn0\\])/g, (_, letter: string) => ESCAPES[letter]!);
+
 export const clientOf =
     (runner: Runner, login: string, ...options: readonly string[]): Sql =>
     async (input, seconds) => {
@@ -40,7 +45,8 @@ export const clientOf =
             "mysql",
             login,
             "--batch",
-            "--raw",
+            // No line of a name or a query is a command of the client.
+            "--binary-mode",
             "--skip-column-names",
             "--connect-timeout=5",
             "--default-character-set=utf8mb4",
@@ -52,7 +58,7 @@ export const clientOf =
         return output
             .split("\n")
             .slice(0, -1)
-            .map((line) => line.split("\t"));
+            .map((line) => line.split("\t").map(unescaped));
     };
 
 /** Writes the certificate of a cluster's CA, and resolves to its path. */
@@ -105,6 +111,8 @@ export interface PrivateServer {
     readonly sql: Sql;
     /** The option by which clients log in. */
     readonly login: string;
+    /** The same login for a driver. */
+    readonly visitor: { socketPath: string; user: string; password: string };
     readonly process: Process;
 }
 
@@ -140,13 +148,14 @@ export async function startServer(
         `--init-file=${runner.file("visit.sql", visit.join("\n"))}`,
     ];
     const process = runner.start([...own, ...files, ...PRIVATE, ...options]);
-    const login = optionFile(runner, "private", { socket, user: VISITOR.split("@")[0]!, password });
+    const user = VISITOR.split("@")[0]!;
+    const login = optionFile(runner, "private", { socket, user, password });
     const sql = clientOf(runner, login);
     await waitFor({ seconds: Infinity, every: 0.5 }, () => {
         if (process.hasEnded()) throw process.failure();
         return existsSync(pid) && sql("SELECT 1", QUERY_SECONDS).catch(() => undefined);
     });
-    return { sql, login, process };
+    return { sql, login, visitor: { socketPath: socket, user, password }, process };
 }
 
 /** The fields of SHOW REPLICA STATUS for the default channel. */

@@ -1,4 +1,4 @@
-# The first statements of a new server. Sourced after sql.sh, by initialise.sh and by the origin job (archive/migration.ts).
+# The first statements of a new server. Sourced after sql.sh, by initialise.sh and by the origin job (archive/migration/copy.ts).
 # shellcheck shell=bash
 
 # Prints statements that create Quorum's accounts, outside of the binary log.

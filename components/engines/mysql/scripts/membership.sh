@@ -127,7 +127,7 @@ GRANT ALL ON \`$name\_%\`.* TO $user;
 GRANT FLUSH_TABLES, XA_RECOVER_ADMIN ON *.* TO $user;
 SQL
 }
-# The list of scheduled events that are really disabled. The primary's agent keeps it up to date (agent/chores.ts). It is filled here too,
+# The list of scheduled events that are really disabled. The primary's agent keeps it up to date (agent/events.ts). It is filled here too,
 # because leadership may move before that agent has seen the table.
 readonly DISABLED_EVENTS="CREATE TABLE IF NOT EXISTS quorum.disabled_events
   (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name)) COLLATE utf8mb4_bin;

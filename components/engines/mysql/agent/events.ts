@@ -1,0 +1,75 @@
+// Scheduled events run on the primary, and nowhere else.
+
+import { errorNumber, type Sql } from "./connection";
+import { messageOf } from "./log";
+import { originOf } from "./origin";
+
+/** An event that replication has disabled. */
+interface MarkedEvent {
+    readonly schema: string;
+    readonly name: string;
+    readonly definer: string;
+    readonly charset: string;
+    readonly collation: string;
+    readonly isDisabled: number;
+}
+
+const MARKED_EVENTS = `SELECT event_schema AS \`schema\`, event_name AS name, definer AS definer,
+    character_set_client AS charset, collation_connection AS collation,
+    (event_schema, event_name) IN (SELECT * FROM quorum.disabled_events) AS isDisabled
+FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED'`;
+
+/** These statements update the list of disabled events, and write nothing when nothing has changed. */
+const LIST_DISABLED = [
+    `INSERT INTO quorum.disabled_events SELECT event_schema, event_name FROM information_schema.events
+        WHERE status = 'DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)`,
+    `DELETE FROM quorum.disabled_events WHERE (event_schema, event_name) NOT IN
+        (SELECT event_schema, event_name FROM information_schema.events WHERE status <> 'ENABLED')`,
+];
+
+/** The membership job has not created the list yet. */
+const NO_SUCH_TABLE = 1146;
+
+const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+
+const nameOf = ({ schema, name }: MarkedEvent): string => `${quoted(schema)}.${quoted(name)}`;
+
+/** ALTER EVENT replaces the event's definer and character set by those of the session, so the statements name them. */
+export function eventAlterations(event: MarkedEvent): [setting: string, alteration: string] {
+    const { definer, charset, collation, isDisabled } = event;
+    const at = definer.lastIndexOf("@");
+    const account = `${quoted(definer.slice(0, at))}@${quoted(definer.slice(at + 1))}`;
+    return [
+        `SET character_set_client=${charset}, collation_connection=${collation}`,
+        `ALTER DEFINER=${account} EVENT ${nameOf(event)} ${isDisabled ? "DISABLE" : "ENABLE"}`,
+    ];
+}
+
+/**
+ * Lets scheduled events run on the primary. A server marks each replicated event as disabled, whether the event is enabled on the primary
+ * or not (seen on 9.7.4; manual, "Replication of Invoked Features"). So the primary keeps a list of the events that are really disabled,
+ * and the next primary enables all others. The list and these changes are replicated.
+ */
+export async function tendEvents(
+    sql: Sql,
+    member: string,
+    say: (text: string) => void,
+): Promise<void> {
+    const [own] = await sql<{ isReadOnly: number }>("SELECT @@global.read_only AS isReadOnly");
+    // While the cluster follows another server, the events run there.
+    if (own?.isReadOnly !== 0 || (await originOf(sql))) return;
+    try {
+        const marked = await sql<MarkedEvent>(MARKED_EVENTS);
+        if (marked.length > 0) say(`scheduled events run on ${member} from now on`);
+        for (const event of marked) {
+            const [setting, alteration] = eventAlterations(event);
+            await sql(setting);
+            await sql(alteration).catch((error: unknown) =>
+                say(`event ${nameOf(event)} stays disabled: ${messageOf(error)}`),
+            );
+        }
+        for (const statement of LIST_DISABLED) await sql(statement);
+    } catch (error) {
+        if (errorNumber(error) !== NO_SUCH_TABLE) throw error;
+    }
+}

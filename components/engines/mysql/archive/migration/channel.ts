@@ -1,0 +1,174 @@
+// The replication channel from the old server. A channel does not move with the primary, so it is set up on whichever member leads.
+
+import { log } from "../../../archive/log";
+import type { Source } from "../../../archive/migration/source";
+import { waitFor } from "../../../archive/wait";
+import { ORIGIN_AUTHORITY } from "../../agent/origin";
+import { named, quoted } from "../servers";
+import { onlyDatabase } from "./accounts";
+import { APPLIER } from "./applier";
+import { type Session, tolerating } from "./session";
+import type { Sessions } from "./sessions";
+import { hasReached } from "./snapshot";
+
+const CHANNEL = "FOR CHANNEL 'origin'";
+const NO_SUCH_CHANNEL = 3074;
+
+/**
+ * The old server has no limit for a transaction's size. While the cluster follows, it has no clients, and their memory is free for
+ * transactions that are this many times larger than the group's limit (memoryPlan in ../../mysql.ts). One of 50 MB, in small rows,
+ * raised a primary's memory by 270 MiB (measured on 9.7.4).
+ */
+const LARGER = 5;
+const TOO_LARGE = 3100;
+
+/** The limit of a group is the same as that of a packet. A server without a group has no limit. */
+async function setLimit(session: Session, factor: number): Promise<void> {
+    const name = "group_replication_transaction_size_limit";
+    if ((await session.rows(`SHOW GLOBAL VARIABLES LIKE '${name}'`)).length === 0) return;
+    await session.run(`SET GLOBAL ${name} = ${factor} * @@global.max_allowed_packet`);
+}
+
+const ifExists = (session: Session, statement: string) =>
+    session.run(`${statement} ${CHANNEL}`).catch(tolerating(NO_SUCH_CHANNEL));
+
+export const stopChannel = (session: Session) => ifExists(session, "STOP REPLICA");
+
+export async function removeChannel(session: Session): Promise<void> {
+    await stopChannel(session);
+    await ifExists(session, "RESET REPLICA ALL");
+    await setLimit(session, 1);
+}
+
+/** A member that is away cannot start its channel again, because it does not have the password. */
+export const removeChannels = (sessions: Sessions) => sessions.onMembers(removeChannel);
+
+/** The password is given at the start, so that the server does not store it. */
+async function startChannel(primary: Session, source: Source): Promise<void> {
+    const { host, port, username, password, tls, database } = source;
+    const authority = tls === "verify" || tls === "verify-ca" ? ORIGIN_AUTHORITY : "";
+    const rewrite =
+        database === primary.database ? "" : `(${named(database)}, ${named(primary.database)})`;
+    await removeChannel(primary);
+    await setLimit(primary, LARGER);
+    await primary.run(`CHANGE REPLICATION SOURCE TO SOURCE_HOST=${quoted(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1,
+        SOURCE_SSL=${Number(tls !== "off")}, SOURCE_SSL_CA='${authority}', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(tls === "verify")},
+        GET_SOURCE_PUBLIC_KEY=${Number(tls === "off")}, SOURCE_CONNECT_RETRY=2, SOURCE_RETRY_COUNT=0, SOURCE_HEARTBEAT_PERIOD=2,
+        PRIVILEGE_CHECKS_USER=${APPLIER}, REQUIRE_ROW_FORMAT=1, REQUIRE_TABLE_PRIMARY_KEY_CHECK=OFF ${CHANNEL}`);
+    await primary.run(`CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE=(${quoted(`${onlyDatabase(primary.database)}.%`)}),
+        REPLICATE_REWRITE_DB=(${rewrite}) ${CHANNEL}`);
+    await primary.run(
+        `START REPLICA USER=${quoted(username)} PASSWORD=${quoted(password)} ${CHANNEL}`,
+    );
+}
+
+interface ChannelState {
+    /** Whether both of its threads run, or try to connect. */
+    readonly isStarted: boolean;
+    readonly isConnected: boolean;
+    /** Why it cannot connect or receive; "" for no error. */
+    readonly receiverError: string;
+    /** The transaction at which the applier has stopped. */
+    readonly failure: Failure | undefined;
+}
+
+interface Failure {
+    readonly number: number;
+    readonly message: string;
+    readonly gtid: string;
+}
+
+async function stateOf(primary: Session): Promise<ChannelState> {
+    const select = async (columns: string, table: string, more = "") =>
+        (
+            await primary.rows(
+                `SELECT ${columns} FROM performance_schema.replication_${table} WHERE channel_name = 'origin' ${more}`,
+            )
+        )[0] ?? [];
+    const [receiver = "OFF", receiverError = ""] = await select(
+        "service_state, last_error_message",
+        "connection_status",
+    );
+    const [applier] = await select("service_state", "applier_status");
+    const failed = (gtid: string, table: string) =>
+        select(
+            `last_error_number, last_error_message, ${gtid}`,
+            `applier_status_by_${table}`,
+            "AND last_error_number <> 0 ORDER BY last_error_timestamp",
+        );
+    const ofWorker = applier === "OFF" ? await failed("applying_transaction", "worker") : [];
+    const [number, message, gtid] =
+        applier === "OFF" && ofWorker.length === 0 ? await failed("''", "coordinator") : ofWorker;
+    return {
+        isStarted: receiver !== "OFF" && applier === "ON",
+        isConnected: receiver === "ON",
+        receiverError,
+        failure: number ? { number: Number(number), message: message!, gtid: gtid! } : undefined,
+    };
+}
+
+/** Errors of a statement that the applier may not run. */
+const DENIED = [1044, 1045, 1142, 1227, 1370, 1410, 4006];
+/** Errors of a statement whose object is not here: a database, view, routine, trigger, XA transaction or event. */
+const UNKNOWN = [1049, 1051, 1305, 1360, 1397, 1539];
+/** The filter has left no row of an XA transaction. */
+const EMPTY_XA = 3898;
+
+/**
+ * Skips a statement that the filter lets through although it is not for this cluster: one about accounts, about a routine in another
+ * database, or with a definer that does not come along. Rows are never skipped. The comparison finds whatever is missing after that.
+ */
+async function skipIfForeign(primary: Session, { number, message, gtid }: Failure) {
+    const isForeign = [...DENIED, ...UNKNOWN].includes(number) && message.includes("' on query.");
+    if (!isForeign && number !== EMPTY_XA) return false;
+    log(`the statement ${gtid} is skipped, because it is not for this cluster (error ${number})`);
+    await primary.run(`SET gtid_next=${quoted(gtid)}`);
+    for (const statement of ["BEGIN", "COMMIT", "SET gtid_next=AUTOMATIC"])
+        await primary.run(statement);
+    await primary.run(`START REPLICA SQL_THREAD ${CHANNEL}`);
+    return true;
+}
+
+/** Whether another attempt can only fail in the same way, after much work. A restart with more memory removes the error. */
+const isFinal = ({ number }: Failure): boolean => number === TOO_LARGE;
+
+const retry = (primary: Session) => primary.run(`START REPLICA SQL_THREAD ${CHANNEL}`);
+
+/** A failure with its remedy. The server's message may end with a statement that has the application's data. */
+function explain(failure: Failure): string {
+    if (isFinal(failure)) {
+        return `transaction ${failure.gtid} is too large for the group: raise quorum:resources.memory, of which a transaction may have a 16th`;
+    }
+    const said = failure.message
+        .replace(/^.*?end_log_pos \d+; /s, "")
+        .replace(/\. Default database.*/s, "");
+    return `transaction ${failure.gtid} cannot be applied (${said}): take back what was changed on the new cluster, or destroy the stack and begin again`;
+}
+
+/** How long a channel may take to connect, or to fail again, in seconds. */
+const START_SECONDS = 3;
+
+/** Resolves when the channel runs: to true if it had stopped at a transaction. */
+export async function tendChannel(sessions: Sessions): Promise<boolean> {
+    const primary = await sessions.primary();
+    let state = await stateOf(primary);
+    const { failure } = state;
+    if (failure) {
+        if (await skipIfForeign(primary, failure)) return true;
+        if (!isFinal(failure)) {
+            await retry(primary);
+            if (await hasReached(primary, failure.gtid, START_SECONDS)) return true;
+        }
+        throw new Error(explain(failure));
+    }
+    if (state.isStarted && state.isConnected) return false;
+    // The Secret may have another password by now.
+    await removeChannels(sessions);
+    await startChannel(primary, sessions.source);
+    await waitFor({ seconds: START_SECONDS, every: 0.05 }, async () => {
+        state = await stateOf(primary);
+        return state.isConnected || state.receiverError !== "";
+    });
+    if (state.isConnected && state.receiverError === "") return false;
+    throw new Error(state.receiverError || "its channel has not connected yet");
+}

@@ -1,0 +1,46 @@
+// The end of a migration on the new cluster: the decision, and the scheduled events.
+
+import type { Both } from "../../../archive/migration/link";
+import { eventAlterations } from "../../agent/events";
+import { quoted } from "../servers";
+import { APPLIER } from "./applier";
+import { SESSION, type Session } from "./session";
+import { ORIGIN, setStage } from "./state";
+
+/** The agents' list of events that are really disabled (scripts/membership.sh). They enable all others. */
+const DISABLED = "quorum.disabled_events";
+
+/** Decides the cutover, in one transaction with all that the rest needs of the old server. */
+export async function decide({ old, new: primary }: Both<Session>): Promise<void> {
+    const database = quoted(primary.database);
+    const disabled = await old.list(`SELECT event_name FROM information_schema.events
+        WHERE event_schema = ${quoted(old.database)} AND status <> 'ENABLED'`);
+    await primary.run("BEGIN");
+    await primary.run(`DELETE FROM ${DISABLED} WHERE event_schema = ${database}`);
+    for (const name of disabled)
+        await primary.run(`INSERT INTO ${DISABLED} VALUES (${database}, ${quoted(name)})`);
+    await setStage(primary, "finishing");
+    await primary.run("COMMIT");
+}
+
+/** Gives the events the state that they have on the old server, and removes what the migration has needed. It may be repeated. */
+export async function handOver(primary: Session): Promise<void> {
+    const rows =
+        await primary.rows(`SELECT event_schema, event_name, definer, character_set_client, collation_connection,
+        (event_schema, event_name) IN (SELECT * FROM ${DISABLED})
+        FROM information_schema.events WHERE event_schema = ${quoted(primary.database)} AND status <> 'ENABLED'`);
+    for (const [schema, name, definer, charset, collation, isDisabled] of rows) {
+        const event = {
+            schema: schema!,
+            name: name!,
+            definer: definer!,
+            charset: charset!,
+            collation: collation!,
+        };
+        for (const statement of eventAlterations({ ...event, isDisabled: Number(isDisabled) }))
+            await primary.run(statement);
+        await primary.run(SESSION);
+    }
+    await primary.run(`DROP USER IF EXISTS ${APPLIER}`);
+    await primary.run(`DROP TABLE ${ORIGIN}`);
+}

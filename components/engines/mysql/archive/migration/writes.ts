@@ -1,0 +1,108 @@
+// Finds writes to a database in a server's binary log. The database's owner can open a read-only database, write, and close it again.
+
+import {
+    formatTransactions,
+    includes,
+    lacking,
+    parseTransactions,
+} from "../../agent/decide/transactions";
+import { quoted, seriesOf } from "../servers";
+import type { Session } from "./session";
+import { executedBy } from "./snapshot";
+
+/** The end of the binary log, and its filters. */
+export async function logStatus(session: Session) {
+    const isOld = seriesOf(await session.value("SELECT VERSION()")) < 802;
+    const [row = []] = await session.rows(`SHOW ${isOld ? "MASTER" : "BINARY LOG"} STATUS`);
+    const [file = "", position = "", only = "", ignored = ""] = row;
+    const namesIn = (list: string) => list.split(",").filter(Boolean);
+    return { file, position: Number(position), only: namesIn(only), ignored: namesIn(ignored) };
+}
+
+/** The transactions of a set that another one lacks. */
+export const without = (all: string, ...others: string[]): string =>
+    formatTransactions(lacking(parseTransactions(...others), parseTransactions(all)));
+
+/** A position in the log, and the transactions that need not be looked for after it. */
+interface Mark {
+    readonly file: string;
+    readonly position: number;
+    readonly executed: string;
+}
+
+/** Statements about accounts change no data, and accounts are compared. */
+const ABOUT_ACCOUNTS = /^(GRANT|REVOKE|SET DEFAULT ROLE|(CREATE|ALTER|DROP) USER) /;
+
+/** Watches one server from the closing of its database on. */
+export class Watch {
+    /** Statements that Quorum has run itself. */
+    public readonly own = new Set<string>();
+    private readonly signs = new Set<string>();
+
+    private constructor(
+        private readonly session: Session,
+        private start: Mark,
+    ) {}
+
+    /** A transaction is in the log a moment before it counts as executed. So the position is taken before the closing. */
+    public static async after(session: Session, closing: () => Promise<void>): Promise<Watch> {
+        const { file, position } = await logStatus(session);
+        await closing();
+        return new Watch(session, { file, position, executed: await executedBy(session) });
+    }
+
+    /**
+     * Resolves to all writes so far. It reads the log only if that has transactions which it has not seen.
+     *
+     * @param replicated resolves to the transactions that came by replication, and do not count.
+     */
+    public async look(replicated = () => Promise.resolve("")): Promise<string[]> {
+        const end = {
+            ...(await logStatus(this.session)),
+            executed: await executedBy(this.session),
+        };
+        const fresh = without(end.executed, this.start.executed, await replicated());
+        if (fresh !== "") await this.read(fresh);
+        this.start = end;
+        return [...this.signs];
+    }
+
+    private async read(gtids: string): Promise<void> {
+        const { session, start } = this;
+        const files = await session.list("SHOW BINARY LOGS");
+        const wanted = parseTransactions(gtids);
+        const found: string[] = [];
+        let isWanted = false;
+        for (const file of files.slice(Math.max(0, files.indexOf(start.file)))) {
+            const from = file === start.file ? `FROM ${start.position}` : "";
+            await session.each(`SHOW BINLOG EVENTS IN ${quoted(file)} ${from}`, (row) => {
+                const [type, info] = [row[2]!.toString(), row[5]?.toString() ?? ""];
+                if (type.startsWith("Gtid")) {
+                    const gtid = /'(.*)'/.exec(info)![1]!;
+                    isWanted = includes(wanted, parseTransactions(gtid));
+                    if (isWanted) found.push(gtid);
+                } else if (isWanted) this.judge(type, info);
+            });
+        }
+        const unread = without(gtids, found.join());
+        if (unread !== "") this.signs.add(`the transactions ${unread}, which its log lacks`);
+    }
+
+    private judge(type: string, info: string): void {
+        const { database } = this.session;
+        const table = /^table_id: \d+ \((.*)\)$/s.exec(info)?.[1];
+        if (type === "Table_map" && table?.startsWith(`${database}.`)) {
+            this.signs.add(`a write to table ${table.slice(database.length + 1)}`);
+        }
+        if (type !== "Query") return;
+        const statement = info
+            .replace(/^use `(?:[^`]|``)*`; /, "")
+            .replace(/ \/\* xid=\d+ \*\/$/, "");
+        const name = database.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+        const isAbout = new RegExp(`(?<![\\w$])${name}(?![\\w$])`, "i").test(info);
+        if (isAbout && !this.own.has(statement) && !ABOUT_ACCOUNTS.test(statement)) {
+            // The rest of a statement may have the application's data.
+            this.signs.add(`the statement ${statement.split(/\s+/, 3).join(" ")} ...`);
+        }
+    }
+}

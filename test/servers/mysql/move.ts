@@ -1,0 +1,156 @@
+// A migration of MySQL on the bench: an old server, the origin job, a group of one member, and the follower. The test does the agent's part.
+import { randomInt, randomUUID } from "node:crypto";
+import driver from "mysql2/promise";
+import type { ServerOrigin } from "../../../components/engines/archive/task.js";
+import type { Sql } from "../../../components/engines/mysql/agent/connection.js";
+import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
+import { layOriginAuthority } from "../../../components/engines/mysql/agent/origin.js";
+import { mysql } from "../../../components/engines/mysql/mysql.js";
+import { type Container, succeeded } from "../container.js";
+import { type Bench, LocalCluster } from "../pods.js";
+import { OLD_PASSWORD, Server } from "../servers.js";
+
+/** The limit of a packet and of a transaction, as with the default memory. */
+export const LIMIT = 12 << 20;
+
+export type Side = "old" | "new";
+
+export class Move {
+    public readonly cluster: LocalCluster;
+    public readonly origin: ServerOrigin;
+    public member!: Server;
+    public follower!: Container;
+    private readonly run: string;
+
+    public constructor(
+        bench: Bench,
+        public readonly old: Server,
+        origin: Partial<ServerOrigin> = {},
+    ) {
+        const name = `moved-${randomUUID().slice(0, 6)}`;
+        this.cluster = new LocalCluster(bench, mysql, { name, database: "shop" });
+        this.run = bench.newFolder();
+        Object.assign(this.cluster.files, { "/run/mysqld": this.run });
+        this.origin = {
+            ...{ from: "server", host: old.host, port: 3306, database: "shop", tls: "verify" },
+            ...{ secret: old.secret, cutover: false, memberIds: [1], ...origin },
+        };
+    }
+
+    public copy(changes: Partial<ServerOrigin> = {}) {
+        return this.cluster.runPod("origin", { origin: { ...this.origin, ...changes } });
+    }
+
+    /** Copies the database, and starts the member. */
+    public async start(): Promise<void> {
+        succeeded(await this.copy());
+        this.member = await Server.member(
+            this.cluster,
+            ...[
+                "--plugin-load-add=group_replication.so;mysql_clone.so",
+                `--max-allowed-packet=${LIMIT}`,
+            ],
+            ...["--log-bin-trust-function-creators=ON", "--group-replication-start-on-boot=OFF"],
+            `--group-replication-transaction-size-limit=${LIMIT}`,
+            `--group-replication-group-name=${randomUUID()}`,
+            // A group accepts only the address of an interface.
+            "--group-replication-communication-stack=XCOM",
+            `--group-replication-local-address=127.0.0.1:${randomInt(20_000, 30_000)}`,
+        );
+        await this.member
+            .run(`SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION;
+            SET group_replication_consistency='BEFORE_ON_PRIMARY_FAILOVER'; DO SLEEP(0.5);
+            CREATE TABLE quorum.disabled_events (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name))
+                COLLATE utf8mb4_bin`);
+        await this.doChores();
+    }
+
+    public async follow(): Promise<void> {
+        this.follower = await this.cluster.startPod("follow", { origin: this.origin });
+        succeeded(await this.cluster.runPod("await-follower", { origin: this.origin }));
+    }
+
+    /** What `pulumi up` does with `origin.cutover`. */
+    public cutOver() {
+        return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
+    }
+
+    public async doChores(): Promise<void> {
+        const connection = await this.connect("new");
+        const sql = (async (statement) => (await connection.query(statement))[0]) as Sql;
+        await layOriginAuthority(sql, { folders: { run: this.run } } as never);
+        await tendEvents(sql, "a", () => undefined);
+        await connection.end();
+    }
+
+    /** Default: as the administrator. */
+    public async connect(side: Side, user?: string, password?: string) {
+        const connection = await driver.createConnection({
+            ...(side === "old"
+                ? { host: this.old.address, user: "root", password: OLD_PASSWORD }
+                : {
+                      host: this.cluster.address,
+                      user: "quorum",
+                      password: this.cluster.password("admin"),
+                  }),
+            ...(user && { user, password: password! }),
+            database: side === "old" ? this.origin.database : "shop",
+            ...{ ssl: { rejectUnauthorized: false }, multipleStatements: true },
+            ...{
+                dateStrings: true,
+                supportBigNumbers: true,
+                bigNumberStrings: true,
+                jsonStrings: true,
+            },
+        });
+        return connection.on("error", () => undefined);
+    }
+
+    /** Runs statements in the database, and resolves to the rows if it is one query. */
+    public async ask(side: Side, sql: string, ...login: [user?: string, password?: string]) {
+        const connection = await this.connect(side, ...login);
+        const answer = connection.query({ sql, rowsAsArray: true });
+        return (await answer.finally(() => connection.end()))[0] as unknown[][];
+    }
+
+    /** Every row of every table, read without Quorum's code: numbers by the binary protocol, and texts as their bytes. */
+    public async contentOf(side: Side): Promise<Record<string, string[]>> {
+        const connection = await this.connect(side);
+        const rows = async (sql: string) =>
+            (await connection.execute({ sql, rowsAsArray: true }))[0] as string[][];
+        await connection.query("SET time_zone='+05:00'");
+        const content: Record<string, string[]> = {};
+        const columns =
+            await rows(`SELECT table_name, column_name, data_type FROM information_schema.columns
+            JOIN information_schema.tables USING (table_schema, table_name)
+            WHERE table_schema = DATABASE() AND table_type = 'BASE TABLE' ORDER BY ordinal_position`);
+        for (const table of new Set(columns.map(([name]) => name!))) {
+            const values = columns
+                .filter(([name]) => name === table)
+                .map(([, name, type]) => [driver.escapeId(name, true), String(type)] as const)
+                .map(([name, type]) =>
+                    /long[bt]/.test(type)
+                        ? `CRC32(${name})`
+                        : /char|text|enum|set|geom|point/.test(type)
+                          ? `HEX(${name})`
+                          : name,
+                );
+            const found = await rows(
+                `SELECT ${values.join()} FROM ${driver.escapeId(table, true)}`,
+            );
+            content[table] = found
+                .map((row) =>
+                    JSON.stringify(row, (_, value: unknown) =>
+                        Object.is(value, -0) ? "-0" : value,
+                    ),
+                )
+                .sort();
+        }
+        await connection.end();
+        return content;
+    }
+
+    public async stop(): Promise<void> {
+        await Promise.all([this.follower.kill(), this.member.container.kill()]);
+    }
+}
