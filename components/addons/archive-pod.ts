@@ -7,7 +7,14 @@ import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import { ARCHIVE_FILE, runnerScript } from "../engines/archive/bundle";
 import { partBytes } from "../engines/archive/store";
-import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../engines/archive/task";
+import {
+    FOLDERS,
+    guestRole,
+    NODE_FLAGS,
+    type Reference,
+    type Role,
+    type Task,
+} from "../engines/archive/task";
 import type { AccessRule, ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
 import { type Account, registerRole } from "../objects/account";
@@ -36,7 +43,12 @@ const PROGRAM_MEMORY = 512 * MIB;
 export const LONGEST_SECONDS = 24 * 3600;
 
 /** The command line of the program. */
-const programCommand = (role: Role) => ["node", `${FOLDERS.program}/${ARCHIVE_FILE}`, role];
+const programCommand = (role: Role, ...flags: readonly string[]) => [
+    "node",
+    ...flags,
+    `${FOLDERS.program}/${ARCHIVE_FILE}`,
+    role,
+];
 
 /** The command line by which a person asks the program in a Deployment. */
 export const askingCommand = (
@@ -192,13 +204,16 @@ function plansOf(
     { engine, facts, spec }: Cluster,
     role: Role,
 ): Record<"own" | "tools", ContainerPlan> {
-    const tools = engine.backup!.tools(facts);
+    const { dumps } = engine.backup!;
+    // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
+    const isApart = role === "verify" && !dumps?.isDirect;
+    const tools = { ...engine.backup!.tools(facts), ...(isApart && { certificates: false }) };
     const scratch = { run: FOLDERS.run };
     return {
         own: {
             name: PROGRAM,
             image: spec.agentImage,
-            command: programCommand(role),
+            command: programCommand(role, ...NODE_FLAGS),
             env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
             api: true,
             scratch,

@@ -5,7 +5,8 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { periodOf, storeOf } from "../plan/backup";
 import { runNow } from "../engines/archive/status";
-import { backupNames, urlOf } from "../engines/archive/task";
+import { backupNames, type Reference, urlOf } from "../engines/archive/task";
+import type { AccessRule } from "../engines/engine";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import {
@@ -60,7 +61,7 @@ function registerBackup(cluster: Cluster, { database, record, connection }: Serv
     const { spec } = cluster;
     const settings = spec.backup!;
     const names = backupNames(spec.name);
-    const crew = registerCrew(cluster, { database, record });
+    const { crew, verifier } = registerCrew(cluster, { database, record });
     const work = scratchOf(cluster);
     // The receiver needs no right to create a job for a base out of turn: it scales this Deployment, and nothing else.
     const extra = registerDeployment(crew, names.extraBase, 0, { role: "extra-base", work });
@@ -76,7 +77,12 @@ function registerBackup(cluster: Cluster, { database, record, connection }: Serv
     );
     const scheduled = { ...crew, cluster: crew.cluster.after([first]) };
     registerSchedule(scheduled, names.base, settings.schedule, { role: "base", work });
-    registerSchedule(scheduled, names.verification, settings.verify.schedule, {
+    const verifying = {
+        ...scheduled,
+        account: verifier.account,
+        cluster: scheduled.cluster.after(verifier.needs),
+    };
+    registerSchedule(verifying, names.verification, settings.verify.schedule, {
         role: "verify",
         work,
     });
@@ -93,7 +99,7 @@ function keeperOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } 
         : { name: names.receiver, pod: { role: "receive", work: { emptyDir: {} } } };
 }
 
-function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "connection">): Crew {
+function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "connection">) {
     const { spec } = cluster;
     const { schedule, keepDays, verify } = spec.backup!;
     const names = backupNames(spec.name);
@@ -112,7 +118,7 @@ function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "conn
     ]);
     const access = registerSecretAccess({ cluster, component: COMPONENT, account }, store.secret);
     const periods = { base: periodOf(schedule)!, verification: periodOf(verify.schedule)! };
-    return {
+    const crew: Crew = {
         cluster: cluster.after([...database, status.resource, ...account.dependencies, ...access]),
         component: COMPONENT,
         task: { backup: { store, keepDays, periods, query: verify.query } },
@@ -120,6 +126,18 @@ function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "conn
         record,
         program: registerProgram(cluster, COMPONENT),
     };
+    return { crew, verifier: registerVerifier(cluster, status.access, store.secret) };
+}
+
+/** A verification runs code of the database's owner. So it has an account of its own, which cannot read the cluster's passwords. */
+function registerVerifier(cluster: Cluster, status: AccessRule, secret: Reference | undefined) {
+    const metadata = cluster.metadata(backupNames(cluster.spec.name).verification, COMPONENT);
+    const account = registerAccount(cluster, metadata, [status]);
+    const access = registerSecretAccess(
+        { cluster, component: `${COMPONENT}-verify`, account },
+        secret,
+    );
+    return { account, needs: [...account.dependencies, ...access] };
 }
 
 function registerSchedule(crew: Crew, name: string, schedule: string, pod: ArchivePod): void {

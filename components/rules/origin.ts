@@ -139,7 +139,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
     }
     const when =
         time === undefined
-            ? "its newest reachable time"
+            ? "the end of its recovery window"
             : `${formatTime(time)}, ${formatDuration(now() - time)} ago: later writes do not come back`;
     return [
         `starts from the archive ${urlOf(origin.store, origin.archive)}, as the database was at ${when}. The archive is only read. ${renewed}`,

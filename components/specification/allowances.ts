@@ -6,7 +6,7 @@ import { nearest } from "./nearest";
 /**
  * The refusals that can be overridden, and what each entry names.
  *
- * - `backup`: an upgrade to the named version or image without a recent base, or fewer days that can be restored
+ * - `backup`: an upgrade to the named version or image without a recent base backup, or fewer days that can be restored
  * - `combination`: one update has several risky changes
  * - `diskLost`: the named members start with empty disks on other nodes
  * - `failover`: the named members are lost for good, with the writes that only they had acknowledged

@@ -6,6 +6,8 @@ import { afterAll, beforeAll, describe, expect } from "vitest";
 import { objectNames } from "../../components/plan/names.js";
 import { MONGODB_SERVER } from "../../sandbox/images/mongodb-server.js";
 import { hasMicromamba } from "../../sandbox/conda.js";
+import { manifestOf } from "../../components/engines/archive/catalogue.js";
+import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
 import { ensureSandbox, storeKeys } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP } from "./backup.js";
 import { eventually } from "./kubernetes.js";
@@ -102,7 +104,7 @@ describe("MongoDB", () => {
         expect(failures).toEqual([]);
     });
 
-    test("a verification restores a dump, and fails for a damaged one", async () => {
+    test("a verification restores a dump, and fails for a damaged one, after which a dump is taken", async () => {
         expect(await verify()).toMatch(/^Last verification .* was restored on a private server/m);
         const files = original.objects().filter((name) => name.endsWith("/data.tar.gz"));
         const contents = files.map((file) => readFileSync(file));
@@ -110,7 +112,15 @@ describe("MongoDB", () => {
             writeFileSync(file, Buffer.from(contents[at]!).fill(0, 200, 300)),
         );
         expect(await verify()).toMatch(/^ALARM: The last verification failed: /m);
+        const counted = (count: number) =>
+            eventually(
+                `${count} usable dumps`,
+                300,
+                async () => (await original.status()).receiver!.bases === count,
+            );
+        await counted(1);
         files.forEach((file, at) => writeFileSync(file, contents[at]!));
+        await counted(3);
     });
 
     test("a dump comes from a secondary that has caught up", async () => {
@@ -133,7 +143,7 @@ describe("MongoDB", () => {
         await eventually(
             "that dump",
             120,
-            async () => (await original.status()).receiver!.bases === 3,
+            async () => (await original.status()).receiver!.bases === 4,
         );
     });
 
@@ -154,12 +164,16 @@ describe("MongoDB", () => {
 
     test("a new dump deletes those that have expired, and its scratch disk goes with its pod", async () => {
         const first = path.dirname(original.objects()[0]!);
-        const manifest = JSON.parse(readFileSync(`${first}/manifest.json`, "utf8")) as object;
+        const text = readFileSync(`${first}/manifest.json`, "utf8");
+        const manifest = unsealed(manifestOf(path.basename(first)), text) as object;
         const old = ["2021-01-01", "2021-01-02"].map((day) => {
             const folder = path.join(first, "..", `${day}T000000Z`);
             cpSync(first, folder, { recursive: true });
             const time = Date.parse(day) * 1000;
-            writeFileSync(`${folder}/manifest.json`, JSON.stringify({ ...manifest, time }));
+            writeFileSync(
+                `${folder}/manifest.json`,
+                sealed(manifestOf(path.basename(folder)), { ...manifest, time }),
+            );
             return folder;
         });
         // The wrong statement of the next tests.

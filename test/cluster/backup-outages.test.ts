@@ -161,7 +161,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         );
         await database.archived(300);
         expect(await database.command("backup")).toMatch(
-            /^Reachable .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
+            /^Recovery window .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
         );
         if (isMysql) return;
         for (const member of (await database.namespace.members()).keys()) {
@@ -202,7 +202,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const job = (await database.command("verifyNow")).split(" ")[0]!;
         await database.namespace.kubectl("wait", job, "--for=condition=Failed", "--timeout=3m");
         expect(await database.command("backup")).toMatch(
-            /ALARM: The last verification failed: base \S+ (cannot be unpacked|is damaged)/,
+            /ALARM: The last verification failed: the archive is damaged: base\S+ does not match its checksum/,
         );
     });
 });

@@ -1,5 +1,6 @@
 // Backup and restore on real pods, with a real S3 server (versitygw) and Debian's builds of the databases and of rclone. The tests of an
 // engine build on one another.
+import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, SANDBOX_STORE, storeKeys } from "../../sandbox/index.js";
 import { BACKED_UP, connect, Database, NUMBERED, WITH_BACKUP, Writers } from "./backup.js";
@@ -29,13 +30,15 @@ describe.each(BACKED_UP)("$title", (subject) => {
         for (const database of open) await database.lose();
     });
 
-    test("`pulumi up` ends when the archive has a base", async () => {
+    test("`pulumi up` ends when the archive has a base backup", async () => {
         original = await create("backed");
         succeeded(await original.up(WITH_BACKUP));
         expect(original.objects().filter((name) => name.endsWith("/manifest.json"))).toHaveLength(
             1,
         );
-        expect(await original.command("backup")).toMatch(/^Reachable +20.*\nLast base +20.*iB\n/m);
+        expect(await original.command("backup")).toMatch(
+            /^Recovery window +20.*\nLast base backup +20.*iB\n/m,
+        );
         await original.ask(NUMBERED);
         oldPassword = await original.password();
     });
@@ -112,6 +115,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const result = await restored.up({ origin: { archive: original.name, time } });
         succeeded(result);
         expect(result.output).toContain(`starts from the archive s3://backups/${original.name}`);
+        expect(result.output).toContain("every write that was acknowledged until");
         const rows = await restored.rows();
         console.log(
             `${subject.title}: ${rows.length} rows are back, of ${writers.writes.length} writes`,
@@ -143,6 +147,35 @@ describe.each(BACKED_UP)("$title", (subject) => {
             /^Last verification +20.*restored to 20\S+ and checked in \d+ s$/m,
         );
     });
+
+    test("the verification's account may not read the cluster's passwords", async () => {
+        const { namespace, name } = restored;
+        const asAccount = (account: string) =>
+            namespace.kubectl(
+                "get",
+                "secret",
+                `${name}-credentials`,
+                `--as=system:serviceaccount:${name}:${name}-${account}`,
+            );
+        await asAccount("backup");
+        await expect(asAccount("backup-verify")).rejects.toThrow("Forbidden");
+    });
+
+    // It takes two minutes, so only the project `backup` runs it.
+    test.runIf(process.env["QUORUM_LONG"] === "1")(
+        "a lost piece of the log raises an alarm, and a new base backup is taken by itself",
+        async () => {
+            await restored.archived();
+            rmSync(restored.objects().at(-1)!);
+            await eventually("a base backup after the damage", 180, async () => {
+                const { damage, lastBase } = (await restored.status()).receiver!;
+                return damage !== undefined && lastBase!.time > damage.since;
+            });
+            expect(await restored.command("backup")).toMatch(
+                /^ALARM: The archive is damaged: log\S+ is missing\. A new base backup was taken/m,
+            );
+        },
+    );
 
     test("the restored cluster backs itself up, and that is restored too", async () => {
         await restored.ask("INSERT INTO numbered VALUES (-1, 'after the restore')");

@@ -61,6 +61,19 @@ test("only the program's container has the token with which the store's Secret i
     ]);
 });
 
+test("the verification's account reads no password of the cluster", () => {
+    const pod = "spec.jobTemplate.spec.template.spec";
+    expect(inputOf(added, "CronJob database-backup-verify", `${pod}.serviceAccountName`)).toBe(
+        "orders-backup-verify",
+    );
+    const namesIn = (role: string) =>
+        (inputOf(added, `Role ${role}`, "rules") as { resourceNames: string[] }[]).flatMap(
+            ({ resourceNames }) => resourceNames,
+        );
+    expect(namesIn("database-backup-verify-role")).toEqual(["orders-backup"]);
+    expect(namesIn("database-backup-verify-guest-role")).toEqual(["store"]);
+});
+
 test("Kubernetes finds nothing to expand in the user's query", () => {
     const { env } = containersOf(
         added,
@@ -103,6 +116,9 @@ test.each(["mongodb", "cockroachdb", "yugabytedb"])(
             "certificates",
             "api,rclone",
         ]);
+        // CockroachDB's verification opens no data. It asks the running cluster.
+        const verification = inputOf(result, "CronJob database-backup-verify", "spec.jobTemplate");
+        expect(JSON.stringify(verification).includes("secretName")).toBe(engine === "cockroachdb");
         expect(mounts("Deployment database-backup-watcher")).toEqual(["rclone", "api,rclone"]);
     },
 );

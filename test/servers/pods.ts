@@ -5,7 +5,12 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ARCHIVE_FILE, runnerScript } from "../../components/engines/archive/bundle.js";
-import { FOLDERS, type Role, type Task } from "../../components/engines/archive/task.js";
+import {
+    FOLDERS,
+    NODE_FLAGS,
+    type Role,
+    type Task,
+} from "../../components/engines/archive/task.js";
 import { type Engine, PATHS } from "../../components/engines/engine.js";
 import { scriptsOf } from "../../components/objects/files.js";
 import { objectNames } from "../../components/plan/names.js";
@@ -148,7 +153,7 @@ export class LocalCluster {
         const cluster = { name, namespace, clusterDomain, version, database, permanent };
         const program = await bench.start({
             image: node,
-            command: ["node", `${FOLDERS.program}/${ARCHIVE_FILE}`, role],
+            command: ["node", ...NODE_FLAGS, `${FOLDERS.program}/${ARCHIVE_FILE}`, role],
             mounts: {
                 ...shared,
                 [FOLDERS.rclone]: await this.rcloneFolder(),

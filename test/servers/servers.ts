@@ -92,6 +92,25 @@ export class Server {
         return server.start();
     }
 
+    /** Starts the member on an empty disk. `accounts` creates the accounts, and gives MySQL's root its password. */
+    public static async empty(
+        cluster: LocalCluster,
+        accounts: string,
+        ...options: readonly string[]
+    ) {
+        const { bench, host, address, disk, certificates } = cluster;
+        const engine = cluster.engine.name as EngineName;
+        const plan = {
+            ...{ engine, image: recipeFor(engine)!, host, address, env: {} },
+            mounts: { [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
+            options,
+        };
+        const server = await new Server(bench, plan).start();
+        await server.run(accounts);
+        if (engine === "mysql") Object.assign(plan.env, { MYSQL_PWD: cluster.password("root") });
+        return server;
+    }
+
     /** Starts an empty server, and creates the Secret `default/<first label of its host>` with its administrator's login and its CA. */
     public static async old(
         bench: Bench,

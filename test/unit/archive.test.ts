@@ -1,16 +1,24 @@
 // The pure parts of backups: which times an archive reaches, what expires, the alarms, and the format of pieces.
 import fc from "fast-check";
-import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+    createReadStream,
+    mkdtempSync,
+    readFileSync,
+    realpathSync,
+    rmSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, describe, expect, test } from "vitest";
+import { reportOn } from "../../components/engines/archive/audit.js";
 import {
     type Base,
     type Catalogue,
-    expired,
-    expiredDumps,
-    leftovers,
+    dataOf,
+    INDEX,
+    manifestOf,
     isAnchored,
     piecePath,
     piecesIn,
@@ -18,15 +26,23 @@ import {
     timeAt,
     wayTo,
 } from "../../components/engines/archive/catalogue.js";
+import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
 import {
     chooseDump,
     type Load,
     mustChoose,
 } from "../../components/engines/archive/dumps/origin.js";
 import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
+import { expiredPaths, keptBases } from "../../components/engines/archive/expiry.js";
 import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
 import { alarmsOf, readStatus, type Status } from "../../components/engines/archive/status.js";
-import { partBytes } from "../../components/engines/archive/store.js";
+import { decryptedBytes, partBytes } from "../../components/engines/archive/store.js";
+import {
+    describeDamage,
+    type Evidence,
+    surveyOf,
+    wayToEnd,
+} from "../../components/engines/archive/survey.js";
 import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/engines/archive/time.js";
 
 /** Pieces of a chain, numbered from 0, that reach these times. `undefined` is a missing one. */
@@ -35,14 +51,128 @@ const chainOf = (chain: number, ...times: readonly (number | undefined)[]) =>
         times.flatMap((until, number) =>
             until === undefined
                 ? []
-                : { path: piecePath({ chain, number, until }, "ab"), bytes: 1 },
+                : { path: piecePath({ chain, number, until, bytes: 1, sha256: "ab" }) },
         ),
     );
 
+const idOf = (time: number) => formatTime(time < 1000 ? time * 1e6 : time).replaceAll(":", "");
+
 const baseOf = (time: number, chain?: number, first = 1): Base => ({
-    ...{ id: `${time}`, time, bytes: 1, size: 1, sha256: "" },
+    ...{
+        id: idOf(time),
+        time,
+        since: time,
+        modified: time,
+        bytes: 1,
+        size: 1,
+        sha256: "",
+        namespace: "shop",
+    },
     ...{ engine: "mysql", version: "9.7.1", database: "app", permanent: {} },
     ...(chain !== undefined && { log: { chain, first } }),
+});
+
+/** What the store has of an undamaged archive. */
+const evidenceOf = ({ bases, pieces }: Catalogue): Evidence => ({
+    objects: [
+        ...bases.flatMap(({ id }) => [dataOf(id), manifestOf(id)]),
+        ...pieces.map((piece) => piece.path),
+    ].map((each) => ({ path: each, bytes: 1, modified: 0 })),
+    manifests: bases,
+    baseIndex: { bases },
+    logIndex: {
+        ends: pieces.filter(({ chain }, at) => pieces[at + 1]?.chain !== chain),
+        position: "",
+    },
+    damage: [],
+});
+
+/** The survey of an archive that has lost the objects whose paths match. */
+function surveyWithout(catalogue: Catalogue, lost = /^$/) {
+    const whole = evidenceOf(catalogue);
+    return surveyOf({
+        objects: whole.objects.filter((object) => !lost.test(object.path)),
+        manifests: whole.manifests.filter(({ id }) => !lost.test(manifestOf(id))),
+        baseIndex: lost.test(INDEX.bases) ? undefined : whole.baseIndex,
+        logIndex: lost.test(INDEX.log) ? undefined : whole.logIndex,
+        damage: Object.values(INDEX).flatMap((each) =>
+            lost.test(each) ? { path: each, reason: "is missing" } : [],
+        ),
+    });
+}
+
+/** What expiry deletes. */
+function expired(catalogue: Catalogue, keepDays: number, at: number): Catalogue {
+    const kept = keptBases(catalogue.bases, keepDays, at);
+    const paths = new Set(kept ? expiredPaths(evidenceOf(catalogue).objects, kept) : []);
+    return {
+        bases: catalogue.bases.filter(({ id }) => paths.has(dataOf(id))),
+        pieces: catalogue.pieces.filter((piece) => paths.has(piece.path)),
+    };
+}
+
+describe("an archive that has lost objects", () => {
+    const catalogue = {
+        bases: [baseOf(15, 1), baseOf(55, 2), baseOf(65, 2, 2)],
+        pieces: [...chainOf(1, 10, 20, 30), ...chainOf(2, 50, 60, 70, 80, 90)],
+    };
+
+    test.each<[RegExp, string, number | undefined]>([
+        [/^$/, "", 65],
+        [/2\/0+1-/, "log/2/000000001 is missing", 65],
+        [/2\/0+3-/, "log/2/000000003 is missing", undefined],
+        [/2\/0+4-/, "log/2/000000004 is missing", undefined],
+        [/log\/2/, "log/2/000000001 is missing, and so are the pieces up to number 4", undefined],
+        [/1\/0+2-/, "log/1/000000002 is missing", 65],
+        [/105Z\/data/, "base/1970-01-01T000105Z/data.tar.gz is missing", 55],
+        [/105Z/, "base/1970-01-01T000105Z/manifest.json is missing", 55],
+        [
+            /log\/2|[05]5Z/,
+            "base/1970-01-01T000055Z/manifest.json is missing; base/1970-01-01T000105Z/manifest.json is missing",
+            undefined,
+        ],
+        [/index\/log/, "index/log.json is missing", undefined],
+        [/index\/bases/, "index/bases.json is missing", undefined],
+    ])("names them, and is restored to its end or not at all: %s", (lost, damage, base) => {
+        const survey = surveyWithout(catalogue, lost);
+        const way = wayToEnd(survey);
+        expect([describeDamage(survey.damage), way?.base.time, way?.time]).toEqual([
+            damage,
+            base,
+            base && 90,
+        ]);
+    });
+
+    test("is not restored from its log if a later base backup is lost", () => {
+        const later = { bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) };
+        expect(wayToEnd(surveyWithout(later))).toMatchObject({ time: 90, pieces: [] });
+        expect(wayToEnd(surveyWithout(later, /130Z/))).toBeUndefined();
+    });
+
+    test("known damage keeps its time, and new damage gets a new one", () => {
+        const [one, other] = ["one", "other"].map((each) => ({ path: each, reason: "" }));
+        const first = reportOn([one!], undefined, 1);
+        expect(
+            [[one!], [other!], [one!, other!], []].map(
+                (damage) => reportOn(damage, first, 2)?.since,
+            ),
+        ).toEqual([1, 2, 2, undefined]);
+    });
+});
+
+test("a manifest is refused if it is edited, empty, or under another name", () => {
+    const text = sealed("a", { log: { first: 7 } });
+    expect(unsealed("a", text)).toEqual({ log: { first: 7 } });
+    expect(() => unsealed("a", text.replace("7", "8"))).toThrow("a does not match its checksum");
+    expect(() => unsealed("b", text)).toThrow("b does not match its checksum");
+    expect(() => unsealed("a", "")).toThrow("a is missing or empty");
+});
+
+test("an encrypted object's size tells that of its content", () => {
+    // The examples of https://rclone.org/crypt/, and the end of a block.
+    expect([0, 32, 49, 65_584, 65_601, 1_048_864].map(decryptedBytes)).toEqual([
+        0, 0, 1, 65_536, 65_537, 1_048_576,
+    ]);
 });
 
 describe("the times that an archive reaches", () => {
@@ -72,7 +202,7 @@ describe("the times that an archive reaches", () => {
             { from: 55, to: 70 },
         ]);
         expect(wayTo(catalogue, 52)).toBeUndefined();
-        expect(wayTo(catalogue)).toMatchObject({ base: { id: "55" }, time: 70 });
+        expect(wayToEnd(surveyWithout(catalogue))).toMatchObject({ base: { time: 55 }, time: 70 });
         expect([0, 0.25, 0.5, 1].map((share) => timeAt(rangesOf(catalogue), share))).toEqual([
             15, 20, 60, 70,
         ]);
@@ -80,8 +210,8 @@ describe("the times that an archive reaches", () => {
 
     test("include a base that no log continues", () => {
         expect(
-            wayTo({ bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) }),
-        ).toMatchObject({ base: { id: "90" }, pieces: [] });
+            wayTo({ bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) }, 90),
+        ).toMatchObject({ base: { time: 90 }, pieces: [] });
     });
 
     test("a restore takes the newest base, and one piece more than the time needs", () => {
@@ -90,13 +220,13 @@ describe("the times that an archive reaches", () => {
             pieces: chainOf(1, 10, 20, 30, 40, 50),
         };
         const { base, pieces } = wayTo(catalogue, 28)!;
-        expect([base.id, pieces.map(({ until }) => until)]).toEqual(["25", [30, 40]]);
+        expect([base.time, pieces.map(({ until }) => until)]).toEqual([25, [30, 40]]);
     });
 
     test("two pieces with one number are both replayed", () => {
         const pieces = [...chainOf(1, 10, 20, 30), ...chainOf(1, undefined, 21)];
         const catalogue = { bases: [baseOf(15, 1)], pieces: piecesIn(pieces) };
-        expect(wayTo(catalogue)!.pieces.map(({ until }) => until)).toEqual([20, 21, 30]);
+        expect(wayTo(catalogue, 30)!.pieces.map(({ until }) => until)).toEqual([20, 21, 30]);
     });
 });
 
@@ -117,7 +247,7 @@ describe("expiry", () => {
                 if (event === "base" && number > 0)
                     bases.push(baseOf(until - MINUTE, chain, number));
                 objects.push({
-                    path: piecePath({ chain, number: number++, until }, "ab"),
+                    path: piecePath({ chain, number: number++, until, bytes: 1, sha256: "ab" }),
                     bytes: 1,
                 });
             }
@@ -142,6 +272,22 @@ describe("expiry", () => {
                     Math.min(2, catalogue.bases.length),
                 );
                 expect(left.pieces.at(-1)).toBe(catalogue.pieces.at(-1));
+            }),
+        );
+    });
+
+    test("deletes no more because a listing lacks base backups", () => {
+        fc.assert(
+            fc.property(archives, fc.func(fc.boolean()), ({ catalogue, now }, isListed) => {
+                const { objects } = evidenceOf(catalogue);
+                const pathsBy = (bases: readonly Base[]) => {
+                    const kept = keptBases(bases, 2, now);
+                    return kept ? expiredPaths(objects, kept) : [];
+                };
+                // The job's own base backup is the last one that the log continues.
+                const own = catalogue.bases.findLast(({ log }) => log);
+                const short = catalogue.bases.filter((base) => base === own || isListed(base.id));
+                expect(pathsBy(catalogue.bases)).toEqual(expect.arrayContaining(pathsBy(short)));
             }),
         );
     });
@@ -173,17 +319,56 @@ describe("alarms", () => {
     const receiver = {
         ...{ archive: "a", at: now, began: now - DAY, isAnchored: true, bases: 1, bytes: 1 },
         ...{ ranges: [{ from: 0, to: now - MINUTE }], lastBase: { time: now - DAY, bytes: 1 } },
+        checked: { at: now, until: now },
     };
+    const damage = (since: number) => ({
+        since,
+        count: 1,
+        objects: [{ path: "x", reason: "is missing" }],
+    });
     const trouble = { since: now - MINUTE, reason: "it broke" };
 
     test("a sound archive has none", () => {
         expect(alarmsOf({ receiver }, circumstances)).toEqual([]);
     });
 
+    test("damage has one until a newer base backup exists and a day has passed", () => {
+        const count = (since: number, time: number) =>
+            alarmsOf(
+                {
+                    receiver: {
+                        ...receiver,
+                        damage: damage(now - since),
+                        lastBase: { time: now - time, bytes: 1 },
+                    },
+                },
+                circumstances,
+            ).length;
+        expect([
+            count(2 * HOUR, HOUR),
+            count(25 * HOUR, 26 * HOUR),
+            count(25 * HOUR, HOUR),
+        ]).toEqual([1, 1, 0]);
+    });
+
     test.each<[Status, RegExp]>([
         [
             {},
             /^The receiver has not reported yet: look at it with kubectl --namespace shop describe/,
+        ],
+        [
+            { receiver: { ...receiver, damage: damage(now) } },
+            /^The archive is damaged: x is missing\. A new base backup is taken/,
+        ],
+        [
+            {
+                receiver: {
+                    ...receiver,
+                    checked: { at: now - HOUR, until: 0 },
+                    auditFailure: "denied",
+                },
+            },
+            /^The objects in the store have not been checked for 60 min: denied\./,
         ],
         [
             { receiver: { ...receiver, at: now - HOUR } },
@@ -203,11 +388,11 @@ describe("alarms", () => {
         ],
         [
             { receiver: { ...receiver, lastBase: { time: now - 3 * DAY, bytes: 1 } } },
-            /^The newest base is 3 days old: take one with .*cronjob\/orders-backup-base$/,
+            /^The newest base backup is 3 days old: take one with .*cronjob\/orders-backup-base$/,
         ],
         [
             { receiver, base: { archive: "a", failure: trouble } },
-            /^The newest base is 24 h old \(the last one failed: it broke\)/,
+            /^The newest base backup is 24 h old \(the last one failed: it broke\)/,
         ],
         [
             { receiver, base: { archive: "a", undeleted: "locked" } },
@@ -231,7 +416,7 @@ describe("alarms", () => {
 });
 
 describe("a piece", () => {
-    const folder = mkdtempSync(path.join(tmpdir(), "quorum-piece-"));
+    const folder = realpathSync(mkdtempSync(path.join(tmpdir(), "quorum-piece-")));
     const [file, source] = [path.join(folder, "piece"), path.join(folder, "source")];
     afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -286,19 +471,17 @@ test("a base of 5 TB has fewer than 10,000 parts", () => {
     expect(5e12 / partBytes(5e12)).toBeLessThan(10_000);
 });
 
-test("the objects of expired and of abandoned bases are deleted, and those of a running job are not", () => {
-    const day = (number: number) => `2027-01-0${number}T021700Z`;
-    const [gone, kept] = [1, 2].map((number) => ({ ...baseOf(number), id: day(number) }));
-    const paths = [1, 2, 3, 8].flatMap((number) => [
-        `base/${day(number)}/data.tar.gz`,
-        `files/${day(number)}/data/1.sst`,
+test("unfinished and damaged base backups expire like the others", () => {
+    const paths = [1, 2, 3, 4].flatMap((days) => [
+        dataOf(idOf(days * DAY)),
+        `files/${idOf(days * DAY)}/data/1.sst`,
     ]);
-    const objects = [...paths, "base/notes.txt"].map((each) => ({ path: each }));
-    const found = leftovers(objects, [gone!, kept!], [gone!], parseTime("2027-01-09T02:00:00Z"));
-    expect(found.map((object) => object.path)).toEqual([
-        ...paths.slice(0, 2),
-        ...paths.slice(4, 6),
-    ]);
+    const objects = [...paths, "base/notes.txt"].map((each) => ({
+        path: each,
+        bytes: 1,
+        modified: 0,
+    }));
+    expect(expiredPaths(objects, [baseOf(3 * DAY)])).toEqual(paths.slice(0, 4));
 });
 
 describe("dumps", () => {
@@ -306,15 +489,32 @@ describe("dumps", () => {
 
     test("expire, except the last one before the kept days and the two newest", () => {
         const gone = (keepDays: number, days: number) =>
-            expiredDumps({ bases: dumps, pieces: [] }, keepDays, days * DAY).bases.length;
+            expired({ bases: dumps, pieces: [] }, keepDays, days * DAY).bases.length;
         expect([gone(14, 5.5), gone(3, 5.5), gone(1, 5.5), gone(1, 100)]).toEqual([0, 1, 3, 3]);
     });
 
     test("a time chooses the last dump that had ended by then", () => {
         const chosen = (time?: number) =>
-            chooseDump(dumps, time === undefined ? undefined : formatTime(time)).time / DAY;
+            chooseDump(
+                surveyWithout({ bases: dumps, pieces: [] }),
+                time === undefined ? undefined : formatTime(time),
+            ).time / DAY;
         expect([chosen(), chosen(3 * DAY), chosen(3 * DAY - 1)]).toEqual([5, 3, 2]);
         expect(() => chosen(HOUR)).toThrow("from 1970-01-02T00:00:00Z on");
+    });
+
+    test("an older dump never takes the place of a lost one", () => {
+        const choose = (lost: RegExp, days?: number) => () =>
+            chooseDump(
+                surveyWithout({ bases: dumps, pieces: [] }, lost),
+                days === undefined ? undefined : formatTime(days * DAY),
+            ).time / DAY;
+        expect(choose(/01-06/)).toThrow(
+            /manifest.json is missing.* set quorum:origin.time 1970-01-05T00:00:00Z/,
+        );
+        expect(choose(/01-06|index\/bases/)).toThrow("index/bases.json is missing");
+        expect(choose(/01-04.*data/, 3.5)).toThrow("data.tar.gz is missing");
+        expect([choose(/01-06/, 4)(), choose(/01-04/)()]).toEqual([4, 5]);
     });
 
     test("another dump may be chosen until a load has begun, and none for a cluster that was formed without one", () => {
@@ -347,6 +547,7 @@ describe("dumps", () => {
                 archive: "",
                 at: now,
                 began: time,
+                checked: { at: now, until: now },
                 isAnchored: true,
                 bases: 1,
                 bytes: 1,

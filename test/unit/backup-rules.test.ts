@@ -187,7 +187,7 @@ describe("an upgrade", () => {
         expect(upgraded(23 * HOUR)).toEqual([]);
         expect(upgraded(DAY + HOUR)).toEqual([
             expect.stringMatching(
-                /^refused: the newest base is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.2$/,
+                /^refused: the newest base backup is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.2$/,
             ),
         ]);
         expect(upgraded()).toEqual([expect.stringMatching(/^refused: the archive has no base/)]);

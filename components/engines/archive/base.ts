@@ -1,21 +1,16 @@
-// Takes a base, and deletes what has expired.
+// Takes a base backup, and deletes what has expired.
 
 import { rmSync } from "node:fs";
-import { type Archive, manifestOf } from "./archive";
-import {
-    type Catalogue,
-    expired,
-    formatBytes,
-    leftovers,
-    type Manifest,
-    type Piece,
-} from "./catalogue";
+import type { Archive } from "./archive";
+import { Auditor } from "./audit";
+import { formatBytes, type Manifest, type Place } from "./catalogue";
 import type { Cluster } from "./cluster";
 import type { Position } from "./database";
+import { expire } from "./expiry";
 import { log, messageOf } from "./log";
-import { ownArchive, type Pod, writeStatus } from "./pod";
-import type { DataKind, Task } from "./task";
-import { formatTime, now, secondBefore } from "./time";
+import { currentStatus, ownArchive, type Pod, writeStatus } from "./pod";
+import type { Task } from "./task";
+import { formatTime, now, secondBefore, type Time } from "./time";
 import { waitFor } from "./wait";
 
 /** How long a base waits for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
@@ -38,91 +33,92 @@ export async function findDonor({ database }: Pod, cluster: Cluster, position: P
 }
 
 export const takeBase = (pod: Pod): Promise<void> =>
-    addToArchive(pod.task, (archive) => storeBase(pod, archive), expired);
+    addToArchive(pod.task, (archive) => storeBase(pod, archive));
 
 /** The name of a base that begins now. */
 export const newId = (): string => secondBefore(now()).replaceAll(":", "");
 
-/** The part of a manifest that says which clusters can use the base. */
-export const kindOf = ({ engine, version, database, permanent }: DataKind): DataKind => ({
-    engine,
-    version,
-    database,
-    permanent,
-});
+/** The part of a manifest that says which cluster has made the backup, and which clusters can use it. */
+export function kindOf({ namespace, engine, version, database, permanent }: Task["cluster"]) {
+    return { namespace, engine, version, database, permanent };
+}
 
-/** Stores a base, deletes what has expired, and writes the result into the status. */
+/**
+ * Stores a base backup, deletes what has expired, and writes the result into the status. So failing backups delete nothing. `store` resolves
+ * to the time by the store's clock.
+ */
 export async function addToArchive(
     task: Task,
-    store: (archive: Archive) => Promise<void>,
-    expiredOf: typeof expired,
+    store: (archive: Archive) => Promise<Time>,
 ): Promise<void> {
     const archive = ownArchive(task);
-    try {
-        await store(archive);
-    } catch (error) {
-        const failure = { since: now(), reason: messageOf(error) };
-        await writeStatus(task, "base", { failure });
+    const clock = await store(archive).catch(async (error: unknown) => {
+        await writeStatus(task, "base", { failure: { since: now(), reason: messageOf(error) } });
         throw error;
+    });
+    let undeleted: string | undefined;
+    try {
+        const survey = await new Auditor(archive, await currentStatus(task)).audit();
+        await expire(archive, survey, task.backup!.keepDays, clock);
+    } catch (error) {
+        undeleted = messageOf(error);
+        log(`expired objects stay: ${undeleted}`);
     }
-    const expiredIn = (catalogue: Catalogue) => expiredOf(catalogue, task.backup!.keepDays, now());
-    const undeleted = await prune(archive, expiredIn).catch(messageOf);
-    if (undeleted !== undefined) log(`expired objects stay: ${undeleted}`);
     await writeStatus(task, "base", { undeleted });
 }
 
-async function storeBase(pod: Pod, archive: Archive): Promise<void> {
+async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
     const { cluster, database, folder, task } = pod;
     const id = newId();
     const data = `${folder}/data`;
-    const head = (await archive.pieces()).at(-1);
+    const index = await archive.logIndex();
     const current = await database.mark(cluster, cluster.writeHost);
-    const end = head && (await archive.endOf(head));
-    // The donor must have all that the log has so far. Then the next piece continues the base.
-    const isLinked = end !== undefined && database.includes(current.position, end);
-    const { replica, primary } = await findDonor(pod, cluster, isLinked ? end : current.position);
+    // The donor must have all that the log has so far. Then the next piece continues the base backup.
+    const isLinked = index !== undefined && database.includes(current.position, index.position);
+    const head = isLinked ? index.ends.at(-1) : undefined;
+    const least = isLinked ? index.position : current.position;
+    const { replica, primary } = await findDonor(pod, cluster, least);
     const donor = replica ?? primary;
     if (donor === undefined) throw new Error("no member that answers has caught up");
     log(`copy the data of ${donor.split(".")[0]!}`);
-    const position = await database.copy(cluster, donor, data);
+    const position = await copyFrom(pod, donor, data, least);
     const { time } = await database.mark(cluster, donor);
     const stored = await archive.putData(id, data);
     rmSync(data, { recursive: true });
-    const link = isLinked ? await linkTo(pod, archive, head!, position) : undefined;
-    const kind = kindOf(task.cluster);
-    await archive.putManifest(id, { ...kind, time, ...stored, ...(link && { log: link }) });
-    log(`base ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`);
-    if (!link) throw new Error("the base is stored, but the archive's log does not continue it");
+    const link = head && (await linkTo(pod, archive, head, position));
+    const clock = await archive.putManifest(id, {
+        ...{ ...kindOf(task.cluster), time, since: head?.until ?? current.time, position },
+        ...stored,
+        ...(link && { log: link }),
+    });
+    log(`base backup ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`);
+    if (link) return clock;
+    throw new Error("the base backup is stored, but the archive's log does not continue it");
 }
 
-/** Waits until the log has passed the base. That shows that both have one history, whatever failovers there were. */
+/** The copy of a quiet PostgreSQL replica may end at its last restart point, before what it has replayed. The next copy does not. */
+const COPIES = 2;
+
+/** Copies a member's data, and resolves to its position, which includes `least`. */
+async function copyFrom({ cluster, database }: Pod, donor: string, data: string, least: Position) {
+    for (let left = COPIES; left > 0; left--) {
+        const position = await database.copy(cluster, donor, data);
+        if (database.includes(position, least)) return position;
+        rmSync(data, { recursive: true });
+    }
+    throw new Error("the copy lacks writes that the member had before it");
+}
+
+/** Waits until the log has passed the base backup. That shows that both have one history, whatever failovers there were. */
 async function linkTo(
     { database }: Pod,
     archive: Archive,
-    { chain, number }: Piece,
+    { chain, number }: Place,
     position: Position,
 ): Promise<Manifest["log"]> {
     const hasPassed = await waitFor({ seconds: PATIENCE.log, every: 3 }, async () => {
-        const last = (await archive.pieces()).findLast((piece) => piece.chain === chain);
-        return last && database.includes(await archive.endOf(last), position);
+        const index = await archive.logIndex();
+        return index?.ends.at(-1)!.chain === chain && database.includes(index.position, position);
     });
     return hasPassed && { chain, first: number + 1 };
-}
-
-/** Runs only after a base has succeeded, so failing backups delete nothing. Manifests go first: no base is ever listed without its data. */
-async function prune(
-    archive: Archive,
-    expiredIn: (catalogue: Catalogue) => Catalogue,
-): Promise<undefined> {
-    const { store } = archive;
-    const catalogue = await archive.catalogue();
-    const { bases, pieces } = expiredIn(catalogue);
-    await store.delete(bases.map(({ id }) => manifestOf(id)));
-    const objects = [...(await store.list("base")), ...(await store.list("files"))];
-    const unused = leftovers(objects, catalogue.bases, bases, now());
-    await store.delete([...unused, ...pieces].map(({ path }) => path));
-    if (bases.length + pieces.length > 0) {
-        log(`expired: ${bases.length} bases and ${pieces.length} pieces of the log`);
-    }
-    return undefined;
 }

@@ -1,36 +1,59 @@
-// The catalogue of an archive: its bases and the pieces of its log, the times that they reach, and what has expired. Pure.
+// The catalogue of an archive: its base backups and the pieces of its log, and the times that they reach. Pure.
 //
-//   base/ID/data.tar.gz                    a copy of the data that opens without the log
-//   base/ID/manifest.json                  written last: a base exists if and only if its manifest does
-//   files/ID/...                           the part of a dump that the database has stored by itself
-//   log/CHAIN/NUMBER-UNTIL-RANDOM.gz       a piece of the log
+//   base/ID/data.tar.gz                       a copy of the data that opens without the log
+//   base/ID/manifest.json                     written after the data, with its size and checksum
+//   files/ID/...                              the part of a dump that the database has stored by itself
+//   log/CHAIN/NUMBER-UNTIL-BYTES-SHA256.gz    a piece of the log
+//   index/bases.json, index/log.json          the base backups, and the last piece. Without them, a deleted end would leave no trace
 //
-// An engine without a log has dumps in place of bases (dumps/main.ts).
+// An engine without a log has dumps in place of base backups (dumps/main.ts).
 //
-// A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Every object is written once.
-// After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log twice has no
-// effect.
+// A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Every object but the indexes
+// is written once. After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log
+// twice has no effect.
 
+import type { Position } from "./database";
 import type { DataKind } from "./task";
-import { DAY, formatTime, parseTime, secondAfter, secondBefore, type Time } from "./time";
+import { formatTime, secondAfter, secondBefore, type Time } from "./time";
 
-export interface Piece {
-    /** The object's path below the archive. */
-    readonly path: string;
+export const dataOf = (id: string): string => `base/${id}/data.tar.gz`;
+export const manifestOf = (id: string): string => `base/${id}/manifest.json`;
+export const filesOf = (id: string): string => `files/${id}`;
+export const INDEX = { bases: "index/bases.json", log: "index/log.json" } as const;
+
+/** A piece's place in the log. */
+export interface Place {
     /** The time at which the chain began. */
     readonly chain: Time;
     readonly number: number;
     /** With this piece, the chain has every write that was acknowledged until this time. */
     readonly until: Time;
+}
+
+export interface Piece extends Place {
+    /** The object's path below the archive. */
+    readonly path: string;
+    /** The size and the checksum with which it was written. */
     readonly bytes: number;
+    readonly sha256: string;
 }
 
 export interface Manifest extends DataKind {
+    /** The namespace of the cluster. Staging and production often have one name. */
+    readonly namespace: string;
     /** No commit in the base is later than this time. */
     readonly time: Time;
+    /** The base has every write that was acknowledged until this time. */
+    readonly since: Time;
+    /** Where its data is in the log. Left out for a dump. */
+    readonly position?: Position;
     /** The bytes in the store, and the SHA-256 of `data.tar.gz`. */
     readonly bytes: number;
     readonly sha256: string;
+    /** The part of those bytes that the database has stored by itself. */
+    readonly fileBytes?: number;
+    /** The store's time of `data.tar.gz`. While that stays the same, the audit does not read it. */
+    readonly modified: Time;
     /** The bytes of the unpacked data. */
     readonly size: number;
     /** The first piece that continues the base. Left out if the log was not being archived. */
@@ -47,31 +70,39 @@ export interface Catalogue {
     readonly pieces: readonly Piece[];
 }
 
-export const piecePath = (
-    { chain, number, until }: Pick<Piece, "chain" | "number" | "until">,
-    random: string,
-): string => `log/${chain}/${`${number}`.padStart(9, "0")}-${until}-${random}.gz`;
+export const placeName = ({ chain, number }: Omit<Place, "until">): string =>
+    `log/${chain}/${`${number}`.padStart(9, "0")}`;
+
+/** The part of a piece's path that its checksum covers. */
+export const stemOf = (place: Place): string => `${placeName(place)}-${place.until}`;
+
+export const piecePath = (piece: Omit<Piece, "path">): string =>
+    `${stemOf(piece)}-${piece.bytes}-${piece.sha256}.gz`;
+
+export const inOrder = (a: Place, b: Place): number =>
+    a.chain - b.chain || a.number - b.number || a.until - b.until;
 
 /** The pieces among these objects, sorted. */
-export function piecesIn(objects: readonly Pick<Piece, "path" | "bytes">[]): Piece[] {
+export function piecesIn(objects: readonly Pick<Piece, "path">[]): Piece[] {
     return objects
-        .flatMap((object) => {
-            const found = /^log\/(\d+)\/(\d+)-(\d+)-\w+\.gz$/.exec(object.path);
-            const [chain, number, until] = found?.slice(1).map(Number) ?? [];
-            return found ? [{ ...object, chain: chain!, number: number!, until: until! }] : [];
+        .flatMap(({ path }) => {
+            const found = /^log\/(\d+)\/(\d+)-(\d+)-([1-9]\d*)-(\w+)\.gz$/.exec(path);
+            if (!found) return [];
+            const [chain = 0, number = 0, until = 0, bytes = 0] = found.slice(1, 5).map(Number);
+            return [{ path, chain, number, until, bytes, sha256: found[5]! }];
         })
-        .sort((a, b) => a.chain - b.chain || a.number - b.number || a.until - b.until);
+        .sort(inOrder);
 }
 
 /** The pieces that continue a base, up to the first missing number. */
-function continuing({ log, time }: Base, pieces: readonly Piece[]): Piece[] {
+export function continuing({ log }: Base, pieces: readonly Piece[]): Piece[] {
     const found: Piece[] = [];
     for (const piece of pieces) {
         if (piece.chain !== log?.chain || piece.number < log.first) continue;
         if (piece.number > (found.at(-1)?.number ?? log.first - 1) + 1) break;
         found.push(piece);
     }
-    return found.some(({ until }) => until >= time) ? found : [];
+    return found;
 }
 
 /** A span of time to which a database can be restored, with both ends. */
@@ -85,7 +116,7 @@ const reachOf = (base: Base, pieces: readonly Piece[]): Range => ({
     to: continuing(base, pieces).reduce((to, { until }) => Math.max(to, until), base.time),
 });
 
-/** The reachable times, the oldest first. Between two ranges is a gap. */
+/** The recovery window, the oldest times first. Between two ranges is a gap. */
 export function rangesOf({ bases, pieces }: Catalogue): Range[] {
     const ranges: Range[] = [];
     for (const { from, to } of bases.map((base) => reachOf(base, pieces))) {
@@ -104,7 +135,10 @@ export const formatRange = ({ from, to }: Range): string =>
 /** Whether the newest piece continues a base. If it does not, the log is of no use until there is a new base. */
 export function isAnchored({ bases, pieces }: Catalogue): boolean {
     const head = pieces.at(-1);
-    return head !== undefined && bases.some((base) => continuing(base, pieces).at(-1) === head);
+    return (
+        head !== undefined &&
+        bases.some((base) => head.until >= base.time && continuing(base, pieces).at(-1) === head)
+    );
 }
 
 /** What a restore reads. */
@@ -115,9 +149,8 @@ export interface Way {
     readonly time: Time;
 }
 
-/** The shortest way to a time, or to the newest reachable one; `undefined` if there is none. */
-export function wayTo(catalogue: Catalogue, wanted?: Time): Way | undefined {
-    const time = wanted ?? rangesOf(catalogue).at(-1)?.to ?? -Infinity;
+/** The shortest way to a time; `undefined` if there is none. */
+export function wayTo(catalogue: Catalogue, time: Time): Way | undefined {
     const base = catalogue.bases.findLast((each) => {
         const { from, to } = reachOf(each, catalogue.pieces);
         return from <= time && time <= to;
@@ -125,12 +158,11 @@ export function wayTo(catalogue: Catalogue, wanted?: Time): Way | undefined {
     if (!base) return undefined;
     const pieces = continuing(base, catalogue.pieces);
     // One piece more, for commits that began before the time and were acknowledged after it.
-    const last = (pieces.find(({ until }) => until >= time)?.number ?? Infinity) + 1;
-    const needed = pieces.filter(({ number }) => wanted === undefined || number <= last);
-    return { base, pieces: needed, time };
+    const last = (pieces.find(({ until }) => until >= time)?.number ?? -Infinity) + 1;
+    return { base, pieces: pieces.filter(({ number }) => number <= last), time };
 }
 
-/** The reachable time at this share (0 to 1) of all reachable time. */
+/** The time at this share (0 to 1) of the recovery window. */
 export function timeAt(ranges: readonly Range[], share: number): Time | undefined {
     let left = share * ranges.reduce((sum, { from, to }) => sum + to - from, 0);
     for (const { from, to } of ranges) {
@@ -138,51 +170,6 @@ export function timeAt(ranges: readonly Range[], share: number): Time | undefine
         left -= to - from;
     }
     return ranges.at(-1)?.to;
-}
-
-/** The number of bases that stay, whatever their age. */
-const LEAST_BASES = 2;
-
-/** What is not needed to reach every time of the last `keepDays`. */
-export function expired({ bases, pieces }: Catalogue, keepDays: number, at: Time): Catalogue {
-    // A base that no log continues reaches one instant only, so it replaces no other.
-    const continued = bases.filter(({ log }) => log);
-    const needed = continued.findLastIndex(({ time }) => time <= at - keepDays * DAY);
-    const oldest = continued[Math.min(needed, continued.length - LEAST_BASES)];
-    const count = oldest ? bases.indexOf(oldest) : 0;
-    const kept = bases.slice(count).flatMap(({ log }) => log ?? []);
-    const newest = pieces.at(-1)?.chain;
-    const isNeeded = ({ chain, number }: Piece) => {
-        const own = kept.filter((log) => log.chain === chain);
-        // The receiver continues from the last piece. A base of the newest chain may be on its way.
-        return own.length > 0 ? own.some(({ first }) => number >= first - 1) : chain === newest;
-    };
-    return { bases: bases.slice(0, count), pieces: pieces.filter((piece) => !isNeeded(piece)) };
-}
-
-/** The dumps that are not needed to have the data of every day of the last `keepDays`. */
-export function expiredDumps({ bases }: Catalogue, keepDays: number, at: Time): Catalogue {
-    const needed = bases.findLastIndex(({ time }) => time <= at - keepDays * DAY);
-    const count = Math.max(0, Math.min(needed, bases.length - LEAST_BASES));
-    return { bases: bases.slice(0, count), pieces: [] };
-}
-
-/** The age at which data without a manifest is deleted, counted from the start of its day. A job that takes a base ends after a day. */
-const ABANDONED = 3 * DAY;
-
-/** The objects that belong to the bases that are `gone`, or to a base that was never finished. */
-export function leftovers<Stored extends { readonly path: string }>(
-    objects: readonly Stored[],
-    bases: readonly Base[],
-    gone: readonly Base[],
-    at: Time,
-): Stored[] {
-    const [known, ended] = [bases, gone].map((list) => new Set(list.map(({ id }) => id)));
-    return objects.filter(({ path }) => {
-        const [, id, day] = /^(?:base|files)\/((\d{4}-\d\d-\d\d)T\d{6}Z)\//.exec(path) ?? [];
-        if (id === undefined) return false;
-        return known!.has(id) ? ended!.has(id) : at - parseTime(day!) > ABANDONED;
-    });
 }
 
 export const bytesOf = (objects: readonly { readonly bytes: number }[]): number =>

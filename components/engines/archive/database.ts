@@ -61,7 +61,9 @@ export interface Replay {
 export interface Opened {
     /** Checks all tables with the engine's own tool, and throws if one is damaged. */
     readonly check: () => Promise<void>;
-    /** Resolves to the first value of a query in the application's database; empty without a row. */
+    /** Resolves to a sentence for each part of the data that will surprise people after a restore. */
+    readonly notes: () => Promise<string[]>;
+    /** Runs a query by the application's own login, and resolves to its first value; empty without a row. The data is of no use after it. */
     readonly query: (text: string) => Promise<string>;
     /** Makes the data that of a new cluster: it gets the cluster's passwords, and forgets the members and sources of the old one. */
     readonly renew: (passwordOf: (account: string) => string) => Promise<void>;

@@ -1,8 +1,8 @@
 // The program of the pods that back up and restore. Each engine's archive/main.ts calls it, and bundle.ts bundles that.
 //
 //   node archive.js receive       archives the log until it is stopped
-//   node archive.js base          takes a base
-//   node archive.js extra-base    takes a base, and waits until the receiver ends its pod
+//   node archive.js base          takes a base backup
+//   node archive.js extra-base    takes a base backup, and waits until the receiver ends its pod
 //   node archive.js verify        restores a random time, and checks the result
 //   node archive.js origin        fills the first member's disk of a new cluster
 //   node archive.js report        prints the status

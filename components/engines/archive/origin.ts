@@ -1,18 +1,21 @@
 // The origin job: it fills the disk of the member that forms a new cluster. The membership job and the other members go on from there.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { Archive } from "./archive";
 import { findDonor } from "./base";
-import { formatRange, rangesOf, wayTo } from "./catalogue";
+import { formatRange, rangesOf, type Way, wayTo } from "./catalogue";
+import { Damaged } from "./checksums";
 import { Cluster } from "./cluster";
 import type { Database, Opened } from "./database";
+import { readTextIfAny, writeShared } from "./files";
 import { send } from "./kubernetes";
 import { log, Refused } from "./log";
 import { type Pod, recordId } from "./pod";
 import { restore, restoredIn } from "./restore";
 import { sourceOf } from "./migration/source";
 import { Store } from "./store";
+import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
 import {
     type DataKind,
     FOLDERS,
@@ -34,7 +37,7 @@ export async function fillDisk(pod: Pod): Promise<void> {
         recordId(),
         { ...origin, cutover: undefined, tls: undefined, secret: undefined, memberIds: undefined },
     ]);
-    const isFilled = existsSync(target) && existsSync(MARK) && readFileSync(MARK, "utf8") === mark;
+    const isFilled = existsSync(target) && readTextIfAny(MARK) === mark;
     if (isFilled || (await cluster.record("cluster-id")) !== "") {
         log("the cluster has its data already");
     } else if (existsSync(target) || (await cluster.record("forming")) !== "") {
@@ -46,18 +49,22 @@ export async function fillDisk(pod: Pod): Promise<void> {
         const server = await openOrigin(pod, origin);
         await server.renew(await cluster.passwords());
         await server.stop();
-        writeFileSync(MARK, mark);
+        writeShared(MARK, mark);
         // The data appears only when all of it is on the disk. After an interruption the job begins again.
         execFileSync("sync", ["--file-system", MARK]);
         renameSync(restoredIn(pod), target);
         execFileSync("sync", ["--file-system", MARK]);
-        log(`the first member has its data, after ${formatDuration(now() - start)}`);
+        const reached = server.reached === undefined ? "" : `: ${server.reached}`;
+        log(`the first member has its data, after ${formatDuration(now() - start)}${reached}`);
     }
     rmSync(pod.folder, { recursive: true });
     if (origin.from === "cluster") await giveUpAccess(task.cluster, origin.cluster);
 }
 
-async function openOrigin(pod: Pod, origin: OriginTask): Promise<Opened> {
+/** `reached` says which writes the data has. */
+type Filled = Opened & { readonly reached?: string };
+
+async function openOrigin(pod: Pod, origin: OriginTask): Promise<Filled> {
     switch (origin.from) {
         case "archive":
             return fromArchive(pod, origin);
@@ -96,41 +103,90 @@ export function refuseOtherKind(
     if (reasons.length > 0) throw new Refused(`${what} does not fit; ${reasons.join("; ")}`);
 }
 
-async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Opened> {
-    const { archive, catalogue } = await findArchive(origin);
+/** Each object that turns out to be damaged leads to a new plan: an older base backup may reach the same time. */
+async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Filled> {
+    const { archive, survey: first } = await findArchive(origin);
+    const { url } = archive.store;
     const until = origin.time === undefined ? undefined : parseTime(origin.time);
-    const way = wayTo(catalogue, until);
-    if (!way) {
-        throw new Refused(
-            `${archive.store.url} does not reach ${origin.time!}. Choose a quorum:origin.time in ` +
-                `${rangesOf(catalogue).map(formatRange).join(" or ")}, or leave the key out for the newest`,
-        );
+    for (let survey = first; ;) {
+        const way = until === undefined ? wayToEnd(survey) : wayTo(survey, until);
+        if (!way) throw new Refused(whyNoWay(url, survey, origin.time));
+        refuseOtherKind(pod, url, way.base);
+        if (survey.damage.length > 0) {
+            log(
+                `this restore does not need the archive's damaged objects: ${describeDamage(survey.damage)}`,
+            );
+        }
+        log(`restore ${url} to ${formatTime(way.time)}`);
+        try {
+            const server = await restore(pod, archive, { ...way, until }, "quorum:storage.size");
+            return { ...(await withNotes(server)), reached: reachedBy(way) };
+        } catch (error) {
+            if (!(error instanceof Damaged)) throw error;
+            survey = surveyOf({ ...survey.evidence, damage: [...survey.evidence.damage, error] });
+        }
     }
-    refuseOtherKind(pod, archive.store.url, way.base);
-    log(`restore ${archive.store.url} to ${formatTime(way.time)}`);
-    return restore(pod, archive, { ...way, until }, "quorum:storage.size");
 }
 
-/** A name without a UID is enough if only one archive of that name has a base. */
+const reachedBy = ({ base, pieces, time }: Way): string =>
+    pieces.length > 0 || time <= base.since
+        ? `every write that was acknowledged until ${formatTime(time)}`
+        : `base backup ${base.id} without a log, with every write that was acknowledged until ${formatTime(base.since)}`;
+
+function whyNoWay(url: string, survey: Survey, time: string | undefined): string {
+    const { damage, end, isEndKnown } = survey;
+    const window = rangesOf(survey).map(formatRange).join(" or ");
+    const cause = damage.length > 0 ? `: ${describeDamage(damage)}` : "";
+    if (window === "") return `${url} has no usable base backup${cause}. Restore these objects`;
+    if (time !== undefined) {
+        return `${url} does not reach ${time}${cause}. Choose a quorum:origin.time in ${window}, or leave the key out for the newest`;
+    }
+    const last = end && isEndKnown ? `, which is at ${formatTime(end.until)} or later` : "";
+    return (
+        `${url} cannot be restored to its end${last}${cause || ": no base backup leads there"}. ` +
+        `To accept the loss of later writes, set quorum:origin.time to a time in ${window}`
+    );
+}
+
+async function withNotes(server: Opened): Promise<Opened> {
+    for (const note of await server.notes()) log(`NOTE: ${note}`);
+    return server;
+}
+
+/** A name without a UID is enough if only one archive of that name has a backup. A damaged one counts, and one with another key too. */
 export async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
     const [name, uid] = wanted.split("/") as [string, string?];
     const ofName = new Store(store, name);
     const found = [];
     for (const each of uid === undefined ? await ofName.folders() : [uid]) {
         const archive = new Archive(new Store(store, `${name}/${each}`));
-        const catalogue = await archive.catalogue();
-        if (catalogue.bases.length > 0) found.push({ id: `${name}/${each}`, archive, catalogue });
+        const survey = await archive.survey().catch((error: unknown) => {
+            if (error instanceof Refused) return error;
+            throw error;
+        });
+        if (survey instanceof Refused || survey.bases.length + survey.damage.length > 0) {
+            found.push({ id: `${name}/${each}`, archive, survey });
+        }
     }
-    if (found.length === 1) return found[0]!;
-    const described = found.map(({ id, catalogue }) => {
-        const ranges = rangesOf(catalogue);
-        return `${id} (${formatRange({ from: ranges[0]!.from, to: ranges.at(-1)!.to })})`;
-    });
+    if (found.length === 1) {
+        const { survey, ...only } = found[0]!;
+        if (survey instanceof Refused) throw survey;
+        return { ...only, survey };
+    }
+    const described = found.map(({ id, survey }) => `${id} (${describeArchive(survey)})`);
     throw new Refused(
         found.length === 0
             ? `${new Store(store, wanted).url} has no backup: check quorum:origin.archive and the store's bucket and prefix`
             : `${ofName.url} has several archives. Set quorum:origin.archive to one of them: ${described.join("; ")}`,
     );
+}
+
+function describeArchive(survey: Survey | Refused): string {
+    if (survey instanceof Refused) return "with another key";
+    const [ranges, base] = [rangesOf(survey), survey.bases.at(-1)];
+    if (!base) return "damaged";
+    const window = formatRange({ from: ranges[0]!.from, to: ranges.at(-1)!.to });
+    return `of namespace ${base.namespace}, ${window}`;
 }
 
 async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
@@ -151,7 +207,7 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
         `copy the data of ${donor.split(".")[0]!}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
     );
     await database.copy(source, donor, restoredIn(pod));
-    return database.open(restoredIn(pod));
+    return withNotes(await database.open(restoredIn(pod)));
 }
 
 /** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */

@@ -1,11 +1,12 @@
-// The format of a piece of the log: one line of JSON, and then the bytes of its parts, all compressed by gzip. gzip has a checksum.
+// The format of a piece of the log: one line of JSON, and then the bytes of its parts, all compressed by gzip.
 
-import { createReadStream, createWriteStream, constants } from "node:fs";
-import { open } from "node:fs/promises";
+import { createReadStream, createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
+import { newSalt } from "./checksums";
 import type { Bytes, Part, Position } from "./database";
+import { openShared, writeAt } from "./files";
 
 /** The fastest level. Higher ones cost three times the processor time for a tenth less size. */
 export const FAST = { level: 1, chunkSize: 256 * 1024 } as const;
@@ -13,6 +14,7 @@ export const FAST = { level: 1, chunkSize: 256 * 1024 } as const;
 export interface Header {
     readonly from: Position;
     readonly to: Position;
+    readonly salt: string;
     readonly parts: readonly { name: string; at: number; length: number }[];
 }
 
@@ -27,7 +29,7 @@ export async function writePiece(
         length: content.reduce((sum, { length }) => sum + length, 0),
     }));
     async function* all() {
-        yield `${JSON.stringify({ from, to, parts: sized } satisfies Header)}\n`;
+        yield `${JSON.stringify({ salt: newSalt(), from, to, parts: sized } satisfies Header)}\n`;
         for (const bytes of parts.flatMap(({ content }) => content)) yield* chunksOf(bytes);
     }
     await pipeline(all, createGzip(FAST), createWriteStream(file));
@@ -39,7 +41,7 @@ async function* chunksOf(bytes: Bytes): AsyncGenerator<Buffer> {
         return;
     }
     const { path, start, length } = bytes;
-    const stream = createReadStream(path, { start, end: start + length - 1 });
+    const stream = createReadStream(path, { fd: openShared(path), start, end: start + length - 1 });
     yield* stream as AsyncIterable<Buffer>;
     if (stream.bytesRead !== length) throw new Error(`${path} ends too early`);
 }
@@ -64,7 +66,8 @@ export async function readPiece(packed: AsyncIterable<Buffer>, folder?: string):
         while (folder !== undefined && chunk.length > 0) {
             const part = waiting[0]!;
             const own = chunk.subarray(0, part.length);
-            await writeAt(folder, part, own);
+            if (!/^\w[\w.-]*$/.test(part.name)) throw new Error(`it names the file ${part.name}`);
+            writeAt(join(folder, part.name), part.at, own);
             part.at += own.length;
             part.length -= own.length;
             if (part.length === 0) waiting.shift();
@@ -73,16 +76,4 @@ export async function readPiece(packed: AsyncIterable<Buffer>, folder?: string):
     }
     if (!header) throw new Error("it is empty");
     return header;
-}
-
-async function writeAt(folder: string, { name, at }: Pick<Part, "name" | "at">, bytes: Buffer) {
-    if (!/^\w[\w.-]*$/.test(name)) throw new Error(`it names the file ${name}`);
-    const file = await open(join(folder, name), constants.O_WRONLY | constants.O_CREAT, 0o600);
-    try {
-        for (let done = 0; done < bytes.length;) {
-            done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
-        }
-    } finally {
-        await file.close();
-    }
 }

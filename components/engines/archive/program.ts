@@ -16,6 +16,8 @@ export function runRole(roles: Roles): void {
     const role = process.argv[2] as Role;
     process.on("SIGTERM", () => (role === "receive" ? (isStopping = true) : process.exit(143)));
     process.umask(0o077);
+    // If the work waits for something that never comes, Node.js ends by itself. That is no success.
+    process.exitCode = 1;
     roles[role]!(() => isStopping).then(
         () => process.exit(0),
         (error: unknown) => {

@@ -1,32 +1,41 @@
 // Restores an archive into a folder, for a new cluster or for a verification.
 
-import { createReadStream, rmSync, statfsSync } from "node:fs";
+import { rmSync, statfsSync } from "node:fs";
 import type { Archive } from "./archive";
-import { bytesOf, formatBytes, type Piece, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
+import { Auditor } from "./audit";
+import { bytesOf, formatBytes, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
+import { Damaged } from "./checksums";
 import type { Opened, Replay } from "./database";
 import { log, messageOf, Refused } from "./log";
-import { readPiece } from "./pieces";
-import { emptied, ownArchive, type Pod, writeStatus } from "./pod";
-import type { Verification } from "./status";
+import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import { damageIn, isAlarming, type Verification } from "./status";
+import type { Survey } from "./survey";
 import type { Task } from "./task";
 import { formatTime, now, SECOND, type Time } from "./time";
 
 /** The folder in which {@link restore} leaves the data. */
 export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
 
-/** Unpacks the base, and replays the log on it: up to `until`, or all of it. `sizeKey` is the key that gives the folder more room. */
+/**
+ * Unpacks the base backup, and replays the log on it: up to `until`, or all of it. `sizeKey` is the key that gives the folder more room.
+ *
+ * @throws Damaged, before any server has started.
+ */
 export async function restore(
     pod: Pod,
     archive: Archive,
     { base, pieces, until }: Pick<Way, "base" | "pieces"> & { readonly until?: Time | undefined },
     sizeKey: string,
 ): Promise<Opened> {
+    for (const folder of [restoredIn(pod), `${pod.folder}/log`])
+        rmSync(folder, { recursive: true, force: true });
     needRoom(pod.folder, base.size + 2 * bytesOf(pieces), sizeKey);
-    log(`unpack base ${base.id}, ${formatBytes(base.size)}`);
+    // The log comes first: it is the smaller part, and the more likely one to have a hole.
+    const replay = pieces.length > 0 ? await fetchLog(pod, archive, { base, pieces }) : undefined;
+    log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
     await archive.fetchData(base, restoredIn(pod));
-    if (pieces.length === 0) return pod.database.open(restoredIn(pod));
-    log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
-    return pod.database.open(restoredIn(pod), { ...(await fetchLog(pod, archive, pieces)), until });
+    if (replay) log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
+    return pod.database.open(restoredIn(pod), replay && { ...replay, until });
 }
 
 /** Refuses a folder whose disk has fewer free bytes. */
@@ -39,23 +48,17 @@ export function needRoom(folder: string, bytes: number, sizeKey: string): void {
     }
 }
 
-async function fetchLog(pod: Pod, archive: Archive, pieces: readonly Piece[]): Promise<Replay> {
+async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Promise<Replay> {
     const { includes } = pod.database;
-    const [packed, folder] = [emptied(`${pod.folder}/pieces`), emptied(`${pod.folder}/log`)];
-    const paths = pieces.map(({ path }) => path);
-    await archive.store.fetch(paths, packed);
+    const folder = emptied(`${pod.folder}/log`);
     const files = new Set<string>();
     let position: string | undefined;
-    for (const path of paths) {
-        const file = `${packed}/${path}`;
-        const { from, to, parts } = await readPiece(createReadStream(file), folder).catch(
-            (error: unknown) => {
-                throw new Error(`${path} is damaged: ${messageOf(error)}`);
-            },
-        );
-        rmSync(file);
-        if (position !== undefined && !includes(position, from)) {
-            throw new Error(`${path} does not continue the piece before it`);
+    for await (const { piece, read } of archive.fetchPieces(way.pieces)) {
+        const { from, to, parts } = await read(folder);
+        if (!includes(position ?? way.base.position!, from)) {
+            const before =
+                position === undefined ? `base backup ${way.base.id}` : "the piece before it";
+            throw new Damaged(piece.path, `does not continue ${before}`);
         }
         if (position === undefined || includes(to, position)) position = to;
         for (const { name } of parts) files.add(name);
@@ -66,19 +69,28 @@ async function fetchLog(pod: Pod, archive: Archive, pieces: readonly Piece[]): P
 /** The answers of the user's query that count as a failure. */
 const FALSE = ["", "0", "f", "NULL"];
 
-/** Runs a verification, and writes into the status how long it took. `work` fills the result in, so that a failure keeps it. */
+/** Audits the archive, runs a verification, and writes the result into the status. `work` fills the result in, so that a failure keeps it. */
 export async function verifying(
     task: Task,
     work: (
         archive: Archive,
-        result: Pick<Mutable<Verification>, "restoredTo" | "how">,
+        survey: Survey,
+        result: Pick<Mutable<Verification>, "restoredTo" | "how" | "notes">,
     ) => Promise<void>,
 ): Promise<void> {
     const start = now();
     const result: Partial<Mutable<Verification>> = {};
     try {
-        await work(ownArchive(task), result);
+        const [archive, status] = [ownArchive(task), await currentStatus(task)];
+        const auditor = new Auditor(archive, status);
+        const survey = await auditor.audit(status);
+        const { damage } = auditor.summary;
+        if (isAlarming({ damage, lastBase: survey.bases.at(-1) }, now())) {
+            throw new Error(`the archive is damaged: ${damageIn(damage!)}`);
+        }
+        await work(archive, survey, result);
     } catch (error) {
+        if (error instanceof Damaged) result.damaged = error.path;
         result.failure = messageOf(error);
         throw error;
     } finally {
@@ -89,23 +101,23 @@ export async function verifying(
 
 type Mutable<Fixed> = { -readonly [Key in keyof Fixed]: Fixed[Key] };
 
-/** Restores a random reachable time, and checks the result. */
+/** Restores a random time of the recovery window, and checks the result. */
 export const verify = (pod: Pod): Promise<void> =>
-    verifying(pod.task, async (archive, result) => {
+    verifying(pod.task, async (archive, { bases, pieces }, result) => {
         const { query } = pod.task.backup!;
-        const { bases, pieces } = await archive.catalogue();
         // After an upgrade, older bases need the previous release.
         const catalogue = {
             bases: bases.filter(({ version }) => !pod.database.cannotOpen(version)),
             pieces,
         };
         const until = (result.restoredTo = timeAt(rangesOf(catalogue), Math.random()));
-        if (until === undefined) throw new Error("the archive has no base of this release");
+        if (until === undefined) throw new Error("the archive has no base backup of this release");
         log(`restore ${archive.store.url} to ${formatTime(until)}`);
         const way = { ...wayTo(catalogue, until)!, until };
         const server = await restore(pod, archive, way, "quorum:backup.scratch.size");
         log("check all tables");
         await server.check();
+        result.notes = await server.notes();
         const answer = query === undefined ? undefined : await server.query(query);
         if (answer !== undefined && FALSE.includes(answer)) {
             throw new Error(`quorum:backup.verify.query answers ${answer || "nothing"}`);

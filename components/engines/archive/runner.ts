@@ -1,8 +1,9 @@
 // Runs commands in the pod's other container, which has the database's programs (runner.sh). Requests and results are files in a folder
-// that both containers mount.
+// that both containers mount. The other container is not trusted (files.ts).
 
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
+import { readText, readTextIfAny, writeShared, writeToPipe } from "./files";
 import { waitFor } from "./wait";
 
 /** The number of lines at the end of a failed command's errors that are reported. */
@@ -37,7 +38,7 @@ export class Runner {
         if (!(await waitFor({ seconds: 120, every: 0.1 }, () => existsSync(file)))) {
             throw new Error("the container with the database's programs does not start");
         }
-        return new Runner(folder, readFileSync(file, "utf8"));
+        return new Runner(folder, readText(file));
     }
 
     /** Kills the commands of this container's previous run. The signal spares only its sender and the container's first process. */
@@ -50,12 +51,12 @@ export class Runner {
 
     /** Whether the other container has restarted. This runner is of no use then. */
     public get isLost(): boolean {
-        return readFileSync(`${this.folder}/started`, "utf8") !== this.started;
+        return readText(`${this.folder}/started`) !== this.started;
     }
 
     /** Writes a file that only the pod's user may read, and returns its path. It stays in memory. */
     public file(name: string, content: string): string {
-        writeFileSync(`${this.folder}/${name}`, content, { mode: 0o600 });
+        writeShared(`${this.folder}/${name}`, content);
         return `${this.folder}/${name}`;
     }
 
@@ -86,8 +87,9 @@ export class Runner {
                 if (isStopped) return;
                 await waitFor({ seconds: 30, every: 0.05 }, () => hasEnded() || read("pid") !== "");
                 if (!hasEnded()) {
-                    const kill = `kill -s ${signal} ${read("pid").trim()} || true`;
-                    await this.run(["bash", "-c", kill]);
+                    const pid = read("pid").trim();
+                    if (!/^[1-9]\d*$/.test(pid)) throw new Error(`${command[0]!} has no valid pid`);
+                    await this.run(["bash", "-c", `kill -s ${signal} ${pid} || true`]);
                 }
                 await end();
                 isStopped = true;
@@ -99,15 +101,14 @@ export class Runner {
     private request(command: readonly string[], input = "") {
         const id = randomBytes(6).toString("hex");
         const path = (kind: string) => `${this.folder}/${id}.${kind}`;
-        const read = (kind: string) =>
-            existsSync(path(kind)) ? readFileSync(path(kind), "utf8") : "";
+        const read = (kind: string) => readTextIfAny(path(kind));
         const hasEnded = () => {
             if (this.isLost) throw new Error(`${command[0]!} ended with its container`);
             return existsSync(path("exit"));
         };
         this.file(`${id}.command`, command.map((word) => `${word}\0`).join(""));
         this.file(`${id}.in`, input);
-        writeFileSync(`${this.folder}/requests`, `${id}\n`, { flag: "r+" });
+        writeToPipe(`${this.folder}/requests`, `${id}\n`);
         return {
             read,
             hasEnded,

@@ -1,13 +1,24 @@
 // The status of an archive, as the add-on's ConfigMap has it: a summary for people and for preview. The truth is in the store. Pure.
 
 import { formatBytes, formatRange, type Range } from "./catalogue";
+import { type Damage, describeDamage } from "./survey";
 import { backupNames, type BackupTask, type Reference, type Role } from "./task";
-import { formatDuration, MINUTE, SECOND, secondBefore, type Time } from "./time";
+import { DAY, formatDuration, MINUTE, SECOND, secondBefore, type Time } from "./time";
 
 /** Something that went wrong. */
 export interface Trouble {
     readonly since: Time;
     readonly reason: string;
+}
+
+/** The most damaged objects that the status lists. */
+export const LISTED_DAMAGE = 20;
+
+export interface DamageReport {
+    /** When the newest of it was found. */
+    readonly since: Time;
+    readonly count: number;
+    readonly objects: readonly Damage[];
 }
 
 /** Each key of the ConfigMap has one writer, and names the URL of the archive that it is about. */
@@ -26,6 +37,10 @@ export interface Status {
         readonly bytes: number;
         readonly failure?: Trouble | undefined;
         readonly lastGap?: Trouble | undefined;
+        /** The last audit (audit.ts), and the store's time of the newest object that it saw. */
+        readonly checked?: { readonly at: Time; readonly until: Time } | undefined;
+        readonly auditFailure?: string | undefined;
+        readonly damage?: DamageReport | undefined;
     };
     /** The last attempt to take a base. */
     readonly base?: {
@@ -47,7 +62,27 @@ export interface Verification {
     readonly how?: string | undefined;
     readonly seconds: number;
     readonly failure?: string | undefined;
+    /** The object that it found damaged. */
+    readonly damaged?: string | undefined;
+    /** What a restore would say about the data. */
+    readonly notes?: readonly string[] | undefined;
 }
+
+type Repair = Pick<NonNullable<Status["receiver"]>, "damage" | "lastBase">;
+
+/** Whether a base backup was taken since the newest damage was found. */
+export const isRepaired = ({ damage, lastBase }: Repair): boolean =>
+    !damage || (lastBase?.time ?? 0) > damage.since;
+
+/**
+ * Whether damage raises an alarm and fails a verification. A new base backup ends it, but only after a day, so that people see it. An
+ * alarm until the objects expire would hide all others for weeks.
+ */
+export const isAlarming = (state: Repair, now: Time): boolean =>
+    state.damage !== undefined && (!isRepaired(state) || now - state.damage.since < DAY);
+
+export const damageIn = ({ objects, count }: DamageReport): string =>
+    describeDamage(objects, count);
 
 /** Reads the ConfigMap's data. With `archive`, parts about another archive are left out. */
 export function readStatus(data: Readonly<Record<string, string>>, archive?: string): Status {
@@ -63,6 +98,8 @@ export function readStatus(data: Readonly<Record<string, string>>, archive?: str
  * The longest time without news from the receiver, and the oldest recovery point, that raise no alarm. A quiet archive grows every minute.
  */
 const PATIENCE = 3 * MINUTE;
+/** The longest time without an audit that raises no alarm: three of the longest pauses between two. */
+const UNCHECKED = 15 * MINUTE;
 
 /** The command that runs one of the add-on's CronJobs now. */
 export const runNow = ({ namespace }: Reference, cronJob: string): string =>
@@ -96,19 +133,28 @@ export function lastFailure({ base, receiver }: Status): string {
     return isNews ? ` (the last one failed: ${failure.reason})` : "";
 }
 
-/** The alarms about the jobs that run on a schedule. */
+/** The alarms about the objects in the store, and about the jobs that run on a schedule. */
 export function scheduleAlarms(
     status: Status,
     { cluster, periods, now }: Circumstances,
-    copy: "base" | "dump",
+    copy: "base backup" | "dump",
 ): (string | false | undefined)[] {
     const { base, verification } = status;
-    const { isAnchored, lastBase, began } = status.receiver!;
+    const { isAnchored, lastBase, began, damage, checked, auditFailure } = status.receiver!;
     const names = backupNames(cluster.name);
     const ago = (time: Time) => formatDuration(now - time);
     const isOverdue = (time: Time, period: number) => now - time > 2 * period * SECOND + PATIENCE;
     const cause = lastFailure(status);
     return [
+        isAlarming({ damage, lastBase }, now) &&
+            `The archive is damaged: ${damageIn(damage!)}. ` +
+                (isRepaired({ damage, lastBase })
+                    ? `A new ${copy} was taken, and this alarm ends a day after it began. `
+                    : `A new ${copy} is taken by itself. `) +
+                "Find what changes the bucket, for example a lifecycle rule. If the bucket keeps versions, restore these objects.",
+        now - (checked?.at ?? began) > UNCHECKED &&
+            `The objects in the store have not been checked for ${ago(checked?.at ?? began)}: ` +
+                `${auditFailure ?? "the check is still reading them"}. The keys of the store must allow listing and reading.`,
         isAnchored &&
             (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
             `The newest ${copy} is ${ago(lastBase!.time)} old${cause}: take one with ${runNow(cluster, names.base)}`,
@@ -138,9 +184,9 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
             now - newest! > PATIENCE &&
             `The archive is ${ago(newest!)} behind the database: give the receiver a faster way to the store, or more CPU.`,
         !isAnchored &&
-            `${lastGap ? `The log has a gap, because ${lastGap.reason}` : "The log has no base yet"}. New writes are safe after the ` +
-                `next base, which is taken by itself${lastFailure(status)}: if it does not come, look at it with ${lookAt(cluster, "extra-base")}`,
-        ...scheduleAlarms(status, circumstances, "base"),
+            `${lastGap ? `The log has a gap, because ${lastGap.reason}` : "No base backup leads to the end of the log"}. New writes are safe after the ` +
+                `next base backup, which is taken by itself${lastFailure(status)}: if it does not come, look at it with ${lookAt(cluster, "extra-base")}`,
+        ...scheduleAlarms(status, circumstances, "base backup"),
     ];
     return alarms.filter((alarm) => typeof alarm === "string");
 }
@@ -164,7 +210,7 @@ export const tableOf = (
 export function reportOf(status: Status, circumstances: Circumstances): string {
     const { receiver, verification } = status;
     const when = (time: Time) => whenOf(time, circumstances.now);
-    const { ranges = [], lastBase, lastGap } = receiver ?? {};
+    const { ranges = [], lastBase, lastGap, damage } = receiver ?? {};
     const verified =
         verification &&
         (verification.failure === undefined
@@ -172,14 +218,19 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
             : "FAILED");
     const rows: (readonly [string, string | undefined])[] = [
         ["Archive", receiver?.archive],
-        ["Newest reachable", ranges.length > 0 ? when(ranges.at(-1)!.to) : "nothing"],
+        ["Restorable until", ranges.length > 0 ? when(ranges.at(-1)!.to) : "nothing"],
         ...ranges.map(
-            (range, at) => [at ? "  gap, then" : "Reachable", formatRange(range)] as const,
+            (range, at) => [at ? "  gap, then" : "Recovery window", formatRange(range)] as const,
         ),
         ["Last gap", lastGap && `${when(lastGap.since)}: ${lastGap.reason}`],
-        ["Last base", lastBase ? `${when(lastBase.time)}, ${formatBytes(lastBase.bytes)}` : "none"],
-        ["Size", receiver && `${formatBytes(receiver.bytes)}; bases: ${receiver.bases}`],
+        ["Damage", damage && `${when(damage.since)}: ${damageIn(damage)}`],
+        [
+            "Last base backup",
+            lastBase ? `${when(lastBase.time)}, ${formatBytes(lastBase.bytes)}` : "none",
+        ],
+        ["Size", receiver && `${formatBytes(receiver.bytes)}; base backups: ${receiver.bases}`],
         ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
+        ...(verification?.notes ?? []).map((note) => ["  note", note] as const),
     ];
     return tableOf(rows, alarmsOf(status, circumstances));
 }

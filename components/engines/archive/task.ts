@@ -88,9 +88,15 @@ export const FOLDERS = {
     run: "/quorum/run",
     /** On a disk: data and logs. In the origin job it is the disk of the first member. */
     work: "/quorum/work",
-    /** Only in the program's container: rclone and the certificates of public CAs. */
+    /** Only in the program's container: rclone, the certificates of public CAs, and pieces on their way. */
     rclone: "/quorum/rclone",
 } as const;
+
+/**
+ * Options of Node.js for a pod's program. Node.js 24 was seen to hang for ever in `process.exit`, waiting for a worker thread of V8. That
+ * is known of its background compilers (nodejs/node#54918).
+ */
+export const NODE_FLAGS = ["--no-concurrent-recompilation", "--no-concurrent-sparkplug"] as const;
 
 /** The names of the add-on's objects. */
 export const backupNames = (cluster: string) => ({

@@ -56,7 +56,7 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
 
 /** The word for a copy of all data. */
 const copyOf = ({ engine }: Pick<CompleteSpec, "engine">): string =>
-    engineOf(engine).backup?.dumps ? "dump" : "base";
+    engineOf(engine).backup?.dumps ? "dump" : "base backup";
 
 export const SHARED_KEYS =
     "The members use the store by themselves, so they get its keys: use keys that reach only this prefix.";
@@ -79,7 +79,7 @@ const storeRule = announced("backup.store", ({ backup: before, name }, wanted) =
     if (!before) {
         const [dumps] = dumpsOf(wanted);
         return dumps === undefined
-            ? `the log is archived in ${url} from now on, and the update waits for the first base. No member restarts.`
+            ? `the log is archived in ${url} from now on, and the update waits for the first base backup. No member restarts.`
             : `the add-on ${dumps} The update waits for the first dump. No member restarts.`;
     }
     return url === urlOf(before.store, name) && after.store.endpoint === before.store.endpoint
@@ -128,7 +128,7 @@ const changes: RulesOf<`backup.${keyof NonNullable<CompleteSpec["backup"]>}`> = 
     "backup.schedule": ["takes effect at once"],
     "backup.keepDays": ["a lower number is refused until it is allowed", keepRule],
     "backup.verify": ["takes effect with the next verification"],
-    "backup.scratch": ["takes effect with the next base or verification"],
+    "backup.scratch": ["takes effect with the next base backup or verification"],
 };
 
 /** The add-on `backup`. */

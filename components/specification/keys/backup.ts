@@ -87,7 +87,8 @@ const storeSchema = z.strictObject({
         .optional(),
     /**
      * A Secret that you create, as `NAMESPACE/NAME`, or as `NAME` in the cluster's namespace. It has `AWS_ACCESS_KEY_ID` and
-     * `AWS_SECRET_ACCESS_KEY`, and for a store with a private CA `ca.crt`. New values are used at once. In another namespace it exists
+     * `AWS_SECRET_ACCESS_KEY`, and for a store with a private CA `ca.crt`. New values are used at once. With `ENCRYPTION_KEY`, the archive is
+     * encrypted; an archive keeps the key with which it began. In another namespace it exists
      * before the cluster, and outlives it.
      *
      * @default none: the store must accept the identity of the pods or of their nodes
@@ -100,24 +101,24 @@ export const backupSchema = z.strictObject({
     /** The object store with the archive. */
     store: storeSchema,
     /**
-     * When a base is taken, as in a CronJob, in UTC. A restore replays the log since the last base, so rarer bases make it slower. MongoDB,
+     * When a base backup is taken, as in a CronJob, in UTC. A restore replays the log since the last one, so rarer ones make it slower. MongoDB,
      * CockroachDB and YugabyteDB have dumps and no log: a restore loses the writes since the last dump.
      */
     schedule: schedule.default("17 2 * * *"),
-    /** Every time of so many past days can be restored, or every dump of them. Older ones are deleted after a new base; two always stay. */
+    /** The recovery window, in days. Older base backups, or dumps, are deleted after a new one; two always stay. */
     keepDays: z
         .int("must be a whole number")
         .min(1, "must be at least 1")
         .max(MAX_KEEP_DAYS, `must be at most ${MAX_KEEP_DAYS}`)
         .default(14),
-    /** The verification: a job restores a random reachable time, checks all tables, and measures how long that took. */
+    /** The verification: a job restores a random time of the recovery window, checks all tables, and measures how long that took. */
     verify: z
         .strictObject({
             /** When it runs, as in a CronJob, in UTC. */
             schedule: schedule.default("47 4 * * 0"),
             /**
-             * A query on the restored application's database. The verification fails if it has no row, or if its first value is false, 0
-             * or NULL. For MySQL and PostgreSQL only.
+             * A query on the restored application's database, as the application's user. The verification fails if it has no row, or if
+             * its first value is false, 0 or NULL. For MySQL and PostgreSQL only.
              *
              * @default none
              * @example SELECT count(*) > 0 FROM orders
@@ -129,7 +130,7 @@ export const backupSchema = z.strictObject({
                 .optional(),
         })
         .prefault({}),
-    /** The disk that a base or a verification has while it runs. It holds a copy of the data, and for a verification the log too. */
+    /** The disk that a base backup or a verification has while it runs. It holds a copy of the data, and for a verification the log too. */
     scratch: z
         .strictObject({
             /**
@@ -169,7 +170,7 @@ export const originSchema = z.strictObject({
      * With `archive`: the time to restore, in RFC 3339 with an offset. The new cluster has every write that was acknowledged by then, and
      * none that was committed later. With dumps, it starts from the last dump that had ended by then.
      *
-     * @default the newest reachable time
+     * @default the end of the archive; refused if objects before it are lost
      * @example 2027-01-31T14:05:00+01:00
      */
     time: asTime(

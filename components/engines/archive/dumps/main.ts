@@ -1,5 +1,5 @@
 // The program for engines whose log is not archived. The vendor's own tool makes a dump on a schedule, and a new cluster can load one. The
-// store, the catalogue, the expiry and the alarms are those of ../main.ts, with dumps in place of bases.
+// store, the catalogue, the expiry and the alarms are those of ../main.ts, with dumps in place of base backups.
 //
 //   node archive.js watch   keeps the status current, and has the first dump taken
 //   node archive.js find    checks the origin before a new cluster is formed

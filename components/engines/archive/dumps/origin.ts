@@ -4,23 +4,39 @@
 
 import { Archive } from "../archive";
 import type { Base } from "../catalogue";
+import { Damaged } from "../checksums";
 import { Cluster } from "../cluster";
 import { send } from "../kubernetes";
 import { log, Refused } from "../log";
 import { findArchive, refuseOtherKind } from "../origin";
 import { recordId, type Workplace } from "../pod";
+import { describeDamage, type Survey } from "../survey";
 import { Store } from "../store";
 import { originStatus, type OriginTask, type Task, urlOf } from "../task";
-import { formatDuration, now, parseTime, secondAfter } from "../time";
+import { formatDuration, formatTime, now, parseTime, secondAfter } from "../time";
 import type { Dumper } from "./dumper";
 import { fetchDump, isSameSeries } from "./take";
 
-/** The last dump that had ended by a time, or the newest one. */
-export function chooseDump(dumps: readonly Base[], time: string | undefined): Base {
-    const found = dumps.findLast((dump) => time === undefined || dump.time <= parseTime(time));
+/** The last dump that had ended by a time, or the newest one. An older dump never takes the place of a damaged one. */
+export function chooseDump(
+    { bases, lost, damage, isEndKnown }: Pick<Survey, "bases" | "lost" | "damage" | "isEndKnown">,
+    time: string | undefined,
+): Base {
+    const until = time === undefined ? Infinity : parseTime(time);
+    const found = bases.findLast((dump) => dump.time <= until);
+    const isLost = lost.some((dump) => dump.time <= until && dump.time > (found?.time ?? 0));
+    if (isLost || bases.length === 0 || (!isEndKnown && time === undefined)) {
+        const older = found ?? bases[0];
+        throw new Refused(
+            `the dump that is asked for may be lost: ${describeDamage(damage)}. Restore these objects` +
+                (older
+                    ? `, or set quorum:origin.time ${formatTime(older.time)} for dump ${older.id}`
+                    : ""),
+        );
+    }
     if (found) return found;
     throw new Refused(
-        `no dump had ended by ${time!}. Choose a quorum:origin.time from ${secondAfter(dumps[0]!.time)} on, or leave the key out`,
+        `no dump had ended by ${time!}. Choose a quorum:origin.time from ${secondAfter(bases[0]!.time)} on, or leave the key out`,
     );
 }
 
@@ -69,8 +85,8 @@ export async function checkOrigin(task: Task): Promise<void> {
     const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
     const isFormed = (await cluster.record("cluster-id")) !== "";
     if (!mustChoose(await readLoad(task), asked, isFormed)) return;
-    const { id, archive, catalogue } = await findArchive(origin);
-    const base = chooseDump(catalogue.bases, origin.time);
+    const { id, archive, survey } = await findArchive(origin);
+    const base = chooseDump(survey, origin.time);
     const cannotOpen = (version: string) =>
         isSameSeries(version, task.cluster.version)
             ? undefined
@@ -95,16 +111,23 @@ export async function loadOrigin(place: Workplace, dumper: Dumper): Promise<void
     }
     const start = now();
     const archive = new Archive(new Store(originOf(task).store, load.archive));
-    const base = (await archive.bases()).find(({ id }) => id === load.dump);
+    const base = (await archive.manifests()).find(({ id }) => id === load.dump);
     if (!base) {
         throw new Refused(
-            `dump ${load.dump} has left ${archive.store.url}: remove this stack with its disks, and begin again`,
+            `dump ${load.dump} is damaged, or has left ${archive.store.url}: remove this stack with its disks, and begin again`,
         );
     }
-    const dump = await fetchDump(place, archive, base);
+    const dump = await fetchDump(place, archive, base).catch((error: unknown) => {
+        if (!(error instanceof Damaged)) throw error;
+        throw new Refused(
+            `${error.message}. Restore that object, or set a quorum:origin.time before ${base.id} for an older dump`,
+        );
+    });
     await writeLoad(task, { ...load, stage: "begun" });
     log("load the dump");
     await dumper.load(dump);
     await writeLoad(task, { ...load, stage: "done" });
-    log(`the cluster has the data of dump ${base.id}, after ${formatDuration(now() - start)}`);
+    log(
+        `the cluster has the data of dump ${base.id}, which ended at ${formatTime(base.time)}, after ${formatDuration(now() - start)}`,
+    );
 }

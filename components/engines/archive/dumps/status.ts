@@ -3,6 +3,7 @@
 import { formatBytes } from "../catalogue";
 import {
     type Circumstances,
+    damageIn,
     lastFailure,
     lookAt,
     scheduleAlarms,
@@ -24,7 +25,7 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
             now - failure.since > MINUTE / 2 &&
             `The archive has not been read for ${formatDuration(now - failure.since)}: ${failure.reason}. Correct that before the next dump.`,
         !isAnchored &&
-            `The archive has no dump yet. One is taken by itself${lastFailure(status)}: if it does not come, look at it with ` +
+            `The archive has no usable dump. One is taken by itself${lastFailure(status)}: if it does not come, look at it with ` +
                 lookAt(cluster, "extra-base"),
         ...scheduleAlarms(status, circumstances, "dump"),
     ];
@@ -35,7 +36,7 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
 export function reportOf(status: Status, circumstances: Circumstances): string {
     const { receiver, verification } = status;
     const when = (time: Time) => whenOf(time, circumstances.now);
-    const [last, oldest] = [receiver?.lastBase, receiver?.ranges[0]];
+    const [last, oldest, damage] = [receiver?.lastBase, receiver?.ranges[0], receiver?.damage];
     const verified =
         verification &&
         (verification.failure === undefined
@@ -46,6 +47,7 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
         ["Last dump", last ? `${when(last.time)}, ${formatBytes(last.bytes)}` : "none"],
         ["Later writes", "cannot be restored: this engine's log is not archived"],
         ["Oldest dump", oldest && when(oldest.from)],
+        ["Damage", damage && `${when(damage.since)}: ${damageIn(damage)}`],
         ["Size", receiver && `${formatBytes(receiver.bytes)}; dumps: ${receiver.bases}`],
         ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
     ] as const;

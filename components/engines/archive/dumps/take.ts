@@ -1,16 +1,17 @@
 // Takes a dump, and verifies one.
 
 import { seriesOf } from "../../../specification/series";
-import { type Archive, filesOf } from "../archive";
+import type { Archive } from "../archive";
 import { addToArchive, kindOf, newId } from "../base";
-import { type Base, bytesOf, expiredDumps, formatBytes } from "../catalogue";
-import { log } from "../log";
+import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
+import { log, Refused } from "../log";
 import { emptied, type Workplace } from "../pod";
 import { needRoom, verifying } from "../restore";
+import { ENCRYPTION_KEY } from "../store";
 import { now } from "../time";
 import type { Dump, Dumper } from "./dumper";
 
-function dumpOf(
+export function dumpOf(
     { task, cluster, runner, folder }: Workplace,
     { store }: Archive,
     id: string,
@@ -20,24 +21,42 @@ function dumpOf(
         runner,
         cluster: { ...task.cluster, writeHost, passwords: () => cluster.passwords() },
         folder: `${folder}/dump`,
-        files: async () => ({ ...(await store.login()), url: `${store.url}/${filesOf(id)}` }),
+        files: async () => {
+            const login = await store.login();
+            if (login.encryptionKey !== undefined) {
+                throw new Refused(
+                    `this database writes to the store by itself, so Quorum cannot encrypt its dumps: use a Secret without ${ENCRYPTION_KEY}, and the bucket's own encryption`,
+                );
+            }
+            return { ...login, url: `${store.url}/${filesOf(id)}` };
+        },
     };
 }
 
 export function takeDump(place: Workplace, dumper: Dumper): Promise<void> {
     const store = async (archive: Archive) => {
-        const id = newId();
+        const [id, since] = [newId(), now()];
         const dump = dumpOf(place, archive, id);
         emptied(dump.folder);
         log(`make dump ${id}`);
         await dumper.make(dump);
         const time = now();
         const stored = await archive.putData(id, dump.folder);
-        const bytes = stored.bytes + bytesOf(await archive.store.list(filesOf(id)));
-        await archive.putManifest(id, { ...kindOf(place.task.cluster), time, ...stored, bytes });
+        const fileBytes = bytesOf(await archive.store.list(filesOf(id)));
+        const bytes = stored.bytes + fileBytes;
+        const manifest = {
+            ...kindOf(place.task.cluster),
+            time,
+            since,
+            ...stored,
+            bytes,
+            fileBytes,
+        };
+        const clock = await archive.putManifest(id, manifest);
         log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
+        return clock;
     };
-    return addToArchive(place.task, store, expiredDumps);
+    return addToArchive(place.task, store);
 }
 
 /** Unpacks a dump on the scratch disk, and compares it with its checksum. */
@@ -55,9 +74,9 @@ export const isSameSeries = (one: string, other: string): boolean =>
 
 /** Checks a random dump of this release series. */
 export const verifyDump = (place: Workplace, dumper: Dumper): Promise<void> =>
-    verifying(place.task, async (archive, result) => {
+    verifying(place.task, async (archive, { bases }, result) => {
         const own = place.task.cluster.version;
-        const usable = (await archive.bases()).filter(({ version }) => isSameSeries(version, own));
+        const usable = bases.filter(({ version }) => isSameSeries(version, own));
         const base = usable[Math.floor(Math.random() * usable.length)];
         if (!base) throw new Error("the archive has no dump of this release series");
         result.restoredTo = base.time;

@@ -1,14 +1,15 @@
-// The watcher: it lists the dumps in the store, and writes the status. While there is no dump, it has one taken.
+// The watcher: it audits the dumps in the store, and writes the status. While there is no dump, and after damage, it has one taken.
 
+import { Auditor } from "../audit";
 import { type Base, bytesOf, rangesOf } from "../catalogue";
 import { log, messageOf } from "../log";
 import { currentStatus, ownArchive, wantExtraBase, writeStatus } from "../pod";
-import type { Status } from "../status";
+import { isRepaired, type Status } from "../status";
 import type { Task } from "../task";
 import { now } from "../time";
 import { sleep } from "../wait";
 
-/** The seconds between two looks at the store, and between two of them while the first dump is missing. */
+/** The seconds between two looks at the store, and between two of them while a dump is awaited. */
 const ROUND_SECONDS = 30;
 const HURRY_SECONDS = 3;
 
@@ -19,23 +20,31 @@ const summaryOf = (bases: readonly Base[]) => ({
     lastBase: bases.map(({ time, bytes }) => ({ time, bytes })).at(-1),
     bytes: bytesOf(bases),
     failure: undefined,
+    auditFailure: undefined,
 });
 
 export async function watch(task: Task): Promise<never> {
-    const archive = ownArchive(task);
-    let status: Omit<NonNullable<Status["receiver"]>, "archive"> = (await currentStatus(task))
-        .receiver ?? { ...summaryOf([]), began: now(), at: now() };
+    const first = await currentStatus(task);
+    const auditor = new Auditor(ownArchive(task), first);
+    let status: Omit<NonNullable<Status["receiver"]>, "archive"> = first.receiver ?? {
+        ...summaryOf([]),
+        began: now(),
+        at: now(),
+    };
+    const needsDump = () => !status.isAnchored || !isRepaired(status);
     for (;;) {
         try {
-            status = { ...status, ...summaryOf(await archive.bases()) };
-            await wantExtraBase(task, !status.isAnchored);
+            const { bases } = await auditor.audit(await currentStatus(task));
+            status = { ...status, ...summaryOf(bases), ...auditor.summary };
+            await wantExtraBase(task, needsDump());
         } catch (error) {
             const since = status.failure?.since ?? now();
-            status = { ...status, failure: { since, reason: messageOf(error) } };
+            const reason = messageOf(error);
+            status = { ...status, failure: { since, reason }, auditFailure: reason };
         }
         await writeStatus(task, "receiver", { ...status, at: now() }).catch((error: unknown) =>
             log(`no status: ${messageOf(error)}`),
         );
-        await sleep(status.isAnchored ? ROUND_SECONDS : HURRY_SECONDS);
+        await sleep(needsDump() ? HURRY_SECONDS : ROUND_SECONDS);
     }
 }

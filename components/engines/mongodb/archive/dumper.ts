@@ -1,7 +1,8 @@
 // MongoDB's dumps: mongodump with the oplog, from a secondary. Such a dump has the state of one instant, its end.
 
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
+import { readText, writeShared } from "../../archive/files";
 import { log, messageOf } from "../../archive/log";
 import { PATHS } from "../../engine";
 
@@ -75,7 +76,7 @@ export const dumper: Dumper = {
         const { donor, roles } = JSON.parse(answer) as { donor: string; roles: unknown };
         log(`dump the data of ${donor.split(".")[0]!}`);
         await run(dump, ["mongodump", "--gzip", "--oplog", `--out=${folder}`], donor);
-        writeFileSync(rolesIn(folder), JSON.stringify(roles));
+        writeShared(rolesIn(folder), JSON.stringify(roles));
     },
 
     check: async ({ runner, folder }) => {
@@ -97,7 +98,7 @@ export const dumper: Dumper = {
         const { folder } = dump;
         await mongosh(dump, DROP_DATABASES);
         await run(dump, [...RESTORE, `--dir=${folder}`]);
-        const roles = JSON.stringify(JSON.parse(readFileSync(rolesIn(folder), "utf8")));
+        const roles = JSON.stringify(JSON.parse(readText(rolesIn(folder))));
         await mongosh(
             dump,
             `admin.getSiblingDB(application).updateUser(application, { roles: ${roles} });`,

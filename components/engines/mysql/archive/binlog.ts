@@ -1,7 +1,8 @@
 // Reads binary logs and relay logs, as far as is needed to find whole transactions and their commit times. The vendor's image has no
 // mysqlbinlog. The format: https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_replication_binlog_event.html
 
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, readSync } from "node:fs";
+import { openShared } from "../../archive/files";
 import type { Time } from "../../archive/time";
 
 /** The first bytes of every log file. */
@@ -32,7 +33,7 @@ export interface Event {
 
 /** The complete events of a file from an offset on. A server may be writing the last one. */
 export function* eventsOf(path: string, from: number = MAGIC.length): Generator<Event> {
-    const file = openSync(path, "r");
+    const file = openShared(path);
     try {
         const { size } = fstatSync(file);
         const block = Buffer.allocUnsafe(BLOCK);

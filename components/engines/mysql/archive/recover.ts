@@ -1,15 +1,21 @@
 // Opens a copy of the data with a private server, which replays the binary logs as its relay logs.
 
-import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { renameSync, rmSync } from "node:fs";
 import type { Opened, Replay } from "../../archive/database";
+import { truncateShared, writeShared } from "../../archive/files";
+import { FOLDERS } from "../../archive/task";
 import { waitFor } from "../../archive/wait";
 import { eventsOf, Gtids, transactionOf } from "./binlog";
 import { relayName } from "./relay";
 import {
+    clientOf,
     named,
+    optionFile,
     type PrivateServer,
     quoted,
     replicaStatus,
+    type Sql,
     startServer,
     VISITOR,
     type Workshop,
@@ -58,10 +64,10 @@ function layRelayLogs({ folder, files, until = Infinity }: Replay): string {
             gtids.add(transaction);
         }
         if (end === undefined) continue;
-        truncateSync(path, end);
+        truncateShared(path, end);
         break;
     }
-    writeFileSync(`${folder}/relay.index`, laid.join(""));
+    writeShared(`${folder}/relay.index`, laid.join(""));
     return unionOf(gtids.toString());
 }
 
@@ -84,20 +90,49 @@ export async function detach(workshop: Workshop, data: string, select: string): 
     return row![0]!;
 }
 
-const TABLES = `SELECT CONCAT('\`', REPLACE(table_schema, '\`', '\`\`'), '\`.\`', REPLACE(table_name, '\`', '\`\`'), '\`')
-    FROM information_schema.tables WHERE engine = 'InnoDB'`;
+/** Names come in hexadecimal, because they may have any character. */
+const TABLES = `SELECT HEX(table_schema), HEX(table_name) FROM information_schema.tables WHERE engine = 'InnoDB'`;
+const EVENTS = `SELECT HEX(CONCAT(event_schema, '.', event_name)) FROM information_schema.events WHERE status <> 'DISABLED' LIMIT 10`;
+const textOf = (hex: string): string => Buffer.from(hex, "hex").toString();
 
-export function opened({ kind }: Workshop, { sql, process }: PrivateServer): Opened {
+async function notesOf(sql: Sql): Promise<string[]> {
+    const events = (await sql(EVENTS)).map(([name]) => JSON.stringify(textOf(name!)));
+    const prepared = (await sql("XA RECOVER CONVERT XID")).length;
+    return [
+        events.length > 0 &&
+            `scheduled events run as soon as a restored cluster starts: ${events.join(", ")}. quorum:settings.event_scheduler OFF stops them`,
+        prepared > 0 &&
+            `prepared XA transactions keep their locks: ${prepared}. List them with XA RECOVER, and end each with XA COMMIT or XA ROLLBACK`,
+    ].flatMap((note) => note || []);
+}
+
+/** Logs in as the application's user. The program does not know its password, so it sets another one. */
+async function applicationAt({ runner, kind }: Workshop, sql: Sql): Promise<Sql> {
+    const [user, password] = [kind.database, `${randomBytes(16).toString("hex")}-Aa1`];
+    await sql(
+        `ALTER USER ${quoted(user)}@'%' IDENTIFIED BY '${password}' REQUIRE NONE ACCOUNT UNLOCK`,
+    );
+    const socket = `${FOLDERS.run}/mysqld.sock`;
+    const login = optionFile(runner, "application", { socket, user, password });
+    return clientOf(runner, login, `--database=${kind.database}`);
+}
+
+export function opened(workshop: Workshop, { sql, process }: PrivateServer): Opened {
+    const { kind } = workshop;
     return {
+        // Tables only: a check of a view would open the owner's definition.
         check: async () => {
-            const checks = (await sql(TABLES)).map(([table]) => `CHECK TABLE ${table!};`);
+            const checks = (await sql(TABLES)).map(
+                (names) => `CHECK TABLE ${names.map((name) => named(textOf(name))).join(".")};`,
+            );
             const bad = (await sql(checks.join("\n"))).find(
                 ([, , type, text]) =>
                     type?.toLowerCase() === "error" || (type === "status" && text !== "OK"),
             );
             if (bad) throw new Error(`table ${bad[0]!} is damaged: ${bad[3]!}`);
         },
-        query: async (text) => (await sql(`USE ${named(kind.database)};\n${text}`))[0]?.[0] ?? "",
+        notes: () => notesOf(sql),
+        query: async (text) => (await (await applicationAt(workshop, sql))(text))[0]?.[0] ?? "",
         renew: async (passwordOf) => {
             const accounts = {
                 "root@localhost": "root",

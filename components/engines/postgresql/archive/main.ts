@@ -1,7 +1,7 @@
 // Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. ../../archive has the rest.
 
-import { readFileSync } from "node:fs";
 import { majorOf } from "../../../specification/series";
+import { readText } from "../../archive/files";
 import { main } from "../../archive/main";
 import { markOf, serverAt } from "./clients";
 import { migrationOf } from "./migration";
@@ -30,9 +30,7 @@ main((runner, kind, folder) => ({
             ...["pg_basebackup", `--pgdata=${data}`, `--dbname=${server.replication}`],
             ...["--wal-method=stream", "--checkpoint=fast", "--no-sync", "--no-password"],
         ]);
-        const manifest = JSON.parse(
-            readFileSync(`${data}/backup_manifest`, "utf8"),
-        ) as BackupManifest;
+        const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
         const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
         const history = parseHistory(end.Timeline, await server.historyOf(end.Timeline));
         return positionOf({ history, byte: parseLsn(end["End-LSN"]) });

@@ -5,17 +5,10 @@
 // slot is moved here, when the store has the WAL.
 
 import { randomBytes } from "node:crypto";
-import {
-    existsSync,
-    linkSync,
-    mkdirSync,
-    readdirSync,
-    rmSync,
-    truncateSync,
-    writeFileSync,
-} from "node:fs";
+import { existsSync, linkSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import type { Cluster } from "../../archive/cluster";
 import { Gap, type LogStream, type Part, type Position } from "../../archive/database";
+import { truncateShared, writeShared } from "../../archive/files";
 import { emptied } from "../../archive/pod";
 import type { Runner } from "../../archive/runner";
 import { sleep, waitFor } from "../../archive/wait";
@@ -43,8 +36,8 @@ export async function receive(
     const received = `${folder}/received`;
     const before = `${received}/${wal.segmentName(wal.timelineOf(history, first), first - 1)}`;
     mkdirSync(received);
-    writeFileSync(before, "");
-    truncateSync(before, wal.SEGMENT);
+    writeShared(before, "");
+    truncateShared(before, wal.SEGMENT);
     const name = `quorum-archive-${randomBytes(4).toString("hex")}`;
     const receiver = runner.start([
         ...["pg_receivewal", `--directory=${received}`, "--no-loop", "--no-sync", "--no-password"],

@@ -3,11 +3,19 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import type { Opened, Replay } from "../../archive/database";
+import {
+    readBytes,
+    readText,
+    readTextIfAny,
+    truncateShared,
+    writeShared,
+} from "../../archive/files";
 import { log } from "../../archive/log";
 import type { Process, Runner } from "../../archive/runner";
 import { type DataKind, FOLDERS } from "../../archive/task";
 import { formatTime } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
+import { SESSION_OPTIONS } from "../session-options";
 import { psql } from "./clients";
 import * as wal from "./wal";
 
@@ -29,6 +37,8 @@ const PRIVATE: Settings = {
     hot_standby: "off",
     max_worker_processes: 0,
     autovacuum: "off",
+    // pg_amcheck creates its extension as the superuser, which would fire them.
+    event_triggers: "off",
     fsync: "off",
     huge_pages: "off",
     shared_buffers: "64MB",
@@ -42,7 +52,11 @@ const PRIVATE: Settings = {
 export async function startServer(runner: Runner, data: string, more: Settings): Promise<Process> {
     const settings = {
         ...PRIVATE,
-        hba_file: runner.file("pg_hba.conf", "local all postgres trust\n"),
+        // The application's user has the name of its database.
+        hba_file: runner.file(
+            "pg_hba.conf",
+            "local all postgres trust\nlocal sameuser all trust\n",
+        ),
         ident_file: runner.file("pg_ident.conf", ""),
         ...more,
     };
@@ -50,16 +64,16 @@ export async function startServer(runner: Runner, data: string, more: Settings):
     const file = runner.file("postgresql.conf", lines.join(""));
     const server = runner.start(["postgres", "-D", data, `--config_file=${file}`]);
     const lock = `${data}/postmaster.pid`;
-    const isReady = () => fs.existsSync(lock) && /^ready/m.test(fs.readFileSync(lock, "utf8"));
+    const isReady = () => /^ready/m.test(readTextIfAny(lock));
     await waitFor({ seconds: Infinity, every: 0.2 }, () => server.hasEnded() || isReady());
     return server;
 }
 
 export async function open(runner: Runner, kind: DataKind, data: string, replay?: Replay) {
     // ALTER SYSTEM of the original may name its archive, or its primary.
-    fs.writeFileSync(`${data}/postgresql.auto.conf`, "");
+    writeShared(`${data}/postgresql.auto.conf`, "");
     fs.rmSync(`${data}/standby.signal`, { force: true });
-    fs.writeFileSync(`${data}/recovery.signal`, "");
+    writeShared(`${data}/recovery.signal`, "");
     if (replay) completeSegments(data, replay);
     const recovery = {
         ...(await needsOf(runner, data)),
@@ -94,13 +108,11 @@ function refuseShortReplay(data: string, { folder, position }: Replay): void {
         .filter((name) => name.endsWith(".history"))
         .sort()
         .at(-1)!;
-    const end = wal.parseHistory(0, fs.readFileSync(`${data}/pg_wal/${newest}`, "utf8")).at(-1)![1];
+    const end = wal.parseHistory(0, readText(`${data}/pg_wal/${newest}`)).at(-1)![1];
     if (end + HEADERS.between >= byte) return;
     const segment = wal.segmentOf(end);
     const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
-    const length = fs.existsSync(file)
-        ? fs.readFileSync(file).readUInt32LE(wal.recordOffset(end))
-        : 0;
+    const length = fs.existsSync(file) ? readBytes(file).readUInt32LE(wal.recordOffset(end)) : 0;
     if (end + length * HEADERS.share + HEADERS.between < byte) {
         throw new Error(
             `the WAL is damaged at ${wal.formatLsn(end)}, before its end at ${wal.formatLsn(byte)}`,
@@ -113,27 +125,58 @@ function completeSegments(data: string, { folder, files }: Replay): void {
     for (const name of files.filter(wal.isSegmentName)) {
         const [file, own] = [`${folder}/${name}`, `${data}/pg_wal/${name}`];
         if (fs.existsSync(own)) {
-            const [merged, received] = [fs.readFileSync(own), fs.readFileSync(file)];
+            const [merged, received] = [readBytes(own), readBytes(file)];
             const start = received.findIndex((byte) => byte !== 0);
             if (start !== -1) received.copy(merged, start, start);
-            fs.writeFileSync(file, merged);
+            writeShared(file, merged);
         }
-        fs.truncateSync(file, wal.SEGMENT);
+        truncateShared(file, wal.SEGMENT);
     }
 }
 
 /** The settings without which the data cannot be recovered or read. */
 async function needsOf(runner: Runner, data: string): Promise<Settings> {
     const control = await runner.run(["pg_controldata", data]);
-    const configuration = fs.readFileSync(`${data}/postgresql.conf`, "utf8");
+    const configuration = readText(`${data}/postgresql.conf`);
     return {
         max_prepared_transactions: Math.max(
             100,
             Number(/max_prepared_xacts setting: *(\d+)/.exec(control)![1]),
         ),
-        shared_preload_libraries:
-            /^shared_preload_libraries = '([^']*)'/m.exec(configuration)?.[1] ?? "",
+        shared_preload_libraries: librariesIn(configuration).join(),
     };
+}
+
+/** The libraries of the image that a configuration preloads. A path could lead into the base backup. */
+export function librariesIn(configuration: string): string[] {
+    const list = /^shared_preload_libraries = '([^']*)'/m.exec(configuration)?.[1] ?? "";
+    const names = list.split(",").map((name) => name.trim().replaceAll(/"|\$libdir\//g, ""));
+    const isPlain = (name: string) => /^\w[\w.-]*$/.test(name);
+    for (const name of names.filter((each) => each !== "" && !isPlain(each))) {
+        log(`the library ${JSON.stringify(name)} is not loaded: only plain names are`);
+    }
+    return names.filter(isPlain);
+}
+
+/** Selects up to ten names of a query as one line. */
+const someOf = (names: string): string =>
+    `SELECT string_agg(to_json(name)::text, ', ') FROM (${names} ORDER BY 1 LIMIT 10) AS found (name)`;
+
+async function notesOf(runner: Runner, database: string): Promise<string[]> {
+    const ask = (name: string, query: string) =>
+        psql(runner, socketOf(name), `SET search_path = pg_catalog, pg_temp; ${query}`);
+    const prepared = await ask("postgres", someOf("SELECT gid FROM pg_prepared_xacts"));
+    // Its owner can close a database, and that must not stop a restore.
+    const isOpen = `SELECT datallowconn FROM pg_database WHERE datname = '${database}'`;
+    const tables = `SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'`;
+    const unlogged =
+        (await ask("postgres", isOpen)) === "t" && (await ask(database, someOf(tables)));
+    return [
+        unlogged &&
+            `unlogged tables are in no backup, and are restored empty: ${unlogged}. ALTER TABLE ... SET LOGGED includes them`,
+        prepared &&
+            `prepared transactions keep their locks: ${prepared}. Members start only with quorum:settings.max_prepared_transactions. End each with COMMIT PREPARED or ROLLBACK PREPARED`,
+    ].flatMap((note) => note || []);
 }
 
 export function opened(
@@ -142,18 +185,26 @@ export function opened(
     data: string,
     server: Process,
 ): Opened {
-    const sql = (statements: string, name = "postgres") => psql(runner, socketOf(name), statements);
+    const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
     return {
         check: async () => {
             const all = ["--all", "--install-missing", "--heapallindexed"];
+            // It runs the expressions of an index as the table's owner, who cannot change the role meanwhile.
             await runner.run([
-                "pg_amcheck",
+                ...["env", `PGOPTIONS=${SESSION_OPTIONS}`, "pg_amcheck"],
                 ...all,
                 `--host=${FOLDERS.run}`,
                 "--username=postgres",
             ]);
         },
-        query: async (text) => (await sql(text, database)).split(/[|\n]/)[0]!,
+        notes: () => notesOf(runner, database),
+        query: async (text) => {
+            // A login of its own, because the owner's code could undo SET ROLE. With \gexec, psql takes no line for a command.
+            const login = `${socketOf(database)} user=${database} options=''`;
+            const hex = Buffer.from(text).toString("hex");
+            const input = `SELECT pg_catalog.convert_from(pg_catalog.decode('${hex}', 'hex'), 'UTF8') \\gexec`;
+            return (await psql(runner, login, input)).split(/[|\n]/)[0]!;
+        },
         renew: async (passwordOf) => {
             const roles = {
                 postgres: "superuser",
@@ -178,7 +229,7 @@ export function opened(
             const { bootstrap } = JSON.parse(fs.readFileSync(FORM, "utf8")) as {
                 bootstrap: { dcs: object };
             };
-            fs.writeFileSync(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
+            writeShared(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
         },
         stop: () => server.stop("INT"),
     };

@@ -1,8 +1,8 @@
 // YugabyteDB's dumps: exports as SQL, by ysql_dumpall for the roles and by ysql_dump for each database. Each database has the state of one
 // instant, but two databases have different instants. Facts are from the vendor's documentation (admin/ysql-dump, admin/ysql-dumpall).
 
-import { readFileSync, writeFileSync } from "node:fs";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
+import { readText, writeShared } from "../../archive/files";
 import { PATHS } from "../../engine";
 
 const TOOLS = "/home/yugabyte/postgres/bin";
@@ -78,7 +78,7 @@ export const dumper: Dumper = {
         const { folder } = dump;
         const { run, ask } = await connect(dump);
         const list = await ask(DATABASES);
-        writeFileSync(listIn(folder), list);
+        writeShared(listIn(folder), list);
         for (const [number, name] of (JSON.parse(list) as string[]).entries()) {
             await run(name, [
                 ...[
@@ -109,10 +109,8 @@ export const dumper: Dumper = {
         const existing = JSON.parse(
             await ask("SELECT json_agg(rolname) FROM pg_roles"),
         ) as string[];
-        await ask(
-            newRoles(readFileSync(`${folder}/roles.sql`, "utf8"), existing, cluster.database),
-        );
-        const names = JSON.parse(readFileSync(listIn(folder), "utf8")) as string[];
+        await ask(newRoles(readText(`${folder}/roles.sql`), existing, cluster.database));
+        const names = JSON.parse(readText(listIn(folder))) as string[];
         for (const [number, name] of names.entries()) {
             await load(BUILT_IN.includes(name) ? name : "yugabyte", `${folder}/${number}.sql`);
         }

@@ -1,7 +1,8 @@
 // The first copy: the old database as of the first byte of a new replication slot, in a new data directory.
 
-import { readFileSync, statfsSync, writeFileSync } from "node:fs";
+import { readFileSync, statfsSync } from "node:fs";
 import type { Opened } from "../../../archive/database";
+import { writeShared } from "../../../archive/files";
 import { log, messageOf } from "../../../archive/log";
 import { refuseDifferences } from "../../../archive/migration/differences";
 import { refuseObstacles, type Source } from "../../../archive/migration/source";
@@ -71,7 +72,7 @@ export async function copy(
     } finally {
         old.end();
     }
-    if (source.authority) writeFileSync(`${data}/${AUTHORITY_FILE}`, source.authority);
+    if (source.authority) writeShared(`${data}/${AUTHORITY_FILE}`, source.authority);
     const { renew, ...rest } = opened(runner, kind, data, server);
     return {
         ...rest,
