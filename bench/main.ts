@@ -14,12 +14,13 @@ import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./clus
 import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
 import { load, type Run, type Section } from "./measure.js";
+import { migration } from "./migration.js";
 import { preview } from "./preview.js";
 import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
 
 /** All sections, in the order in which they run. */
-const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy, backup];
+const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy, backup, migration];
 
 const DEFAULT_ROUNDS = 3;
 /** Time limit for a command to end after Ctrl-C. */

@@ -1,29 +1,47 @@
-// Clusters that start as a copy of a running one, or of a server that Quorum has not made. That server is one pod of the engine's plain
-// image. QUORUM_ORIGIN_MEGABYTES is the size of its data; the default is 1000.
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+// Clusters of three members that start as a copy of a running one, or of an older server that Quorum has not made.
+// QUORUM_ORIGIN_MEGABYTES is the size of that server's data; the default is 1000. QUORUM_RELEASES chooses among the older servers.
+import { afterAll, beforeAll, describe, expect } from "vitest";
+import { OLDER_SERVERS_IMAGE } from "../../sandbox/images/older-servers.js";
 import { ensureSandbox } from "../../sandbox/index.js";
+import { startWriters, type Writers as Drivers } from "../servers/drivers.js";
+import { testWithOlderServers as test } from "../servers/skipped.js";
 import { BACKED_UP, connect, Database, NUMBERED, Writers } from "./backup.js";
 import { eventually } from "./kubernetes.js";
 import { PlainServer } from "./plain-server.js";
 import { succeeded } from "./stack.js";
 
 const MEGABYTES = Number(process.env["QUORUM_ORIGIN_MEGABYTES"] ?? 1000);
+const MOVES = BACKED_UP.flatMap((subject) =>
+    (["postgresql-14", "postgresql-16", "mysql-8.0"] as const)
+        .filter(
+            (release) =>
+                release.startsWith(subject.engine) &&
+                (process.env["QUORUM_RELEASES"] ?? release).includes(release),
+        )
+        .map((release) => ({ release, subject })),
+);
 
-describe.each(BACKED_UP)("$title", (subject) => {
-    const plain = new PlainServer(subject);
-    const writers = new Writers();
+describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
+    const plain = new PlainServer(release);
     const open: Database[] = [];
+    let writers: Drivers | undefined;
     let moved: Database;
 
+    const written = async () => new Set((await moved.ask("SELECT id FROM written")).map(Number));
+    const newerRowsArrive = () => {
+        const count = Object.values(writers!.acknowledged).flat().length;
+        return eventually("newer rows to arrive", 180, async () => (await written()).size > count);
+    };
+
     beforeAll(async () => {
-        await ensureSandbox([subject.engine, "backup"]);
+        await ensureSandbox([subject.engine, "backup", OLDER_SERVERS_IMAGE]);
         await plain.start();
         moved = await Database.open(subject, `${subject.cluster}-moved`);
         open.push(moved);
     });
 
     afterAll(async () => {
-        await writers.stop();
+        await writers?.stop();
         for (const database of open) await database.lose();
         await plain.namespace.remove();
     });
@@ -37,23 +55,21 @@ describe.each(BACKED_UP)("$title", (subject) => {
         await plain.run(plain.dialect.remedies);
     });
 
-    test(`${MEGABYTES} MB come along while a client writes, and the cluster follows`, async () => {
+    test(`${MEGABYTES} MB come along while three drivers write, and the cluster follows`, async () => {
         await plain.run(plain.dialect.ballast(MEGABYTES));
-        writers.start(await plain.door(), 2, 200);
+        writers = await startWriters(subject.engine, await plain.login());
         const result = await moved.up();
         succeeded(result);
         console.log(
-            `${subject.title}: ${/the first member has its data, after .*/.exec(result.output)![0]}`,
+            `${release}: ${/the first member has its data, after .*/.exec(result.output)![0]}`,
         );
-        expect(await moved.ask("SELECT count(*) FROM ballast")).toEqual([[`${MEGABYTES * 1000}`]]);
-        const written = writers.writes.length;
-        await eventually(
-            "newer rows to arrive",
-            120,
-            async () => (await moved.rows()).length > written,
+        await newerRowsArrive();
+        await eventually("the first comparison", 600, async () =>
+            (await moved.command("origin")).includes("last comparison"),
         );
-        expect(await moved.command("origin")).toMatch(/follows \S+, with a lag of /);
-        expect(writers.failed).toEqual([]);
+        expect(await moved.command("origin")).toMatch(
+            /follows \S+, with a lag of .*found no difference/,
+        );
     });
 
     test("the replication goes on when the primary is lost", async () => {
@@ -69,43 +85,64 @@ describe.each(BACKED_UP)("$title", (subject) => {
         }
         await namespace.bringBack([leader]);
         await namespace.ready(3);
-        const written = writers.writes.length;
-        await eventually(
-            "newer rows to arrive",
-            120,
-            async () => (await moved.rows()).length > written,
-        );
+        await newerRowsArrive();
     });
 
-    test("the cutover compares both sides, closes the old one, and loses nothing", async () => {
-        const result = await moved.up({ origin: { server: plain.origin, cutover: true } });
-        await writers.stop();
+    test("a difference fails the update, and the old server stays open", async () => {
+        const leader = await subject.leader(moved.namespace);
+        await moved.asSuperuser(leader, plain.dialect.difference[0]);
+        const { exitCode, output } = await moved.up({
+            origin: { server: plain.origin, cutover: true },
+        });
+        expect([exitCode === 0, output]).toEqual([
+            false,
+            expect.stringMatching(/REFUSED: no cutover, because \(1\) .*orders.*open it by ALTER/),
+        ]);
+        await newerRowsArrive();
+        await moved.asSuperuser(leader, plain.dialect.difference[1]);
+    });
+
+    test("the cutover stops writes for 5 s at most, and both sides are equal", async () => {
+        const result = await moved.up();
+        await writers!.stop();
         succeeded(result);
         const last =
             /the replication from \S+ has ended.*Writes were not possible for ([\d.]+) s.*Quorum found no difference.*/.exec(
                 result.output,
             );
-        console.log(`${subject.title}: ${last?.[0] ?? result.output}`);
-        expect(Number(last![1])).toBeLessThanOrEqual(5);
+        console.log(`${release}: ${last?.[0] ?? result.output}`);
+        const ids = await written();
+        expect(
+            Object.values(writers!.acknowledged)
+                .flat()
+                .filter((id) => !ids.has(id)),
+        ).toEqual([]);
         await plain.reopen();
-        const rows = await moved.rows();
-        expect(writers.wrongAt(Date.now(), rows).lost).toEqual([]);
-        expect(rows).toEqual(
-            (await plain.run("SELECT id FROM numbered ORDER BY id")).split("\n").map(Number),
-        );
+        const [before, after] = await plain.contents(moved);
+        expect(after).toEqual(before);
         expect(await plain.run(plain.dialect.leftovers)).toBe("0");
+        expect(Number(last![1])).toBeLessThanOrEqual(5);
     });
 
-    test("users, triggers, views, sequences and the extension work on the new cluster", async () => {
-        const count = (await moved.rows()).length;
-        await moved.ask("INSERT INTO numbered VALUES (-1, 'after the cutover')");
+    test("users, triggers, views and sequences work on the new cluster, also without the key", async () => {
+        succeeded(await moved.up({ origin: undefined }));
+        const count = (await written()).size;
+        await moved.ask(
+            "INSERT INTO written VALUES (-1)",
+            NUMBERED,
+            "INSERT INTO numbered VALUES (-1, 'after the cutover')",
+        );
         // The trigger has written one row for each, and a generated key of the new one is no duplicate.
         expect(await moved.ask("SELECT count(*) FROM audit")).toEqual([[`${count + 1}`]]);
-        expect(await moved.ask(plain.dialect.special[0])).toEqual([[plain.dialect.special[1]]]);
-        const host = await moved.namespace.serviceIp(moved.name);
-        const reader = await connect(subject.engine, host, PlainServer.PASSWORD, "reader");
-        expect(await reader.ask("SELECT n FROM counted")).toEqual([[`${count + 1}`]]);
-        await expect(reader.ask("DELETE FROM numbered")).rejects.toThrow(/denied/);
+        const [user, query] = plain.dialect.reader;
+        const reader = await connect(
+            subject.engine,
+            await moved.namespace.serviceIp(moved.name),
+            user,
+            user,
+        );
+        expect((await reader.ask(query)).join()).toMatch(/^(1|true)$/);
+        await expect(reader.ask("DELETE FROM written")).rejects.toThrow(/denied|read-only/);
         reader.close();
         await eventually("all members to take part", 60, () => subject.allIn(moved.namespace, 3));
     });

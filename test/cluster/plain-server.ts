@@ -1,22 +1,28 @@
-// A database server without Quorum: one pod of the engine's plain image, without TLS. It has users, a trigger, a view, and an extension or
-// an event. The tests bring it along with `origin.server`.
+// A database server without Quorum: one pod with an older release, and a certificate of its own CA. Its database `shop` has the schema of
+// test/servers. The tests bring it along with `origin.server`.
 import mysql from "mysql2/promise";
-import pg from "pg";
-import { NUMBERED, type Sql } from "./backup.js";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { ANY_READER } from "../../components/plan/reads.js";
-import type { FaultSubject } from "./faults.js";
+import { OLDER_SERVERS_IMAGE, type OlderRelease } from "../../sandbox/images/older-servers.js";
+import { Authority } from "../../sandbox/test/authority.js";
+import type { Login } from "../servers/drivers.js";
+import * as mysqlContent from "../servers/mysql/content.js";
+import * as postgresqlContent from "../servers/postgresql/content.js";
+import { OLD_PASSWORD as PASSWORD } from "../servers/servers.js";
+import type { Database } from "./backup.js";
 import { apply, eventually, Namespace, type Pod } from "./kubernetes.js";
 
-const PASSWORD = "it's a: \\secret";
-const DATABASE = "/data/database";
+const DATA = "/data/database";
+const HOST = "plain.plain.svc.cluster.local";
 
 const postgresql = {
     port: 5432,
     administrator: "postgres",
-    serve: `initdb -D ${DATABASE} -U postgres --pwfile=<(echo "$PASSWORD") --auth-host=scram-sha-256 --auth-local=trust --no-sync &&
-        echo 'host all all all scram-sha-256' >>${DATABASE}/pg_hba.conf &&
-        exec postgres -D ${DATABASE} -c listen_addresses='*' -c wal_level=logical -c fsync=off -k /tmp`,
-    client: (database: string) => [
+    serve: `initdb -D ${DATA} -U postgres --pwfile=<(echo "$PASSWORD") --auth-host=scram-sha-256 --auth-local=trust --no-sync &&
+        echo 'host all all all scram-sha-256' >>${DATA}/pg_hba.conf &&
+        exec postgres -D ${DATA} -h '*' -k /tmp --wal_level=logical --fsync=off --ssl=on --ssl_cert_file=/data/pair --ssl_key_file=/data/pair`,
+    client: (database = "postgres") => [
         "psql",
         "-h",
         "/tmp",
@@ -26,94 +32,88 @@ const postgresql = {
         "-v",
         "ON_ERROR_STOP=1",
         database,
-        "-c",
     ],
-    creation: "CREATE DATABASE app",
-    content: `CREATE EXTENSION pg_trgm; ALTER DATABASE app SET timezone = 'Asia/Tokyo'; ${NUMBERED}; CREATE TABLE audit (n BIGSERIAL PRIMARY KEY, id BIGINT);
-        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit (id) VALUES (NEW.id); RETURN NEW; END';
-        CREATE TRIGGER noting AFTER INSERT ON numbered FOR EACH ROW EXECUTE FUNCTION note();
-        CREATE VIEW counted AS SELECT count(*) AS n FROM numbered;
-        CREATE ROLE reader LOGIN PASSWORD '${PASSWORD.replace("'", "''")}'; GRANT SELECT ON counted TO reader`,
+    creation: "CREATE DATABASE shop",
     obstacles:
-        "CREATE TABLE keyless (a int); CREATE UNLOGGED TABLE fleeting (a int PRIMARY KEY); SELECT lo_create(7)",
+        "CREATE TABLE bare (a int); CREATE UNLOGGED TABLE fleeting (a int PRIMARY KEY); SELECT lo_create(7)",
     refusal:
-        /REFUSED: nothing was copied .*\(1\) public.keyless have no primary key.*\(2\) public.fleeting are unlogged.*\(3\) it has large objects/,
-    remedies: "ALTER TABLE keyless REPLICA IDENTITY FULL; DROP TABLE fleeting; SELECT lo_unlink(7)",
+        /REFUSED: nothing was copied .*\(1\) public.bare have no primary key.*\(2\) public.fleeting are unlogged.*\(3\) it has large objects/,
+    remedies: "ALTER TABLE bare REPLICA IDENTITY FULL; DROP TABLE fleeting; SELECT lo_unlink(7)",
     ballast: (megabytes: number) =>
         `CREATE TABLE ballast AS SELECT n, repeat(md5(n::text), 31) AS pad FROM generate_series(1, ${megabytes * 1000}) n;
         ALTER TABLE ballast ADD PRIMARY KEY (n)`,
-    opening: "ALTER DATABASE app ALLOW_CONNECTIONS true",
+    /** Statements that make the new cluster differ, and equal again. */
+    difference: [
+        "GRANT SELECT ON public.orders TO billing",
+        "REVOKE SELECT ON public.orders FROM billing",
+    ].map((text) => `\\connect app\n${text}`) as [string, string],
+    opening: "ALTER DATABASE shop ALLOW_CONNECTIONS true",
     leftovers:
         "SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)",
-    special: [
-        "SELECT similarity('quorum', 'quorum') || current_setting('timezone')",
-        "1Asia/Tokyo",
-    ] as [query: string, answer: string],
+    /** A user that may read and may not write, whose password is its name; and a query for it. */
+    reader: ["analyst", "SELECT count(*) > 0 FROM best"] as [user: string, query: string],
 };
 
-const escaped = mysql.escape(PASSWORD);
 const mysqlDialect: typeof postgresql = {
     port: 3306,
     administrator: "root",
-    serve: `mysqld --no-defaults --initialize-insecure --datadir=${DATABASE} &&
-        exec mysqld --no-defaults --datadir=${DATABASE} --socket=/tmp/mysql.sock --mysqlx=OFF --secure-file-priv=NULL --tls-version= \\
-            --gtid-mode=ON --enforce-gtid-consistency=ON --performance-schema=OFF --innodb-flush-log-at-trx-commit=0 --sync-binlog=0`,
-    client: (database) => [
-        "mysql",
-        "--no-defaults",
-        "-uroot",
-        "-S",
-        "/tmp/mysql.sock",
+    // The build of conda-forge has another character set than Oracle's.
+    serve: `mysqld --no-defaults --initialize-insecure --datadir=${DATA} &&
+        exec mysqld --no-defaults --datadir=${DATA} --socket=/tmp/mysql.sock --mysqlx=OFF --secure-file-priv=NULL --skip-name-resolve \\
+            --gtid-mode=ON --enforce-gtid-consistency=ON --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 --log-bin-trust-function-creators=ON \\
+            --character-set-server=utf8mb4 --collation-server=utf8mb4_0900_ai_ci --ssl-cert=/data/pair --ssl-key=/data/pair`,
+    client: (database = "mysql") => [
+        ...["mysql", "--no-defaults", "-uroot", "-S", "/tmp/mysql.sock"],
         "-NB",
-        database.replace("postgres", "mysql"),
-        "-e",
+        "--default-character-set=utf8mb4",
+        database,
     ],
-    creation: `CREATE DATABASE app; CREATE USER root@'%' IDENTIFIED BY ${escaped}; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
-    content: `${NUMBERED}; CREATE TABLE audit (n BIGINT AUTO_INCREMENT PRIMARY KEY, id BIGINT);
-        CREATE DEFINER=root@'%' TRIGGER noting AFTER INSERT ON numbered FOR EACH ROW INSERT INTO audit (id) VALUES (NEW.id);
-        CREATE VIEW counted AS SELECT count(*) AS n FROM numbered;
-        CREATE DEFINER=root@'%' VIEW inner_view AS SELECT id FROM numbered; CREATE DEFINER=root@'%' VIEW outer_view AS SELECT id FROM inner_view;
-        CREATE EVENT daily ON SCHEDULE EVERY 1 DAY DO DO 1;
-        CREATE USER reader IDENTIFIED BY ${escaped}; GRANT SELECT ON app.counted TO reader`,
+    creation: `CREATE DATABASE shop; CREATE USER root@'%' IDENTIFIED BY ${mysql.escape(PASSWORD)}; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
     obstacles:
-        "CREATE TABLE old (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE keyless (a INT); CREATE DEFINER=gone VIEW orphan AS SELECT 1",
+        "CREATE TABLE old (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE bare (a INT); CREATE DEFINER=gone VIEW orphan AS SELECT 1",
     refusal:
-        /REFUSED: nothing was copied .*\(1\) old are not InnoDB.*\(2\) keyless have no primary key.*\(3\) the definers gone@% are no accounts/,
-    remedies: "ALTER TABLE old ENGINE=InnoDB; DROP TABLE keyless; DROP VIEW orphan",
+        /REFUSED: nothing was copied .*\(1\) old are not InnoDB.*\(2\) bare have no primary key.*\(3\) the definers gone@% are no accounts/,
+    remedies: "ALTER TABLE old ENGINE=InnoDB; DROP TABLE bare; DROP VIEW orphan",
+    // The test reads a LONGTEXT by its checksum.
     ballast: (
         megabytes,
-    ) => `SET sql_log_bin=0, cte_max_recursion_depth=1000; CREATE TABLE ballast (n INT PRIMARY KEY, pad VARCHAR(1000));
+    ) => `SET sql_log_bin=0, cte_max_recursion_depth=1000; CREATE TABLE ballast (n INT PRIMARY KEY, pad LONGTEXT);
         INSERT INTO ballast WITH RECURSIVE t (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM t WHERE n < 999)
         SELECT a.n * 1000 + b.n AS n, REPEAT(SHA2(a.n * 1000 + b.n, 256), 15) FROM t a STRAIGHT_JOIN t b WHERE a.n < ${megabytes}`,
-    opening: "ALTER SCHEMA app READ ONLY = 0",
+    difference: [6, 5].map(
+        (total) =>
+            `ALTER SCHEMA app READ ONLY = 0; UPDATE app.orders SET total = ${total} WHERE id = 2`,
+    ) as [string, string],
+    opening: "ALTER SCHEMA shop READ ONLY = 0",
     leftovers: "SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name LIKE 'quorum%'",
-    special: ["SELECT status = 'ENABLED' FROM information_schema.events", "1"],
+    reader: ["reader", "SELECT COUNT(*) > 0 FROM sums"],
 };
 
 export class PlainServer {
-    /** The password of its administrator and of its user `reader`. It has characters that need quoting everywhere. */
-    public static readonly PASSWORD = PASSWORD;
     public readonly namespace = new Namespace("plain");
     public readonly dialect: typeof postgresql;
     /** The value of `origin.server`. */
-    public readonly origin = {
-        host: "plain.plain.svc.cluster.local",
-        secret: "plain/plain",
-        tls: "off",
-    };
+    public readonly origin = { host: HOST, database: "shop", secret: "plain/plain" };
+    private readonly engine: string;
 
-    public constructor(private readonly subject: FaultSubject) {
-        this.dialect = subject.engine === "mysql" ? mysqlDialect : postgresql;
+    public constructor(private readonly release: OlderRelease) {
+        this.engine = release.split("-")[0]!;
+        this.dialect = this.engine === "mysql" ? mysqlDialect : postgresql;
     }
 
     public async start(): Promise<void> {
-        const { port, administrator, serve, client, creation, content } = this.dialect;
+        const { port, administrator, serve, creation } = this.dialect;
         const metadata = { name: "plain", namespace: "plain", labels: { app: "plain" } };
+        const { authority, pair } = certificates();
         const container = {
             name: "server",
-            image: this.subject.image,
-            command: ["bash", "-c", serve],
-            env: [{ name: "PASSWORD", value: PASSWORD }],
+            image: OLDER_SERVERS_IMAGE,
+            command: ["bash", "-c", `umask 077 && echo "$PAIR" >/data/pair && ${serve}`],
+            env: Object.entries({
+                PASSWORD,
+                PAIR: pair,
+                PATH: `/opt/${this.release}/bin:/usr/bin:/bin`,
+            }).map(([name, value]) => ({ name, value })),
             volumeMounts: [{ name: "data", mountPath: "/data" }],
         };
         const spec = {
@@ -129,7 +129,11 @@ export class PlainServer {
                     apiVersion: "v1",
                     kind: "Secret",
                     metadata: { ...metadata, annotations: { [ANY_READER]: "true" } },
-                    stringData: { username: administrator, password: PASSWORD },
+                    stringData: {
+                        username: administrator,
+                        password: PASSWORD,
+                        "ca.crt": authority,
+                    },
                 },
                 {
                     apiVersion: "v1",
@@ -141,56 +145,75 @@ export class PlainServer {
             );
             return true;
         });
-        await eventually("the plain server", 180, async () => {
-            await this.namespace.kubectl("exec", "plain", "--", ...client("postgres"), creation);
-            return true;
-        });
-        await this.run(content);
+        await eventually("the plain server", 180, () =>
+            this.runIn(undefined, creation).then(() => true),
+        );
+        await this.run(
+            readFileSync(`${import.meta.dirname}/../servers/${this.engine}/shop.sql`, "utf8"),
+        );
     }
 
-    /** Runs statements as the administrator, in the application's database. */
+    /** Runs statements as the administrator, in the database. */
     public run(statements: string): Promise<string> {
-        return this.namespace.kubectl(
-            "exec",
-            "plain",
-            "--",
-            ...this.dialect.client("app"),
-            statements,
-        );
+        return this.runIn("shop", statements);
     }
 
     /** Opens the database after a cutover. */
     public async reopen(): Promise<void> {
-        const { client, opening } = this.dialect;
-        await this.namespace.kubectl("exec", "plain", "--", ...client("postgres"), opening);
+        await this.runIn(undefined, this.dialect.opening);
     }
 
-    /** Returns a function that connects as the administrator, as many applications do. */
-    public async door(): Promise<() => Promise<Sql>> {
+    /** The administrator's login, which many applications use. */
+    public async login(): Promise<Login> {
         const { status } = await this.namespace.get<Pod>("pod", "plain");
-        const login = {
+        return {
             host: status.podIP!,
             user: this.dialect.administrator,
             password: PASSWORD,
-            database: "app",
-        };
-        const done = () => [];
-        return async () => {
-            if (this.subject.engine === "mysql") {
-                const connection = await mysql.createConnection(login);
-                connection.on("error", done);
-                return {
-                    ask: (text) => connection.query(text).then(done),
-                    close: () => connection.destroy(),
-                };
-            }
-            const client = new pg.Client(login);
-            client.on("error", done);
-            await client.connect();
-            return {
-                ask: (text) => client.query(text).then(done),
-                close: () => void client.end().catch(done),
-            };
+            database: "shop",
         };
     }
+
+    /** All rows of this server, and all rows of a cluster. */
+    public async contents(moved: Database): Promise<[unknown, unknown]> {
+        if (this.engine === "postgresql") {
+            const leader = await moved.subject.leader(moved.namespace);
+            const { contentOf } = postgresqlContent;
+            return [
+                await contentOf((text) => this.run(text)),
+                await contentOf((text) => moved.asSuperuser(leader, `\\connect app\n${text}`)),
+            ];
+        }
+        const { contentOf, EXACT } = mysqlContent;
+        const own = {
+            host: await moved.namespace.serviceIp(moved.name),
+            user: "app",
+            password: await moved.password(),
+            database: "app",
+        };
+        const read = async (login: Login) =>
+            contentOf(
+                await mysql.createConnection({
+                    ...login,
+                    ...EXACT,
+                    ssl: { rejectUnauthorized: false },
+                }),
+            );
+        return [await read(await this.login()), await read(own)];
+    }
+
+    private runIn(database: string | undefined, statements: string): Promise<string> {
+        const client = ["bash", "-c", '"$@" <<<"$0"', statements, ...this.dialect.client(database)];
+        return this.namespace.kubectl("exec", "plain", "--", ...client);
+    }
+}
+
+function certificates(): { authority: string; pair: string } {
+    const folder = mkdtempSync(`${tmpdir()}/quorum-plain-`);
+    const issuer = new Authority(folder);
+    const [authority, pair] = [issuer.file("ca.crt"), issuer.issue("plain", `DNS:${HOST}`)].map(
+        (file) => readFileSync(file, "utf8"),
+    );
+    rmSync(folder, { recursive: true });
+    return { authority: authority!, pair: pair! };
 }

@@ -2,12 +2,10 @@
 // accept TLS, with a certificate of the bench's CA.
 import { existsSync } from "node:fs";
 import { PATHS } from "../../components/engines/engine.js";
-import { hasMicromamba } from "../../sandbox/conda.js";
 import { recipeFor } from "../../sandbox/images/index.js";
 import { type OlderRelease, olderServers } from "../../sandbox/images/older-servers.js";
 import type { ImageRecipe } from "../../sandbox/images/recipe.js";
 import { eventually } from "../cluster/kubernetes.js";
-import { testUnless } from "../cluster/skipped.js";
 import type { Container } from "./container.js";
 import type { Bench, LocalCluster } from "./pods.js";
 
@@ -16,10 +14,6 @@ const [DISK, SOCKETS, TLS] = ["/quorum/data", "/quorum/sockets", PATHS.certifica
 
 /** The password of an old server's administrator. It has characters that need quoting everywhere. */
 export const OLD_PASSWORD = "it's a: \\secret";
-
-export const testWithOlderServers = testUnless(
-    (await hasMicromamba()) ? undefined : "the older servers need micromamba",
-);
 
 const DIALECTS = {
     postgresql: {

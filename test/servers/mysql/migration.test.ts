@@ -5,7 +5,8 @@ import { eventually } from "../../cluster/kubernetes.js";
 import { startWriters, type Writers } from "../drivers.js";
 import { succeeded } from "../container.js";
 import { Bench } from "../pods.js";
-import { Server, testWithOlderServers as test } from "../servers.js";
+import { Server } from "../servers.js";
+import { testWithOlderServers as test } from "../skipped.js";
 import { LIMIT, Move } from "./move.js";
 
 const bench = new Bench();

@@ -9,6 +9,7 @@ import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { type Container, succeeded } from "../container.js";
 import { type Bench, LocalCluster } from "../pods.js";
 import { OLD_PASSWORD, Server } from "../servers.js";
+import { contentOf, EXACT } from "./content.js";
 
 /** The limit of a packet and of a transaction, as with the default memory. */
 export const LIMIT = 12 << 20;
@@ -96,12 +97,7 @@ export class Move {
             ...(user && { user, password: password! }),
             database: side === "old" ? this.origin.database : "shop",
             ...{ ssl: { rejectUnauthorized: false }, multipleStatements: true },
-            ...{
-                dateStrings: true,
-                supportBigNumbers: true,
-                bigNumberStrings: true,
-                jsonStrings: true,
-            },
+            ...EXACT,
         });
         return connection.on("error", () => undefined);
     }
@@ -116,38 +112,7 @@ export class Move {
     /** Every row of every table, read without Quorum's code: numbers by the binary protocol, and texts as their bytes. */
     public async contentOf(side: Side): Promise<Record<string, string[]>> {
         const connection = await this.connect(side);
-        const rows = async (sql: string) =>
-            (await connection.execute({ sql, rowsAsArray: true }))[0] as string[][];
-        await connection.query("SET time_zone='+05:00'");
-        const content: Record<string, string[]> = {};
-        const columns =
-            await rows(`SELECT table_name, column_name, data_type FROM information_schema.columns
-            JOIN information_schema.tables USING (table_schema, table_name)
-            WHERE table_schema = DATABASE() AND table_type = 'BASE TABLE' ORDER BY ordinal_position`);
-        for (const table of new Set(columns.map(([name]) => name!))) {
-            const values = columns
-                .filter(([name]) => name === table)
-                .map(([, name, type]) => [driver.escapeId(name, true), String(type)] as const)
-                .map(([name, type]) =>
-                    /long[bt]/.test(type)
-                        ? `CRC32(${name})`
-                        : /char|text|enum|set|geom|point/.test(type)
-                          ? `HEX(${name})`
-                          : name,
-                );
-            const found = await rows(
-                `SELECT ${values.join()} FROM ${driver.escapeId(table, true)}`,
-            );
-            content[table] = found
-                .map((row) =>
-                    JSON.stringify(row, (_, value: unknown) =>
-                        Object.is(value, -0) ? "-0" : value,
-                    ),
-                )
-                .sort();
-        }
-        await connection.end();
-        return content;
+        return contentOf(connection);
     }
 
     public async stop(): Promise<void> {

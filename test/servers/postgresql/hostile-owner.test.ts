@@ -60,6 +60,7 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     const owner = ["shop", "shop"] as const;
     await move.ask("old", owner, TRICKS);
     await move.start();
+    await move.follow();
     await move.ask(
         "old",
         owner,

@@ -34,10 +34,13 @@ export class Move {
         return this.cluster.runPod("origin", { origin: { ...this.origin, ...changes } });
     }
 
-    /** What the first `pulumi up` does. */
+    /** Copies the database, and starts the member. */
     public async start(): Promise<void> {
         succeeded(await this.copy());
         this.member = await Server.member(this.cluster);
+    }
+
+    public async follow(): Promise<void> {
         await this.startFollower();
         succeeded(await this.cluster.runPod("await-follower", { origin: this.origin }));
     }

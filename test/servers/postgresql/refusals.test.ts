@@ -91,7 +91,7 @@ describe("before the copy", () => {
 });
 
 describe("during the follow", () => {
-    beforeAll(() => move.start());
+    beforeAll(() => move.start().then(() => move.follow()));
 
     const kinds = Object.entries(DIFFERENCES).slice(0, IS_LONG ? undefined : 3);
     test.each(kinds)("%s refuses the cutover", async (_, [side, plant, undo, refusal]) => {

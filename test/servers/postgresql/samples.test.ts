@@ -20,6 +20,7 @@ test.runIf(PAGILA).each(["postgresql-14", "postgresql-16"] as const)(
             await old.run(readFileSync(`${PAGILA!}/pagila-${part}.sql`, "utf8"), "pagila");
         const move = new Move(bench, old, { database: "pagila" });
         await move.start();
+        await move.follow();
         await move.run(
             "old",
             "UPDATE film SET title = lower(title); UPDATE actor SET actor_id = 999 WHERE actor_id = 1; DELETE FROM payment WHERE amount > 9",

@@ -1,0 +1,80 @@
+// Benchmark: how long the comparison of a migration takes, and how long its cutover stops writes.
+import type { Progress } from "../components/engines/archive/migration/progress.js";
+import { PlainServer } from "../test/cluster/plain-server.js";
+import { succeeded } from "../test/servers/container.js";
+import { startWriters, WRITTEN } from "../test/servers/drivers.js";
+import { Move as MysqlMove } from "../test/servers/mysql/move.js";
+import { Bench } from "../test/servers/pods.js";
+import { Move as PostgresqlMove } from "../test/servers/postgresql/move.js";
+import { OLD_PASSWORD, Server } from "../test/servers/servers.js";
+import { load, type Run, type Section } from "./measure.js";
+
+/** The size of the table, in thousands of rows of a kilobyte. */
+const MEGABYTES = 1000;
+
+const ENGINES = {
+    postgresql: {
+        release: "postgresql-16",
+        dump: "pg_dump --host=/quorum/sockets --username=postgres shop",
+    },
+    mysql: {
+        release: "mysql-8.0",
+        dump: "mysqldump --no-defaults --socket=/quorum/sockets/mysql.sock --user=root --single-transaction --set-gtid-purged=OFF shop",
+    },
+} as const;
+
+export const migration: Section = {
+    name: "migration",
+    title: "A migration from an older server",
+    includes: [
+        `one table of ${MEGABYTES} MB, and three drivers that write. One member, without Kubernetes. It needs micromamba`,
+        "comparison: the cutover's comparison of all rows, on both servers at once",
+        "dump: the vendor's dump of the old server alone, to /dev/null",
+    ],
+    needsSandbox: false,
+    run: async (run, atEnd) => {
+        for (const engine of run.engines) {
+            const bench = new Bench();
+            atEnd(() => bench.close());
+            await measure(run, bench, engine);
+            await bench.close();
+        }
+    },
+};
+
+async function measure({ print }: Run, bench: Bench, engine: keyof typeof ENGINES): Promise<void> {
+    const { release, dump } = ENGINES[engine];
+    const { ballast, administrator } = new PlainServer(release).dialect;
+    const old = await Server.old(bench, release);
+    await old.run("CREATE DATABASE shop");
+    await old.run(`${WRITTEN}; ${ballast(MEGABYTES)}`, "shop");
+    const move = engine === "mysql" ? new MysqlMove(bench, old) : new PostgresqlMove(bench, old);
+    const writers = await startWriters(engine, {
+        host: old.address,
+        user: administrator,
+        password: OLD_PASSWORD,
+        database: "shop",
+    });
+    const perGigabyte = (milliseconds: number) => milliseconds / MEGABYTES;
+    try {
+        await move.start();
+        const began = Date.now();
+        await old.execute(["sh", "-c", `${dump} >/dev/null`]);
+        const dumping = perGigabyte(Date.now() - began);
+        await move.follow();
+        succeeded(await move.cutOver());
+        const { name, namespace } = move.cluster.spec;
+        const { data } = bench.api.objects.get(`${namespace}/configmaps/${name}-follower`) as {
+            data: { follower: string };
+        };
+        const { at, proof } = (JSON.parse(data.follower) as Progress).done!;
+        const comparing = perGigabyte((proof!.ended - proof!.began) / 1000);
+        print(`${release}, load average ${load().toFixed(1)}`);
+        print(
+            `  seconds for each GB: comparison ${comparing.toFixed(1)}, dump ${dumping.toFixed(1)}, RATIO ${(comparing / dumping).toFixed(2)}`,
+        );
+        print(`  time without writes: ${((at - proof!.closedAt) / 1e6).toFixed(1)} s`);
+    } finally {
+        await writers.stop();
+    }
+}
