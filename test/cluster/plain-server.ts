@@ -177,7 +177,7 @@ export class PlainServer {
     /** All rows of this server, and all rows of a cluster. */
     public async contents(moved: Database): Promise<[unknown, unknown]> {
         if (this.engine === "postgresql") {
-            const leader = await moved.subject.leader(moved.namespace);
+            const leader = await moved.subject.leader!(moved.namespace);
             const { contentOf } = postgresqlContent;
             return [
                 await contentOf((text) => this.run(text)),

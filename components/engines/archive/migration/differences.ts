@@ -12,7 +12,7 @@ export interface Difference {
     readonly kind: "definition" | "rows" | "obstacle";
 }
 
-/** Longer values are not quoted. */
+/** Longer values are not quoted, except those of settings: people must copy them. */
 const LONGEST_VALUE = 80;
 
 export function differencesIn(both: Both<Description>): Difference[] {
@@ -25,14 +25,14 @@ export function differencesIn(both: Both<Description>): Difference[] {
         .filter((key) => both.old.get(key) !== both.new.get(key) && !belongsToMissing(key))
         .map((key) => ({
             kind: "definition",
-            text: `${key} ${howItDiffers(both.old.get(key), both.new.get(key))}`,
+            text: `${key} ${howItDiffers(key, both.old.get(key), both.new.get(key))}`,
         }));
 }
 
-function howItDiffers(before: string | undefined, after: string | undefined): string {
+function howItDiffers(key: string, before: string | undefined, after: string | undefined): string {
     if (after === undefined) return "exists only on the old server";
     if (before === undefined) return "exists only in the new cluster";
-    return Math.max(before.length, after.length) > LONGEST_VALUE
+    return Math.max(before.length, after.length) > LONGEST_VALUE && !key.startsWith("setting ")
         ? "differs"
         : `is "${before}" on the old server, and "${after}" in the new cluster`;
 }

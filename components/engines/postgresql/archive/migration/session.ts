@@ -51,6 +51,8 @@ export class Session {
     public static async open(address: Address, more: { replication?: "database" } = {}) {
         const { host, port, database, username, password, tls, authority } = address;
         const ssl = tls !== "off" && {
+            // Without it, Node.js would compare the certificate of an address with "localhost".
+            host,
             ca: authority,
             rejectUnauthorized: tls !== "required",
             ...(tls === "verify-ca" && { checkServerIdentity: () => undefined }),
