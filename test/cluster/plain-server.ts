@@ -22,7 +22,8 @@ const postgresql = {
     serve: `initdb -D ${DATA} -U postgres --pwfile=<(echo "$PASSWORD") --auth-host=scram-sha-256 --auth-local=trust --no-sync &&
         echo 'host all all all scram-sha-256' >>${DATA}/pg_hba.conf &&
         exec postgres -D ${DATA} -h '*' -k /tmp --wal_level=logical --fsync=off --ssl=on --ssl_cert_file=/data/pair --ssl_key_file=/data/pair`,
-    client: (database = "postgres") => [
+    system: "postgres",
+    client: (database: string) => [
         "psql",
         "-h",
         "/tmp",
@@ -62,7 +63,8 @@ const mysqlDialect: typeof postgresql = {
         exec mysqld --no-defaults --datadir=${DATA} --socket=/tmp/mysql.sock --mysqlx=OFF --secure-file-priv=NULL --skip-name-resolve \\
             --gtid-mode=ON --enforce-gtid-consistency=ON --innodb-flush-log-at-trx-commit=0 --sync-binlog=0 --log-bin-trust-function-creators=ON \\
             --character-set-server=utf8mb4 --collation-server=utf8mb4_0900_ai_ci --ssl-cert=/data/pair --ssl-key=/data/pair`,
-    client: (database = "mysql") => [
+    system: "mysql",
+    client: (database) => [
         ...["mysql", "--no-defaults", "-uroot", "-S", "/tmp/mysql.sock"],
         "-NB",
         "--default-character-set=utf8mb4",
@@ -146,7 +148,7 @@ export class PlainServer {
             return true;
         });
         await eventually("the plain server", 180, () =>
-            this.runIn(undefined, creation).then(() => true),
+            this.runIn(this.dialect.system, creation).then(() => true),
         );
         await this.run(
             readFileSync(`${import.meta.dirname}/../servers/${this.engine}/shop.sql`, "utf8"),
@@ -160,7 +162,7 @@ export class PlainServer {
 
     /** Opens the database after a cutover. */
     public async reopen(): Promise<void> {
-        await this.runIn(undefined, this.dialect.opening);
+        await this.runIn(this.dialect.system, this.dialect.opening);
     }
 
     /** The administrator's login, which many applications use. */
@@ -202,7 +204,7 @@ export class PlainServer {
         return [await read(await this.login()), await read(own)];
     }
 
-    private runIn(database: string | undefined, statements: string): Promise<string> {
+    private runIn(database: string, statements: string): Promise<string> {
         const client = ["bash", "-c", '"$@" <<<"$0"', statements, ...this.dialect.client(database)];
         return this.namespace.kubectl("exec", "plain", "--", ...client);
     }

@@ -30,7 +30,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
     const shop = () => ["shop", move.cluster.password("app")] as const;
     afterAll(async () => {
         await writers?.stop();
-        await move?.stop();
+        await move.stop();
     });
 
     test("the copy waits for an open transaction, and says so; short time limits of the old server do not end it", async () => {

@@ -2,7 +2,7 @@
 
 import type { Trouble } from "../status";
 import type { ServerOrigin, Task } from "../task";
-import { formatDuration, MINUTE, SECOND, secondAfter, secondBefore, type Time } from "../time";
+import { formatDuration, MINUTE, SECOND, secondBefore, type Time } from "../time";
 import type { Proof, Stage } from "./cutover";
 
 /** The follower's status, in the ConfigMap `<cluster>-follower`. */
@@ -124,7 +124,7 @@ function resultOf({ cluster, origin }: Task, { at, proof, isResumed }: Done): st
         `${((at - closedAt) / SECOND).toFixed(1)} s.${interrupted} In applications, replace that host by ` +
         `${cluster.name}.${cluster.namespace}.svc.${cluster.clusterDomain}, and use TLS. The user ${cluster.database} has a new ` +
         `password, in Secret ${cluster.name}-binding${notesOf(notes)}. Quorum found no difference: it compared all ${rows} rows of ` +
-        `${tables} tables from ${secondBefore(began)} to ${secondAfter(ended)}, and then, with the old database closed at ` +
+        `${tables} tables from ${secondBefore(began)} to ${secondBefore(ended)}, and then, with the old database closed at ` +
         `${secondBefore(closedAt)}, the schema, owners, rights, settings, sequences and ${again} of the ${tables} tables again`
     );
 }

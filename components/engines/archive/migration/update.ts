@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { log, Refused } from "../log";
 import type { ServerOrigin, Task } from "../task";
 import { MINUTE, now, SECOND, type Time } from "../time";
-import { sleep } from "../wait";
+import { waitFor } from "../wait";
 import { readJournal, writeRequest } from "./journal";
 import { describe, type Progress } from "./progress";
 
@@ -26,7 +26,7 @@ export async function awaitFollower(task: Task): Promise<void> {
     let [renewed, said] = [0, ""];
     let progress: Progress | undefined;
     try {
-        for (; ; await sleep(LOOK_SECONDS)) {
+        await waitFor({ seconds: Infinity, every: LOOK_SECONDS }, async () => {
             const isDue = now() - renewed > PERIOD;
             if (isDue) {
                 renewed = now();
@@ -36,9 +36,11 @@ export async function awaitFollower(task: Task): Promise<void> {
             }
             progress = (await readJournal(task).catch(() => ({ progress }))).progress;
             const text = describe(task, progress, now());
-            if (hasEnded(progress, { text, start, id, cutover })) return log(text);
-            if (isDue && text !== said && progress && progress.at > start) log((said = text));
-        }
+            const isOver = hasEnded(progress, { text, start, id, cutover });
+            if (isOver || (isDue && text !== said && progress && progress.at > start))
+                log((said = text));
+            return isOver;
+        });
     } finally {
         await writeRequest(task, undefined).catch(() => undefined);
     }

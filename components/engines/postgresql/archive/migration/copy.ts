@@ -126,7 +126,11 @@ function prepare(old: Session, source: Source, database: string, data: string): 
     return Session.with(local(BOOTSTRAP), async (target) => {
         const { bavail, bsize } = statfsSync(data);
         const obstacles = await firstObstacles(old, target, bavail * bsize);
-        const outside = await openOutside(source).then((session) => void session.end(), messageOf);
+        let outside: string | undefined;
+        await openOutside(source).then(
+            (session) => session.end(),
+            (error: unknown) => (outside = messageOf(error)),
+        );
         const creation = await target
             .run(`CREATE DATABASE ${named(database)} ${await old.value(DATABASE_OPTIONS)}`)
             .then(

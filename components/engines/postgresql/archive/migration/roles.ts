@@ -169,7 +169,7 @@ export function notesOnRoles(old: readonly Role[], current: readonly Role[], app
         about(
             names(old.filter(isPrivileged)),
             (list) =>
-                `${list} are no superusers here, and may not replicate or use the server's files`,
+                `no copied role is a superuser here, may replicate, or may use the server's files; that affects ${list}`,
         ),
         about(
             names(users.filter((role) => !hasPassword(role))),
