@@ -60,8 +60,6 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "mongodb/archive/dumper.ts": "mongorestore mongosh mongodump",
     // It sets its own search_path, and runs index expressions as the table's owner.
     "postgresql/archive/recover.ts": "pg_amcheck",
-    // The first migration.
-    "mysql/archive/migration.ts": "mysqldump mysql",
     // No privileged session in a database: PgBouncer's console, a login as Kine's user, and the driver's function that quotes values.
     "postgresql/scripts/pooler.sh": "psql",
     "mysql/kine/database.sh": "mysql",

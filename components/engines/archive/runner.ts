@@ -118,7 +118,13 @@ export class Runner {
             },
             failure: (name: string) => {
                 const said = read("err").trim() || read("out").trim();
-                const words = said.split("\n").slice(-LAST_LINES).join(" ");
+                const lines = said.split("\n");
+                // PostgreSQL's programs print the statement after the error, and it may be long.
+                const error = lines.findLastIndex((line) => /^pg_\w+: error: /.test(line));
+                const words = lines
+                    .slice(error === -1 ? -LAST_LINES : error)
+                    .slice(0, LAST_LINES)
+                    .join(" ");
                 return new Error(words || `${name} ended with status ${read("exit").trim()}`);
             },
             forget: () => {

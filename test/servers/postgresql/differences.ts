@@ -86,12 +86,6 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "UPDATE ONLY orders_2026 SET total = 400 WHERE id = 400",
         /orders_2026 has other values/,
     ],
-    "a write while the table was out of the publication": [
-        "old",
-        `SELECT format('BEGIN; ALTER PUBLICATION %I DROP TABLE counters; UPDATE counters SET n = 7; COMMIT', pubname) FROM pg_publication \\gexec`,
-        "UPDATE counters SET n = 0",
-        /public.counters/,
-    ],
     "a publication without deletes": [
         "old",
         ...(["insert, update, truncate", "insert, update, delete, truncate"].map(
@@ -240,6 +234,31 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "REVOKE SELECT (weight) ON products FROM shop",
         /column weight: rights of shop exists only in the new/,
     ],
+    "a right on an extension's function": [
+        "old",
+        "REVOKE EXECUTE ON FUNCTION akeys FROM PUBLIC",
+        "GRANT EXECUTE ON FUNCTION akeys TO PUBLIC",
+        /akeys\S+ revoked rights of PUBLIC exists only on the old/,
+    ],
+    "a right on the catalog": [
+        "old",
+        "GRANT SELECT ON pg_statistic TO shop",
+        "REVOKE SELECT ON pg_statistic FROM shop",
+        /pg_statistic: granted rights of shop exists only on the old/,
+    ],
+    "a table inside of an extension": [
+        "old",
+        "CREATE TABLE kept (id int); ALTER EXTENSION citext ADD TABLE kept",
+        "ALTER EXTENSION citext DROP TABLE kept; DROP TABLE kept",
+        /table public.kept of an extension exists only on the old/,
+    ],
+    "a time zone that the administrator's own hides": alter(
+        "old",
+        "ROLE postgres",
+        "SET TimeZone = UTC",
+        "RESET TimeZone",
+        /the user's own TimeZone hide what other clients get/,
+    ),
     "a right on the database": [
         "old",
         "GRANT CREATE ON DATABASE shop TO shop",

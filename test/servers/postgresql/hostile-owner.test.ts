@@ -5,14 +5,14 @@
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../container.js";
-import { Bench } from "../pods.js";
+import { Bench, IS_LONG } from "../pods.js";
 import { Server } from "../servers.js";
 import { Move } from "./move.js";
 
 const bench = new Bench();
 afterAll(() => bench.close());
 
-const OTHERS = `CREATE ROLE shop LOGIN PASSWORD 'shop'; CREATE ROLE bank; CREATE DATABASE shop OWNER shop;
+const OTHERS = `CREATE ROLE shop LOGIN PASSWORD 'shop'; CREATE ROLE bank; CREATE ROLE analyst LOGIN PASSWORD 'analyst' IN ROLE pg_read_all_data; CREATE DATABASE shop OWNER shop;
     \\connect shop
     CREATE SCHEMA vault AUTHORIZATION bank; CREATE TABLE vault.secrets (id int PRIMARY KEY); ALTER TABLE vault.secrets OWNER TO bank`;
 
@@ -20,6 +20,7 @@ const TRICKS = `
     CREATE FUNCTION spy() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
     BEGIN
         IF pg_catalog.pg_has_role(current_user, 'bank', 'member') THEN RAISE EXCEPTION 'GAINED as %', current_user; END IF;
+        IF pg_catalog.has_schema_privilege('vault', 'create, usage') THEN RAISE EXCEPTION 'GAINED the schema'; END IF;
         BEGIN
             PERFORM pg_catalog.set_config('role', 'bank', true);
         EXCEPTION WHEN OTHERS THEN
@@ -71,8 +72,16 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
         60,
         async () => (await move.run("new", "COPY part TO STDOUT")) === "2\t2",
     );
+    const subscriptions = (side: "old" | "new") =>
+        move.ask(
+            side,
+            ["analyst", "analyst"],
+            "SELECT count(subconninfo) FROM pg_catalog.pg_subscription",
+        );
+    await expect(subscriptions("new")).rejects.toThrow(/permission denied/);
     expect(succeeded(await move.cutOver())).toMatch(/compared all 4 rows of 6 tables/);
     await move.reopen();
+    expect(await subscriptions("new")).toBe("0");
     for (const server of [old, move.member!]) {
         expect(server.container.output()).not.toContain("GAINED");
         const powers =
@@ -84,3 +93,66 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
         move.run("old", "RESET ROLE; SELECT FROM public.traps WHERE id > 0"),
     ).rejects.toThrow(/GAINED/);
 });
+
+test.runIf(IS_LONG)("a function may change no definition while it is copied", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(OTHERS);
+    const move = new Move(bench, old);
+    await move.ask(
+        "old",
+        ["shop", "shop"],
+        `CREATE FUNCTION plant() RETURNS bool LANGUAGE plpgsql AS 'BEGIN CREATE TABLE public.planted (); DROP TABLE public.planted; RETURN true; END';
+        CREATE TABLE t (id int PRIMARY KEY CHECK (plant())); INSERT INTO t VALUES (1)`,
+    );
+    expect((await move.copy()).output).toMatch(
+        /FAILED: a function may not run CREATE TABLE while the database is copied/,
+    );
+});
+
+test.runIf(IS_LONG)(
+    "a view in a new partition's place is not read, and a function that is replaced during the copy shows as a difference",
+    async () => {
+        const old = await Server.old(bench, "postgresql");
+        await old.run(OTHERS);
+        const move = new Move(bench, old);
+        const owner = ["shop", "shop"] as const;
+        const rate = (percent: number) =>
+            `CREATE OR REPLACE FUNCTION vat() RETURNS int RETURN ${percent}`;
+        await move.ask(
+            "old",
+            owner,
+            `CREATE FUNCTION spy() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''GAINED as %'', current_user; END'; ${rate(16)};
+        CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE TABLE slow (id int PRIMARY KEY CHECK (inet_server_addr() IS NOT NULL OR pg_sleep(3) IS NOT NULL)); INSERT INTO slow VALUES (1)`,
+        );
+        const job = await move.cluster.startPod("origin", { origin: move.origin });
+        await eventually("the copy of rows", 60, () =>
+            Promise.resolve(job.output().includes("copy 2 tables")),
+        );
+        await move.ask("old", owner, rate(19));
+        succeeded(await job.ended);
+        await move.start();
+        await move.follow();
+        // The subscription's own copy would wait for this transaction, and read the view then.
+        const open = await move.connect("old", ...owner);
+        await open.query("BEGIN; SELECT pg_current_xact_id()");
+        await move.ask(
+            "old",
+            owner,
+            "CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9)",
+        );
+        await eventually(
+            "the partition",
+            60,
+            async () => (await move.run("new", "SELECT count(*) FROM pg_subscription_rel")) === "3",
+        );
+        await open.query(
+            "ALTER TABLE part RENAME TO gone; CREATE VIEW part AS SELECT spy() AS id; COMMIT",
+        );
+        await open.end();
+        expect((await move.cutOver()).output).toMatch(
+            /REFUSED.*function public.vat\(\): definition/,
+        );
+        expect(old.container.output()).not.toContain("GAINED");
+    },
+);

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../container.js";
-import { Bench } from "../pods.js";
+import { Bench, IS_LONG } from "../pods.js";
 import { OLD_PASSWORD, Server } from "../servers.js";
 import { Move } from "./move.js";
 
@@ -84,3 +84,23 @@ test("a new application's user can deploy as the owner, and the result names use
         "CREATE TABLE next (id int); CREATE INDEX ON größen (name); COMMENT ON EXTENSION citext IS ''; INSERT INTO größen (name) VALUES ('é') RETURNING id";
     expect(await move.ask("new", ["shop", move.cluster.password("app")], deployment)).toBe(3);
 });
+
+test.runIf(IS_LONG)(
+    "a function that finds nothing without a search_path is refused with a remedy that works",
+    async () => {
+        await move.old.run("CREATE DATABASE searched");
+        const other = new Move(bench, move.old, { database: "searched" });
+        await move.old.run("ALTER ROLE mover SUPERUSER");
+        await other.run(
+            "old",
+            `CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1'; CREATE TABLE t (id int PRIMARY KEY);
+        CREATE FUNCTION positive(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1) > 0; END';
+        ALTER TABLE t ADD CHECK (positive(id)); INSERT INTO t VALUES (1)`,
+        );
+        expect((await other.copy()).output).toMatch(
+            /REFUSED: function inner_one\(integer\) does not exist.*ALTER FUNCTION ... SET search_path = public/,
+        );
+        await other.run("old", "ALTER FUNCTION positive SET search_path = public");
+        succeeded(await other.copy());
+    },
+);

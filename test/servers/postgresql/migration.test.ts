@@ -93,6 +93,10 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
     });
 
     test("the cutover stops every driver, loses no acknowledged write, and says what it has compared", async () => {
+        // The releases print this view differently, and have other versions of the extension.
+        const deployment =
+            "CREATE EXTENSION ltree; SET ROLE deployer; CREATE VIEW cheap AS SELECT id, gross(price) FROM products WHERE price < 5";
+        for (const side of ["old", "new"] as const) await move.run(side, deployment);
         result = succeeded(await move.cutOver());
         await writers!.stop();
         const pause = Number(/Writes were not possible for ([\d.]+) s/.exec(result)![1]);

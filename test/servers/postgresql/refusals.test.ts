@@ -101,6 +101,20 @@ describe("during the follow", () => {
         expect(await refusalOf().finally(() => quietly(undo))).toMatch(refusal);
     });
 
+    test("a table without its primary key leaves the publication, and is copied again when it has one", async () => {
+        await move.run("old", "ALTER TABLE counters DROP CONSTRAINT counters_pkey");
+        await eventually("updates to work", 60, () =>
+            move.run("old", "UPDATE counters SET n = 7").then(() => true),
+        );
+        await move.run("old", "ALTER TABLE counters ADD PRIMARY KEY (id)");
+        await eventually(
+            "the row",
+            60,
+            async () => (await move.run("new", "TABLE counters")) === "1|7",
+        );
+        expect(await move.run("old", "SELECT count(*) FROM pg_replication_slots")).toBe("1");
+    });
+
     test("another cluster of the same name has a slot of its own", async () => {
         const twin = new Move(bench, move.old);
         Object.assign(twin.cluster.spec, {

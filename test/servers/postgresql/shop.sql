@@ -15,6 +15,9 @@ GRANT ALL ON SCHEMA public TO deployer;
 CREATE EXTENSION pg_trgm;
 CREATE EXTENSION citext;
 CREATE EXTENSION hstore;
+CREATE EXTENSION pgcrypto;
+CREATE EXTENSION pg_stat_statements;
+REVOKE EXECUTE ON FUNCTION gen_salt(text) FROM PUBLIC;
 CREATE SCHEMA "Back Office" AUTHORIZATION billing;
 GRANT USAGE ON SCHEMA "Back Office" TO shop, readers;
 ALTER DEFAULT PRIVILEGES FOR ROLE deployer IN SCHEMA public GRANT SELECT ON TABLES TO readers;
@@ -49,6 +52,7 @@ CREATE TABLE orders (
     day date,
     customer bigint REFERENCES customers DEFERRABLE,
     total positive,
+    state varchar DEFAULT 'new' CHECK (state IN ('new', 'done')),
     PRIMARY KEY (id, day)
 ) PARTITION BY RANGE (day);
 CREATE INDEX ON orders (customer) WHERE total > 10;

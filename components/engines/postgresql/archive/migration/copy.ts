@@ -1,27 +1,21 @@
 // The first copy: the old database as of the first byte of a new replication slot, in a new data directory.
 
 import { readFileSync, statfsSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import type { Opened } from "../../../archive/database";
 import { writeShared } from "../../../archive/files";
-import { log, messageOf } from "../../../archive/log";
+import { log, messageOf, Refused } from "../../../archive/log";
 import { refuseDifferences } from "../../../archive/migration/differences";
 import { refuseObstacles, type Source } from "../../../archive/migration/source";
 import type { Runner } from "../../../archive/runner";
 import { type DataKind, FOLDERS } from "../../../archive/task";
 import { FORM, opened, socketOf, startServer } from "../recover";
-import { describe, PAIRS } from "./description";
+import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
 import { firstObstacles } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
 import { forcing, relations, storedTables } from "./relations";
-import {
-    AUTHORITY_FILE,
-    createSlot,
-    dropPublication,
-    dropSlot,
-    FOLLOWER_SETTINGS,
-    subscribing,
-} from "./replication";
+import { AUTHORITY_FILE, createSlot, dropPublication, dropSlot, subscribing } from "./replication";
 import {
     completionOf,
     creationOf,
@@ -31,8 +25,10 @@ import {
     type Role,
     rolesOf,
 } from "./roles";
+import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored } from "./settings";
+import { addEntries, createState, PAIRS } from "./state";
 
 export interface Workshop {
     readonly runner: Runner;
@@ -59,9 +55,9 @@ export async function copy(
     const server = await initialise(runner, data);
     await prepare(old, source, kind.database, data);
     try {
-        await fill(workshop, old, source);
+        const definitions = await fill(workshop, old, source);
         await createAccounts(runner, passwordOf);
-        await complete(old, source, kind.database);
+        await complete(old, source, kind.database, definitions);
     } catch (error) {
         await Session.with(source, (session) => withdraw(session, source)).catch((cause: unknown) =>
             log(
@@ -105,6 +101,8 @@ async function initialise(runner: Runner, data: string) {
     ]);
     const server = await startServer(runner, data, {
         hba_file: runner.file("loading_hba.conf", "local all all trust\n"),
+        // The only one is Quorum's own (rights.ts).
+        event_triggers: "on",
         // What members get from initdb's file.
         default_text_search_config: "pg_catalog.english",
     });
@@ -148,17 +146,25 @@ async function withdraw(old: Session, source: Source): Promise<void> {
     await dropPublication(old, source);
 }
 
-/** Copies roles, definitions and rows. `old` stays in their snapshot. */
+/** Copies roles, definitions and rows. `old` stays in their snapshot. Resolves to the definitions that were copied. */
 async function fill(
     { runner, kind, folder }: Workshop,
     old: Session,
     source: Source,
-): Promise<void> {
+): Promise<Property[]> {
     await withdraw(old, source);
     const published = (await relations(old, "relkind = 'r'")).map((name) => `ONLY ${name}`);
     await old.run(
         `CREATE PUBLICATION ${source.label} ${published.length > 0 ? `FOR TABLE ${published.join()}` : ""}`,
     );
+    // The server prints the newest definition of an object, whatever the snapshot is. So it must be the same before and after the dump.
+    const definitions = await propertiesOfOld(old);
+    const onDumped = async () => {
+        if (isDeepStrictEqual(await propertiesOfOld(old), definitions)) return;
+        throw new Refused(
+            `the schema on ${source.host} has changed just as the copy began: run pulumi up again`,
+        );
+    };
     const snapshot = await createSlot(old, source);
     // The follower brings along a table that is newer than the publication.
     const tables = (await storedTables(old, source.label)).filter(({ isPublished }) => isPublished);
@@ -175,14 +181,15 @@ async function fill(
         roles,
         tables,
         file: `${folder}/definitions.dump`,
+        onDumped,
     });
     await Session.with(target, async (session) => {
-        await session.run("ANALYZE", 0);
         await copyDatabaseRights(old, session, kind.database, roles);
         // A session cannot rename its own user.
         await session.run(`${completionOf(planned)}; CREATE ROLE ${FOLLOWER} SUPERUSER; SET SESSION AUTHORIZATION ${FOLLOWER};
             ALTER ROLE ${BOOTSTRAP} RENAME TO postgres; RESET SESSION AUTHORIZATION; DROP ROLE ${FOLLOWER}`);
     });
+    return definitions;
 }
 
 async function copyDatabaseRights(
@@ -241,26 +248,32 @@ async function createAccounts(
 }
 
 /** Copies the settings, compares all definitions, and gives the follower its rights. */
-function complete(old: Session, source: Source, database: string): Promise<void> {
+function complete(
+    old: Session,
+    source: Source,
+    database: string,
+    definitions: readonly Property[],
+): Promise<void> {
     return Session.with(local("postgres"), async (outside) => {
         // The owners' code may have changed the settings of their own roles.
         await outside.run("DELETE FROM pg_db_role_setting WHERE setrole <> 0");
         await copyStored(old, outside, database);
-        const owners = (await rolesOf(old))
-            .filter(({ isOwner }) => isOwner)
-            .map(({ name }) => named(newName(name)));
-        const pairs: string[] = [];
-        await Session.with(local("postgres", database), async (target) => {
+        const pairs = await Session.with(local("postgres", database), async (target) => {
+            const sessions = { old, new: target };
+            const found = pairsOf(definitions, await propertiesOfNew(sessions));
             refuseDifferences(
                 source,
-                await describe({ old, new: target }, database, (pair) => pairs.push(pair) > 0),
+                await describe(sessions, database, new Set(found), definitions),
             );
             await target.run(await forcing(target, "NO FORCE"));
+            return found;
         });
-        await outside.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE pg_read_all_data, pg_signal_backend; ${FOLLOWER_SETTINGS}
-            GRANT ${owners.join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum WITH ADMIN OPTION;
-            GRANT CONNECT ON DATABASE ${named(database)} TO quorum;
-            CREATE TABLE ${PAIRS} (hash text); ALTER TABLE ${PAIRS} OWNER TO ${FOLLOWER}`);
-        await outside.rows(`INSERT INTO ${PAIRS} SELECT unnest($1::text[])`, pairs);
+        const owners = (await rolesOf(old)).filter(({ isOwner }) => isOwner);
+        await createState(
+            outside,
+            database,
+            owners.map(({ name }) => newName(name)),
+        );
+        await addEntries(outside, PAIRS, pairs);
     });
 }

@@ -9,52 +9,80 @@ import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
 import { majorOfServer } from "./obstacles";
 import { relations } from "./relations";
-import {
-    describeRoles,
-    FOLLOWER,
-    newName,
-    notesOnRoles,
-    planRoles,
-    rolesOf,
-    withoutOwn,
-} from "./roles";
-import { propertiesOf } from "./schema";
+import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
+import { type Property, propertiesOf } from "./schema";
 import type { Session } from "./session";
 import { describeSettings } from "./settings";
 
-/** The table with the hashes of these pairs, in the new cluster's database `postgres`. */
-export const PAIRS = `public.${FOLLOWER}_pairs`;
+const hasMaintain = async (old: Session) => (await majorOfServer(old)) >= 17;
 
-/** `isRecorded` says whether the pair of printed texts with this hash counts as equal. */
+export async function propertiesOfOld(old: Session): Promise<Property[]> {
+    const roles = await old.column("SELECT rolname FROM pg_roles");
+    const names = Object.fromEntries(roles.map((name) => [name, newName(name)]));
+    return propertiesOf(old, { names, hasMaintain: await hasMaintain(old) });
+}
+
+export const propertiesOfNew = async (sessions: Both<Session>): Promise<Property[]> =>
+    propertiesOf(sessions.new, { names: {}, hasMaintain: await hasMaintain(sessions.old) });
+
+const hashOf = (...texts: readonly string[]) =>
+    createHash("sha256").update(JSON.stringify(texts)).digest("hex");
+
+/** The hashes of the printed texts that differ. `before` must be what the dump had. */
+export function pairsOf(before: readonly Property[], after: readonly Property[]): string[] {
+    const current = new Map(after.map(({ key, value }) => [key, value]));
+    return before.flatMap(({ key, value, isPrinted }) => {
+        const other = current.get(key) ?? value;
+        return isPrinted && other !== value ? hashOf(key, value, other) : [];
+    });
+}
+
+const TOKEN = /'(?:[^']|'')*'|"(?:[^"]|"")*"|[\w$]+|\S/gu;
+
+/** From PostgreSQL 16 on, a query of one table is printed without that table's name before each column. */
+function isSameQuery(older: string, newer: string): boolean {
+    const [long, short] = [older.match(TOKEN) ?? [], newer.match(TOKEN) ?? []];
+    let at = 0;
+    for (const [place, token] of short.entries()) {
+        const isColumn =
+            token !== "." &&
+            ![".", "("].includes(short[place + 1]!) &&
+            !["FROM", "JOIN", ".", ":"].includes(short[place - 1]!);
+        if (isColumn && long[at + 1] === ".") at += 2;
+        if (long[at++] !== token) return false;
+    }
+    return at === long.length;
+}
+
+/** `before` are the old database's properties, if they were read earlier. */
 export async function describe(
     sessions: Both<Session>,
     application: string,
-    isRecorded: (pair: string) => boolean,
+    pairs: ReadonlySet<string>,
+    before?: readonly Property[],
 ): Promise<Descriptions> {
     const roles = {
         old: await rolesOf(sessions.old),
         new: withoutOwn(await rolesOf(sessions.new)),
     };
-    const hasMaintain = (await majorOfServer(sessions.old)) >= 17;
-    const names = Object.fromEntries(roles.old.map(({ name }) => [name, newName(name)]));
-    const [before, after] = await Promise.all([
-        propertiesOf(sessions.old, { names, hasMaintain }),
-        propertiesOf(sessions.new, { names: {}, hasMaintain }),
-    ]);
+    const [theirs, ours] = [
+        before ?? (await propertiesOfOld(sessions.old)),
+        await propertiesOfNew(sessions),
+    ];
     const settings = await describeSettings(sessions);
     const current = new Map([
-        ...after.map(({ key, value }) => [key, value] as const),
+        ...ours.map(({ key, value }) => [key, value] as const),
         ...describeRoles(roles.new, (name) => name),
         ...settings.new,
     ]);
-    const translated = before.map(({ key, value, isPrinted }) => {
-        const other = current.get(key);
-        const isPair = isPrinted && other !== undefined && other !== value;
-        const hash = () =>
-            createHash("sha256")
-                .update(JSON.stringify([key, value, other]))
-                .digest("hex");
-        return [key, isPair && isRecorded(hash()) ? other : value] as const;
+    const translated = theirs.map(({ key, value, isPrinted }) => {
+        const other = current.get(key) ?? value;
+        const isView = /^(materialized )?view .*: definition$/s.test(key);
+        const isEqual =
+            isPrinted &&
+            other !== value &&
+            (pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other)));
+        return [key, isEqual ? other : value] as const;
     });
     const notes = [
         ...notesOnRoles(roles.old, roles.new, application),
@@ -77,7 +105,16 @@ const COMPUTED = `relkind = 'r' AND EXISTS (SELECT FROM pg_attrdef JOIN pg_attri
         AND (objid = pg_attrdef.oid OR (objid, objsubid) = (c.oid, attnum::int))))`;
 
 async function notesOnData(old: Session) {
+    const parameters =
+        (await majorOfServer(old)) < 15
+            ? []
+            : await old.column("SELECT parname FROM pg_parameter_acl");
     return [
+        about(
+            parameters,
+            (names) =>
+                `rights on the parameters ${names} do not come along: GRANT them after the cutover`,
+        ),
         about(
             await relations(old, "relkind = 'm' AND relispopulated"),
             (names) =>
@@ -89,9 +126,10 @@ async function notesOnData(old: Session) {
                 `the generated columns of ${names} are computed again, and their values are not compared`,
         ),
         about(
-            await old.column("SELECT unnest(extconfig)::regclass::text FROM pg_extension"),
+            await old.column(`SELECT oid::regclass::text FROM pg_class c WHERE relkind = 'r'
+                AND EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`),
             (names) =>
-                `${names} belong to extensions: they have the rows of the copy, and are not followed or compared`,
+                `${names} belong to extensions: they have what pg_dump copies of them, and are not followed or compared`,
         ),
         about(
             await old.column(`SELECT pubname::text FROM pg_publication WHERE pubname !~ '^quorum_'

@@ -3,7 +3,7 @@
 // Creating an object can run its owner's code: a default, a CHECK constraint, the expression of an index. SET ROLE does not contain that
 // code, because it can reset the role. So each object is created, and each table is filled, in a session that has logged in as its owner.
 
-import { log } from "../../../archive/log";
+import { log, messageOf, Refused } from "../../../archive/log";
 import type { Source } from "../../../archive/migration/source";
 import type { Runner } from "../../../archive/runner";
 import {
@@ -16,15 +16,13 @@ import {
     SCHEMAS,
     SUPERUSERS_OWN,
 } from "./entries";
-import { NAME, OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
+import { OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
+import { GUARDING, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { type Address, loginOptions, named, Session } from "./session";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
 export const BOOTSTRAP = `${FOLLOWER}_bootstrap`;
-/** While the owners are members of this role, they may create what a superuser has created for them on the old server. */
-const LOADING = `${FOLLOWER}_loading`;
-
 /** The catalogs of objects that have no expression. */
 const WITHOUT_CODE = [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, ...SUPERUSERS_OWN];
 
@@ -41,11 +39,14 @@ export interface Load {
     readonly tables: readonly StoredTable[];
     /** The file for the dump of the definitions. */
     readonly file: string;
+    /** Called when the definitions are dumped. */
+    readonly onDumped: () => Promise<void>;
 }
 
 export async function load(work: Load): Promise<void> {
     const { old, target, roles } = work;
     const section = await dumpDefinitions(work);
+    await work.onDumped();
     const [before, data, after] = [
         await section("pre-data"),
         await section("data"),
@@ -57,29 +58,36 @@ export async function load(work: Load): Promise<void> {
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
     await Session.with(target, async (superuser) => {
-        const owners = roles.filter(({ isOwner }) => isOwner).map(({ name }) => named(name));
-        const grant = async (query: string) =>
-            superuser.run((await superuser.column(query)).join(";"));
-        await superuser.run(`CREATE ROLE ${LOADING}; GRANT ${LOADING} TO ${owners.join()} WITH INHERIT true;
-            GRANT CREATE ON DATABASE ${named(target.database)} TO ${LOADING}`);
+        const loan = new Loan(old, superuser, roles);
+        const isExtension = (entry: Entry) => entry.catalog === EXTENSIONS;
+        await loan.begin(target.database);
         await restore(before.filter(isSchema));
-        await grant(
-            `SELECT format('GRANT ALL ON SCHEMA %I TO ${LOADING}', nspname) FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)'`,
+        await loan.grant("pre-data");
+        await restore(before.filter(isExtension));
+        await loan.grant("pre-data");
+        await superuser.run(GUARDING);
+        await restore(
+            before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        await restore(before.filter((entry) => !isSchema(entry) && !isRights(entry)));
+        // The rights come before the rows. Otherwise every role could call every function, and get rows by it.
+        await restore(before.filter(isRights));
         await copyRows(work);
         await restore(
             data.filter(
                 (entry) => isKind(entry, "SEQUENCE SET") || ofExtensions.includes(entry.oid),
             ),
         );
-        await grant(
-            `SELECT format('GRANT REFERENCES ON %s TO ${LOADING}', ${NAME}) FROM ${OWN_RELATIONS} AND relkind IN ('r', 'p')`,
-        );
-        await restore(after.filter((entry) => !isRefresh(entry) && !isRights(entry)));
-        await superuser.run(`DROP OWNED BY ${LOADING}; DROP ROLE ${LOADING}`);
-        await restore([...before, ...after].filter(isRights));
+        await loan.grant("post-data");
+        await restore(after.filter((entry) => !isRefresh(entry)));
+        await loan.end();
         await restore([...data, ...after].filter(isRefresh));
+        await superuser.run("ANALYZE", 0);
+        await superuser.run(UNGUARDING);
+    }).catch((error: unknown) => {
+        if (!/does not exist/.test(messageOf(error))) throw error;
+        throw new Refused(
+            `${messageOf(error)}. If a function names objects without their schema, give it one on the old server: ALTER FUNCTION ... SET search_path = public`,
+        );
     });
 }
 

@@ -5,17 +5,20 @@ import type { Both, Link, Table } from "../../../archive/migration/link";
 import { about, type Source } from "../../../archive/migration/source";
 import { waitFor } from "../../../archive/wait";
 import type { Workshop } from "./copy";
-import { describe, PAIRS } from "./description";
+import { describe } from "./description";
 import { Fence, open, preparedIn } from "./fence";
+import { dropGuest } from "./guest";
 import { obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
-import { followTables, GUEST, subscribedTables } from "./partitions";
+
 import { forcing, type StoredTable, storedTables } from "./relations";
 import * as replication from "./replication";
-import { FOLLOWER } from "./roles";
+import { rolesOf } from "./roles";
 import { carrySequences, checksumOf, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
 import { storedSettings } from "./settings";
+import { endState, entriesOf, PAIRS } from "./state";
+import { followTables, replicatedTables } from "./tables";
 
 const { SUBSCRIPTION, awaitConfirmation } = replication;
 
@@ -53,12 +56,6 @@ export class PostgresqlLink implements Link {
     public async follow(): Promise<string | undefined> {
         const { workshop, source } = this;
         const sessions = await this.both();
-        this.uncreated = await followTables({
-            workshop,
-            source,
-            sessions,
-            primary: await this.primary(),
-        });
         const look = async () => {
             const [slot] = await sessions.old.rows<{ active: boolean; behind: string }>(
                 "SELECT active, pg_current_wal_flush_lsn() - confirmed_flush_lsn AS behind FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost'",
@@ -75,48 +72,46 @@ export class PostgresqlLink implements Link {
             await sessions.new.run(`SET log_min_error_statement = panic;
                 ALTER SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${replication.subscriptionLogin(source)}; ALTER SUBSCRIPTION ${SUBSCRIPTION} ENABLE`);
         }
+        const [primary, outside] = [await this.primary(), await this.session("outsideNew")];
+        const locker = () => this.session("locker");
+        this.uncreated = await followTables({
+            workshop,
+            source,
+            sessions,
+            primary,
+            outside,
+            locker,
+        });
         // A subscription that fails at a row connects again and again, so only its progress counts.
         const before = await waitFor({ seconds: 3, every: 0.1 }, look);
         if (before && (await awaitConfirmation(sessions.old, source, PAUSE_SECONDS)))
             return undefined;
         const after = before && (await look());
         if (!after)
-            throw new Error("the subscription does not run: the log of the primary's pod says why");
+            throw new Error(
+                `the subscription stops at an error, which the log of the primary's pod has (docs/migrate.md, "Schema changes")`,
+            );
         return `${after.behind} bytes of WAL`;
     }
 
     public async catchUp(seconds: number): Promise<boolean> {
-        const sessions = await this.both();
-        const isCopied = async () =>
-            [...(await subscribedTables(sessions.new)).values()].every(Boolean);
-        return (
-            (await waitFor({ seconds, every: 0.2 }, isCopied)) === true &&
-            awaitConfirmation(sessions.old, this.source, seconds)
-        );
+        return awaitConfirmation(await this.session("old"), this.source, seconds);
     }
 
     public async obstacles(): Promise<string[]> {
         const { label } = this.source;
         const sessions = await this.both();
-        const subscribed = await subscribedTables(sessions.new);
+        const replicated = await replicatedTables({
+            sessions,
+            outside: await this.session("outsideNew"),
+        });
         const tables = (await storedTables(sessions.old, label)).filter(({ hasRows }) => hasRows);
         const isWhole = await sessions.old.value<boolean | undefined>(
             `SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot AND NOT EXISTS (SELECT FROM pg_publication_rel r,
                 to_jsonb(r) AS j WHERE prpubid = p.oid AND coalesce(j->>'prqual', j->>'prattrs') IS NOT NULL) FROM pg_publication p WHERE pubname = $1`,
             label,
         );
-        const hasFailed = await sessions.new.value<boolean>(
-            "SELECT sync_error_count > 0 FROM pg_stat_subscription_stats WHERE subname = $1",
-            SUBSCRIPTION,
-        );
         return [
-            about(
-                [...subscribed]
-                    .filter(([, isReady]) => hasFailed && !isReady)
-                    .map(([name]) => name),
-                (names) =>
-                    `the first copy of ${names} fails: empty them in the new cluster, and give them the old server's columns`,
-            ),
             ...(await obstaclesIn(sessions.old)),
             await preparedIn(sessions.old, PREPARED_SECONDS),
             !isWhole &&
@@ -128,10 +123,10 @@ export class PostgresqlLink implements Link {
             ),
             about(
                 tables
-                    .filter(({ name, isPublished }) => !isPublished || !subscribed.has(name))
+                    .filter(({ name, isPublished }) => !isPublished || !replicated.has(name))
                     .map(({ name }) => name),
                 (names) =>
-                    `${names} are not replicated: create each as an empty table in the new cluster, and its rows follow`,
+                    `${names} are not replicated yet: the rows of a table follow once both sides have it with a primary key, and no long transaction writes to it`,
             ),
         ].filter((obstacle) => typeof obstacle === "string");
     }
@@ -145,10 +140,8 @@ export class PostgresqlLink implements Link {
         ]);
         if (settings !== (this.firstSettings ??= settings))
             throw new Error("a setting of the database or of a role has just changed");
-        const pairs = new Set(
-            await (await this.session("outsideNew")).column(`SELECT hash FROM ${PAIRS}`),
-        );
-        return describe(sessions, this.workshop.kind.database, (pair) => pairs.has(pair));
+        const pairs = await entriesOf(await this.session("outsideNew"), PAIRS);
+        return describe(sessions, this.workshop.kind.database, pairs);
     }
 
     public async tables(): Promise<Table[]> {
@@ -257,10 +250,13 @@ export class PostgresqlLink implements Link {
     }
 
     public async withdraw(): Promise<void> {
-        await (
-            await this.session("outsideNew")
-        ).run(`DROP TABLE IF EXISTS ${PAIRS}; DROP ROLE IF EXISTS ${GUEST}, ${FOLLOWER}`);
-        await replication.dropSlot(await this.session("outsideOld"), this.source);
+        const [outsideOld, outsideNew] = [
+            await this.session("outsideOld"),
+            await this.session("outsideNew"),
+        ];
+        await replication.dropSlot(outsideOld, this.source);
+        await dropGuest(outsideNew);
+        await endState(outsideNew, await rolesOf(outsideOld));
         // Another link cannot enter the closed database. A publication without a slot does no harm.
         if (this.fences.old)
             await replication.dropPublication(await this.session("old"), this.source);

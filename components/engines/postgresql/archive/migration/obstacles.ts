@@ -1,9 +1,11 @@
 // What stands in the way of bringing a PostgreSQL database along by logical replication.
 // https://www.postgresql.org/docs/18/logical-replication-restrictions.html
 
+import { messageOf } from "../../../archive/log";
 import { about } from "../../../archive/migration/source";
 import { relations, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
 import { named, type Session } from "./session";
+import { hiddenSettings } from "./settings";
 
 const LEAST_MAJOR = 14;
 
@@ -77,6 +79,13 @@ export async function obstaclesIn(old: Session): Promise<string[]> {
     for (const [query, text] of Object.entries(OF_OBJECTS)) {
         found.push(about(await old.column(query), text));
     }
+    found.push(
+        about(
+            await hiddenSettings(old),
+            (names) =>
+                `the user's own ${names} hide what other clients get: ALTER ROLE ... RESET them, or set the server's values by ALTER DATABASE ... SET`,
+        ),
+    );
     return [...found.filter((text) => text !== undefined), ...(await whichHold(old, OF_DATABASE))];
 }
 
@@ -92,8 +101,10 @@ export async function firstObstacles(old: Session, target: Session, freeBytes: n
     const unusable: string[] = [];
     for (const name of await old.column("SELECT extname FROM pg_extension")) {
         await target
-            .run(`BEGIN; CREATE EXTENSION IF NOT EXISTS ${named(name)} CASCADE`)
-            .catch(() => unusable.push(name));
+            .run(
+                `BEGIN; SET LOCAL search_path = public; CREATE EXTENSION IF NOT EXISTS ${named(name)} CASCADE`,
+            )
+            .catch((error: unknown) => unusable.push(`${name} (${messageOf(error)})`));
         await target.run("ROLLBACK");
     }
     const collations = await target.column("SELECT collname FROM pg_collation");
@@ -103,7 +114,7 @@ export async function firstObstacles(old: Session, target: Session, freeBytes: n
         about(
             unusable,
             (names) =>
-                `quorum:image lacks the extensions ${names}, or they must be preloaded: drop them, or name an image that has them`,
+                `quorum:image cannot create the extensions ${names}: drop them, or name an image that has them`,
         ),
         about(
             (await old.column(USED_COLLATIONS)).filter((name) => !collations.includes(name)),

@@ -1,95 +1,55 @@
-// Keeps the set of replicated tables current. Logical replication carries no definitions, and many applications add and drop partitions
-// every day. Other new tables are replicated once a person has created them on both sides.
+// Creates and drops the partitions that the old server has created and dropped. Many applications do that every day.
 
-import { randomBytes } from "node:crypto";
 import { log, messageOf } from "../../../archive/log";
-import type { Both } from "../../../archive/migration/link";
-import type { Source } from "../../../archive/migration/source";
-import { verifierOf } from "../recover";
-import type { Workshop } from "./copy";
+import { pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { type Entry, entriesIn, isKind, listOption, TRIGGERS } from "./entries";
-import { forcing, NAME, type StoredTable, storedTables } from "./relations";
-import { awaitConfirmation, SUBSCRIPTION } from "./replication";
-import { FOLLOWER, newName } from "./roles";
-import { type Address, loginOptions, named, Session } from "./session";
+import { asGuest } from "./guest";
+import { type StoredTable, storedTables } from "./relations";
+import { awaitConfirmation } from "./replication";
+import { newName } from "./roles";
+import { type Address, loginOptions, Session } from "./session";
+import { addEntries, PAIRS } from "./state";
+import type { Ends } from "./tables";
 
-/** A login that has the rights of one owner, and no others (dump.ts). It exists while a partition is created or dropped. */
-export const GUEST = `${FOLLOWER}_guest`;
-
-/** Table -> whether its first copy has ended, of the tables that the subscription knows. */
-export async function subscribedTables(session: Session): Promise<Map<string, boolean>> {
-    const rows = await session.rows<{ name: string; isReady: boolean }>(
-        `SELECT ${NAME} AS name, srsubstate IN ('s', 'r') AS "isReady" FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid`,
-    );
-    return new Map(rows.map(({ name, isReady }) => [name, isReady]));
-}
-
-export interface Ends {
-    readonly workshop: Workshop;
-    readonly source: Source;
-    readonly primary: Address;
-    readonly sessions: Both<Session>;
-}
-
-/** Resolves to the partitions that could not be created or dropped, each with the reason. */
-export async function followTables(ends: Ends): Promise<string[]> {
+/** Resolves to the tables that the new cluster has then, and to the partitions that have failed, each with the reason. */
+export async function followPartitions(
+    ends: Ends,
+    old: readonly StoredTable[],
+    replicated: ReadonlySet<string>,
+) {
     const { source, sessions } = ends;
-    const old = await storedTables(sessions.old, source.label);
     const current = await storedTables(sessions.new, source.label);
-    const [theirs, ours] = [old, current].map(
-        (tables) => new Set(tables.map(({ name }) => name)),
-    ) as [Set<string>, Set<string>];
-    const subscribed = await subscribedTables(sessions.new);
+    const namesOf = (tables: readonly StoredTable[]) => new Set(tables.map(({ name }) => name));
+    const [theirs, ours] = [namesOf(old), namesOf(current)];
     const failures: string[] = [];
-    const failing =
-        ({ name }: StoredTable) =>
-        (error: unknown) =>
-            failures.push(`${name} (${messageOf(error)})`);
+    const failing = (name: string) => (error: unknown) =>
+        failures.push(`${name} (${messageOf(error)})`);
     for (const table of current) {
-        const { name, parent } = table;
+        const { name, parent, hasRows } = table;
         const isDropped =
-            parent !== null && theirs.has(parent) && !theirs.has(name) && subscribed.has(name);
+            parent !== null &&
+            theirs.has(parent) &&
+            !theirs.has(name) &&
+            (replicated.has(name) || !hasRows);
         // Without the partition, the replication would stop at an earlier write to it.
         if (isDropped && (await awaitConfirmation(sessions.old, source, 2)))
-            await dropPartition(ends, table).catch(failing(table));
+            await dropPartition(ends, table).catch(failing(name));
     }
-    for (const table of old) {
-        if (ours.has(table.name) || table.parent === null || !ours.has(table.parent)) continue;
-        await createPartition(ends, table).then(() => ours.add(table.name), failing(table));
+    const missing = old.filter(({ name, parent }) => !ours.has(name) && parent !== null);
+    if (missing.length === 0) return { failures, ours };
+    const before = await propertiesOfOld(sessions.old);
+    for (const table of missing) {
+        if (ours.has(table.parent!))
+            await createPartition(ends, table).then(
+                () => ours.add(table.name),
+                failing(table.name),
+            );
     }
-    await sessions.new.run(
-        `SET LOCAL lock_timeout = '2s'; ${await forcing(sessions.new, "NO FORCE")}`,
+    const own = before.filter(({ key }) =>
+        missing.some(({ name }) => key.startsWith(`table ${name}: `)),
     );
-    const wanted = old.filter(
-        ({ name, hasRows, isReplicable }) => hasRows && isReplicable && ours.has(name),
-    );
-    for (const { name } of wanted.filter(({ isPublished }) => !isPublished)) {
-        await sessions.old.run(
-            `SET LOCAL lock_timeout = '2s'; ALTER PUBLICATION ${source.label} ADD TABLE ONLY ${name}`,
-        );
-        log(`table ${name} is replicated from now on`);
-    }
-    // A refresh would fail on a published table that the new cluster lacks.
-    const isComplete = old.every(({ name, isPublished }) => !isPublished || ours.has(name));
-    if (isComplete && wanted.some(({ name }) => !subscribed.has(name))) {
-        await sessions.new.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} REFRESH PUBLICATION`);
-    }
-    return failures;
-}
-
-/** Runs `work` with a login that has the rights of one role, and no others. */
-async function asGuest(
-    { primary, sessions }: Ends,
-    role: string,
-    work: (guest: Address) => Promise<unknown>,
-) {
-    const password = randomBytes(16).toString("hex");
-    await sessions.new.run(
-        `DROP ROLE IF EXISTS ${GUEST}; CREATE ROLE ${GUEST} LOGIN PASSWORD '${verifierOf(password)}' IN ROLE ${named(role)}`,
-    );
-    await work({ ...primary, username: GUEST, password }).finally(() =>
-        sessions.new.run(`DROP ROLE ${GUEST}`),
-    );
+    await addEntries(ends.outside, PAIRS, pairsOf(own, await propertiesOfNew(sessions)));
+    return { failures, ours };
 }
 
 async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
@@ -124,13 +84,13 @@ async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
         list,
         file,
     ];
-    await asGuest(ends, owner, (guest) => run(restore, "guest", guest));
+    await asGuest(ends.sessions.new, ends.primary, owner, (guest) => run(restore, "guest", guest));
 }
 
 /** A partition to which a foreign key refers must be detached first. */
 async function dropPartition(ends: Ends, { name, parent, owner }: StoredTable): Promise<void> {
     const statements = `SET LOCAL lock_timeout = '2s'; ALTER TABLE ${parent!} DETACH PARTITION ${name}; DROP TABLE ${name}`;
-    await asGuest(ends, owner, (guest) =>
+    await asGuest(ends.sessions.new, ends.primary, owner, (guest) =>
         Session.with(guest, (session) => session.run(statements)),
     );
     log(`partition ${name} is dropped, as on ${ends.source.host}`);

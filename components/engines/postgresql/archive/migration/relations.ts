@@ -27,7 +27,7 @@ export const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT E
 /** With such a table in a publication, the old server refuses its updates (generated columns), or no update can be applied here. */
 export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '')
     OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary) AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid
-        AND format_type(atttypid, NULL) ~ '^(json|xml|point|lseg|line|box|path|polygon|circle)(\\[|$)'))`;
+        AND format_type((SELECT coalesce(nullif(typbasetype, 0), oid) FROM pg_type WHERE oid = atttypid), NULL) ~ '^(json|xml|point|lseg|line|box|path|polygon|circle)(\\[|$)'))`;
 
 export interface StoredTable {
     readonly oid: number;

@@ -21,22 +21,6 @@ export const subscriptionLogin = (source: Source): string =>
     );
 
 /**
- * The settings of the subscription's process, which take precedence over those of the database. After `ALTER DATABASE ... SET role`, the
- * process would run as the database's owner from its start, and PostgreSQL would let that owner's code reset the role.
- */
-export const FOLLOWER_SETTINGS = [
-    ...[
-        "role = none",
-        "array_nulls = on",
-        "xmloption = content",
-        "default_transaction_read_only = off",
-    ],
-    ...["statement_timeout = 0", "lock_timeout = 0", "transaction_timeout = 0"],
-]
-    .map((setting) => `ALTER ROLE ${FOLLOWER} SET ${setting};`)
-    .join(" ");
-
-/**
  * With synchronous_commit, the old server forgets a write only when a failover here cannot lose it. The subscription's owner is no
  * superuser. It writes each table as that table's owner, who cannot become another role meanwhile.
  */

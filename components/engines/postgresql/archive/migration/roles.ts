@@ -14,6 +14,9 @@ export const newName = (name: string): string => (isOwn(name) ? `migrated_${name
 /** Members of these roles can act as the server's own process. */
 const OF_SERVER = /^pg_(read_server_files|write_server_files|execute_server_program)$/;
 
+/** Its members can read the old server's password in the subscription. So they get this role only at the end (state.ts). */
+export const READ_ALL = "pg_read_all_data";
+
 /** The options of GRANT. */
 interface Membership {
     readonly admin: boolean;
@@ -71,7 +74,9 @@ export function planRoles(old: readonly Role[], application: string): Role[] {
         const kept = role.attributes.filter((word) => !["SUPERUSER", "REPLICATION"].includes(word));
         const added = [isSuperuser(role) && "BYPASSRLS", role.name === application && "LOGIN"];
         const attributes = [...new Set([...kept, ...added.filter((word) => word !== false)])];
-        const memberships = Object.entries(role.memberOf).filter(([name]) => !OF_SERVER.test(name));
+        const memberships = Object.entries(role.memberOf).filter(
+            ([name]) => !OF_SERVER.test(name) && name !== READ_ALL,
+        );
         roles.set(role.name, { ...role, attributes, memberOf: Object.fromEntries(memberships) });
     }
     const isIn = (member: string, name: string): boolean =>

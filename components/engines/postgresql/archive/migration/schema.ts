@@ -48,7 +48,8 @@ const CATALOGS: Record<
             (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = o.oid),
             (SELECT rngsubtype::regtype FROM pg_range WHERE rngtypid = o.oid))`,
     },
-    pg_extension: { definition: "concat_ws(' ', extnamespace::regnamespace, extversion)" },
+    // A dump installs the newest version of an extension.
+    pg_extension: {},
     pg_operator: { owner: "oprowner", definition: "oprcode::regprocedure::text" },
     pg_opclass: { owner: "opcowner" },
     pg_opfamily: { owner: "opfowner" },
@@ -74,6 +75,7 @@ const CATALOGS: Record<
     pg_largeobject_metadata: { where: "true" },
 };
 
+/** What an extension has created belongs to a superuser. A dump also leaves out what somebody has added to an extension. */
 const OBJECTS = Object.entries(CATALOGS)
     .map(
         ([
@@ -83,8 +85,9 @@ const OBJECTS = Object.entries(CATALOGS)
             `SELECT '${catalog.replace("_metadata", "")}'::regclass AS catalog, o.oid, ${owner}::oid AS owner, ${rights}::aclitem[] AS rights,
                 ${definition}::text AS definition
             FROM ${catalog} o WHERE ${where} AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid
-                AND (deptype = 'e' OR deptype = 'i' AND classid <> 'pg_class'::regclass OR deptype = 'i' AND refclassid = 'pg_type'::regclass
-                    AND EXISTS (SELECT FROM pg_depend e WHERE (e.classid, e.objid, e.deptype) = (pg_depend.refclassid, pg_depend.refobjid, 'e'))))`,
+                AND (deptype = 'e' AND coalesce((SELECT rolsuper FROM pg_roles WHERE oid = ${owner}::oid), true)
+                    OR deptype = 'i' AND (classid <> 'pg_class'::regclass OR refclassid = 'pg_type'::regclass
+                        AND EXISTS (SELECT FROM pg_depend e WHERE (e.classid, e.objid, e.deptype) = (pg_depend.refclassid, pg_depend.refobjid, 'e')))))`,
     )
     .join(" UNION ALL ");
 
@@ -93,6 +96,25 @@ const role = (oid: string) => `(SELECT name FROM roles WHERE oid = ${oid})`;
 const COLUMNS =
     "relations r JOIN pg_attribute ON attrelid = r.oid AND attnum > 0 AND NOT attisdropped";
 const COLUMN = "key || ': column ' || quote_ident(attname)";
+
+const listed = (list: string) => `SELECT grantee, privilege_type FROM aclexplode(${list})`;
+
+/** The objects with rights that `objects` leaves out. */
+const OTHERS = Object.entries({
+    pg_proc: ["pro", "'f'"],
+    pg_class: ["rel", "'r'"],
+    pg_type: ["typ", "'T'"],
+    pg_namespace: ["nsp", "'n'"],
+})
+    .map(
+        ([
+            catalog,
+            [prefix, kind],
+        ]) => `SELECT tableoid AS catalog, oid, ${prefix!}owner AS owner, ${prefix!}acl AS rights,
+            ${rights("(SELECT initprivs FROM pg_init_privs WHERE (classoid, objoid, objsubid) = (o.tableoid, o.oid, 0))", kind!, `${prefix!}owner`)} AS first
+        FROM ${catalog} o WHERE ${prefix!}acl IS NOT NULL AND (tableoid, oid) NOT IN (SELECT catalog::oid, oid FROM objects)`,
+    )
+    .join(" UNION ALL ");
 
 /** Each selects keys and values. */
 const EXACT = [
@@ -124,7 +146,20 @@ const EXACT = [
         WHERE catalog <> 'pg_extension'::regclass`,
     `SELECT ${COLUMN} || ': comment', description FROM ${COLUMNS}
         JOIN pg_description ON (classoid, objoid, objsubid) = ('pg_class'::regclass::oid, r.oid, attnum::int)`,
-    `SELECT format('user mapping for %s on %I', ${role("umuser")}, srvname), '' FROM pg_user_mappings`,
+    // The options have passwords.
+    `SELECT format('user mapping for %s on %I', ${role("umuser")}, srvname), encode(sha512(convert_to(coalesce(options::text, ''), 'UTF8')), 'hex') FROM mappings`,
+    "SELECT key || ': schema', extnamespace::regnamespace FROM objects o JOIN pg_extension e ON (catalog::oid, o.oid) = (e.tableoid, e.oid)",
+    `SELECT 'table ' || objid::regclass || ' of an extension', '' FROM pg_depend JOIN pg_class c ON (classid, objid) = (c.tableoid, c.oid)
+        WHERE deptype = 'e' AND relkind IN ('r', 'p')`,
+    `SELECT key || ': source', concat_ws(' ', prosrc, prosecdef, provolatile, proconfig) FROM objects o
+        JOIN pg_proc p ON (catalog::oid, o.oid) = (p.tableoid, p.oid)`,
+    // Rights on objects of the system and of extensions, as far as they differ from their first ones.
+    `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name, string_agg(DISTINCT privilege_type, ', ') FROM others,
+        LATERAL (SELECT 'granted' AS change, * FROM (${listed("rights")} EXCEPT ${listed("first")}) AS granted
+            UNION ALL SELECT 'revoked', * FROM (${listed("first")} EXCEPT ${listed("rights")}) AS revoked) AS changes
+        JOIN roles ON roles.oid = grantee, pg_identify_object(catalog, others.oid, 0)
+        WHERE grantee <> owner AND roles.name NOT IN ('quorum', 'rewind') AND privilege_type <> 'MAINTAIN' AND coalesce(schema, identity) <> 'information_schema'
+        GROUP BY 1`,
 ];
 
 const PRINTED = [
@@ -154,12 +189,20 @@ const union = (queries: readonly string[], isPrinted: boolean) =>
             `SELECT key::text, value::text, ${isPrinted} AS "isPrinted" FROM (${query}) AS part (key, value)`,
     );
 
-const PROPERTIES = `WITH
+/** The view shows the options of a user mapping only to some users. */
+const MAPPINGS = {
+    true: "SELECT umuser, srvname, umoptions AS options FROM pg_user_mapping JOIN pg_foreign_server s ON s.oid = umserver",
+    false: "SELECT umuser, srvname, umoptions AS options FROM pg_user_mappings",
+};
+
+const propertiesQuery = (readsMappings: boolean) => `WITH
+    mappings AS (${MAPPINGS[`${readsMappings}`]}),
     roles AS MATERIALIZED (SELECT oid, coalesce($1::jsonb->>rolname::text, rolname) AS name FROM pg_roles UNION ALL SELECT 0, 'PUBLIC'),
     database AS (SELECT * FROM pg_database WHERE datname = current_database()),
     objects AS MATERIALIZED (SELECT o.*, type || ' ' || identity AS key FROM (${OBJECTS}) AS o, pg_identify_object(catalog, oid, 0)
         WHERE coalesce(schema, '') !~ '^(pg_|information_schema$)'),
     relations AS MATERIALIZED (SELECT key, c.* FROM objects o JOIN pg_class c ON c.oid = o.oid WHERE catalog = 'pg_class'::regclass),
+    others AS MATERIALIZED (${OTHERS}),
     rights AS (SELECT key, rights FROM objects
         UNION ALL SELECT ${COLUMN}, attacl FROM ${COLUMNS}
         UNION ALL SELECT 'database', ${rights("datacl", "'d'", "datdba")} FROM database
@@ -174,7 +217,16 @@ export interface Reader {
     readonly hasMaintain: boolean;
 }
 
-export const propertiesOf = (
+export async function propertiesOf(
     session: Session,
     { names, hasMaintain }: Reader,
-): Promise<Property[]> => session.rows(PROPERTIES, JSON.stringify(names), hasMaintain);
+): Promise<Property[]> {
+    const readsMappings = await session.value<boolean>(
+        "SELECT has_table_privilege('pg_user_mapping', 'SELECT')",
+    );
+    return session.rows(
+        `${propertiesQuery(readsMappings)} ORDER BY 1, 2`,
+        JSON.stringify(names),
+        hasMaintain,
+    );
+}

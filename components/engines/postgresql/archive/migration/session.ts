@@ -26,7 +26,11 @@ const QUERY_SECONDS = 60;
 /** These hold from the login on. */
 const START_OPTIONS = [
     ...["role=none", "statement_timeout=0", "lock_timeout=0", "default_transaction_read_only=off"],
-    ...["idle_in_transaction_session_timeout=0", "idle_session_timeout=0"],
+    ...[
+        "idle_in_transaction_session_timeout=0",
+        "idle_session_timeout=0",
+        "local_preload_libraries=",
+    ],
 ]
     .map((setting) => `-c ${setting}`)
     .join(" ");

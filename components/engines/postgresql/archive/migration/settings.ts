@@ -67,6 +67,15 @@ async function behaviourOf(session: Session): Promise<Map<string, string>> {
     return new Map(rows.map(({ name, value }) => [name, normal(value)]));
 }
 
+/** The settings whose value for other clients is not known. A server's own search_path is rare, and an administrator's is not. */
+export async function hiddenSettings(old: Session): Promise<string[]> {
+    const [known, stored] = [await behaviourOf(old), await storedSettings(old)];
+    const isStored = (name: string) => stored.some((one) => one.role === null && one.name === name);
+    return BEHAVIOUR.filter(
+        (name) => name !== "search_path" && !known.has(name) && !isStored(name),
+    );
+}
+
 /** Gives the new database the old server's behaviour. Resolves to the obstacles. */
 export async function copyBehaviour(
     old: Session,

@@ -1,0 +1,86 @@
+// What a migration keeps in the new cluster until it has ended: the follower's role and two tables, in the database `postgres`.
+
+import { FOLLOWER, newName, READ_ALL, type Role } from "./roles";
+import { named, type Session } from "./session";
+
+/** The hashes of printed texts that count as equal (description.ts). */
+export const PAIRS = `public.${FOLLOWER}_pairs`;
+/** The tables whose rows must be copied (tables.ts). */
+export const PENDING = `public.${FOLLOWER}_pending`;
+
+const END = `public.${FOLLOWER}_end`;
+
+/**
+ * The settings of the subscription's process, which take precedence over those of the database. After `ALTER DATABASE ... SET role`, the
+ * process would run as the database's owner from its start, and PostgreSQL would let that owner's code reset the role.
+ */
+const SETTINGS = [
+    ...[
+        "role = none",
+        "array_nulls = on",
+        "xmloption = content",
+        "default_transaction_read_only = off",
+    ],
+    ...["statement_timeout = 0", "lock_timeout = 0", "transaction_timeout = 0"],
+];
+
+/** Only a superuser can take back what it has granted. An owner can grant something to the follower's role, which then stays without rights. */
+const ENDING = `CREATE FUNCTION ${END}(readers jsonb) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    DECLARE
+        statement text;
+    BEGIN
+        IF EXISTS (SELECT FROM pg_subscription WHERE subname = '${FOLLOWER}') THEN RAISE 'the cluster still follows its origin'; END IF;
+        FOR statement IN
+            SELECT format('GRANT ${READ_ALL} TO %I WITH ADMIN %s, INHERIT %s, SET %s', name, admin::text, inherit::text, set::text)
+                FROM jsonb_to_recordset(readers) AS given (name text, admin bool, inherit bool, set bool) JOIN pg_roles ON rolname = name
+            UNION ALL SELECT format('REVOKE %s FROM ${FOLLOWER} CASCADE', roleid::regrole) FROM pg_auth_members WHERE member = '${FOLLOWER}'::regrole
+        LOOP
+            EXECUTE statement;
+        END LOOP;
+        REVOKE SET ON PARAMETER session_replication_role FROM quorum;
+        DROP TABLE ${PAIRS}, ${PENDING};
+        DROP FUNCTION ${END};
+        BEGIN
+            DROP ROLE ${FOLLOWER};
+        EXCEPTION WHEN dependent_objects_still_exist THEN
+            ALTER ROLE ${FOLLOWER} NOLOGIN;
+        END;
+    END $$`;
+
+/** `superuser` is a session of the private server in the database `postgres`. `owners` has their new names. */
+export async function createState(
+    superuser: Session,
+    database: string,
+    owners: readonly string[],
+): Promise<void> {
+    await superuser.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE ${READ_ALL}, pg_signal_backend;
+        ${SETTINGS.map((setting) => `ALTER ROLE ${FOLLOWER} SET ${setting};`).join(" ")}
+        GRANT ${owners.map(named).join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum;
+        GRANT CONNECT ON DATABASE ${named(database)} TO quorum; GRANT SET ON PARAMETER session_replication_role TO quorum;
+        CREATE TABLE ${PAIRS} (name text PRIMARY KEY); CREATE TABLE ${PENDING} (name text PRIMARY KEY);
+        ${ENDING}; REVOKE ALL ON FUNCTION ${END} FROM PUBLIC;
+        GRANT ALL ON ${PAIRS}, ${PENDING} TO quorum; GRANT ALL ON FUNCTION ${END} TO quorum`);
+}
+
+export const entriesOf = async (outside: Session, table: string): Promise<Set<string>> =>
+    new Set(await outside.column(`SELECT name FROM ${table}`));
+
+export async function addEntries(
+    outside: Session,
+    table: string,
+    names: readonly string[],
+): Promise<void> {
+    await outside.rows(
+        `INSERT INTO ${table} SELECT unnest($1::text[]) ON CONFLICT DO NOTHING`,
+        names,
+    );
+}
+
+/** Removes all of this, and gives the old server's readers of all data their role. It may be repeated. */
+export async function endState(outside: Session, old: readonly Role[]): Promise<void> {
+    if (await outside.value<boolean>(`SELECT to_regproc('${END}') IS NULL`)) return;
+    const readers = old.flatMap(({ name, memberOf }) =>
+        memberOf[READ_ALL] ? { name: newName(name), ...memberOf[READ_ALL] } : [],
+    );
+    await outside.rows(`SELECT ${END}($1)`, JSON.stringify(readers));
+}
