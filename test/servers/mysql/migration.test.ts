@@ -19,6 +19,11 @@ beforeAll(async () => {
         "CREATE DATABASE `My-shop`; CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY)",
     );
     await old.run(readFileSync(`${import.meta.dirname}/shop.sql`, "utf8"), "My-shop");
+    await old.run(
+        `CREATE TABLE links (id INT PRIMARY KEY, a INT, b INT, c INT, CONSTRAINT first FOREIGN KEY (a) REFERENCES links (id),
+            FOREIGN KEY (b) REFERENCES links (id), CONSTRAINT third FOREIGN KEY (c) REFERENCES links (id))`,
+        "My-shop",
+    );
     move = new Move(bench, old, { database: "My-shop" });
     writers = await startWriters("mysql", {
         host: old.address,
@@ -64,6 +69,61 @@ test("changes of the schema, cascades and XA transactions are followed", async (
         "owner",
     );
     await arrives("SELECT state, (SELECT COUNT(*) FROM orders) FROM states", [["new", "2"]]);
+});
+
+test("indexes that the old server has made for foreign keys go when it replaces them", async () => {
+    await move.ask(
+        "old",
+        `ALTER TABLE links ADD INDEX better (a, id), ADD INDEX (b, id), DROP FOREIGN KEY third;
+        ALTER TABLE links ADD CONSTRAINT fourth FOREIGN KEY (c) REFERENCES links (id)`,
+    );
+    await arrives(
+        `SELECT index_name, COUNT(*) FROM information_schema.statistics WHERE table_name = 'links' GROUP BY 1 ORDER BY 1`,
+        [
+            ["b", "2"],
+            ["better", "2"],
+            ["fourth", "1"],
+            ["PRIMARY", "1"],
+        ],
+    );
+});
+
+test("statements with the old database's name or a newly reserved word are followed", async () => {
+    const [table, ghost] = ["`My-shop`.`tools`", "`My-shop`.`_tools_gho`"];
+    // gh-ost names the database in every statement. The server parses those of other databases too, before it filters them.
+    await move.ask(
+        "old",
+        `CREATE TABLE tools (id INT PRIMARY KEY, library INT COMMENT 'library é \`My-shop\`.x'); INSERT INTO tools VALUES (1, 1); FLUSH LOGS;
+        USE other; CREATE TABLE library (id INT PRIMARY KEY);
+        create /* gh-ost */ table ${ghost} like ${table}; alter /* gh-ost */ table ${ghost} ADD x INT AFTER id;
+        INSERT INTO ${ghost} (id, library) SELECT * FROM ${table};
+        rename /* gh-ost */ table ${table} to \`My-shop\`._tools_del, ${ghost} to ${table};
+        INSERT INTO ${table} VALUES (2, 3, 4); DROP TABLE \`My-shop\`._tools_del`,
+    );
+    await arrives("SELECT * FROM tools", [
+        [1, null, 1],
+        [2, 3, 4],
+    ]);
+});
+
+test("a statement that the new release cannot run is named, and the remedy works", async () => {
+    const procedure = (name: string) =>
+        `CREATE DEFINER=owner PROCEDURE lend() SELECT 'secret' AS ${name}`;
+    await move.ask("old", procedure("library"), "owner", "owner");
+    await move.ask("old", "DROP PROCEDURE lend; DELETE FROM tools");
+    const message =
+        /cannot run the statement "(.*?)" \((.*?)\).*accepts: (.*)<statement>.*run (SHOW .*?'origin')/;
+    await eventually("the message", 40, () =>
+        Promise.resolve(message.test(move.follower.output())),
+    );
+    const [, beginning, reason, remedy, query] = message.exec(move.follower.output())!;
+    expect(beginning).toBe("CREATE DEFINER=`owner`@`%` PROCEDURE `lend`() SELECT '...' AS library");
+    expect(reason).toBe("a syntax error in this release");
+    expect(await move.member.run(query!)).toContain("'secret' AS library");
+    await eventually("the remedy", 20, () =>
+        move.member.run(remedy! + procedure("`library`")).then(() => true),
+    );
+    await arrives("SELECT COUNT(*) FROM tools", [["0"]]);
 });
 
 test("a transaction above the group's limit is followed", async () => {

@@ -1,15 +1,16 @@
 // The replication channel from the old server. A channel does not move with the primary, so it is set up on whichever member leads.
 
-import { log } from "../../../archive/log";
+import { log, messageOf } from "../../../archive/log";
 import type { Source } from "../../../archive/migration/source";
 import { waitFor } from "../../../archive/wait";
 import { ORIGIN_AUTHORITY } from "../../agent/origin";
 import { named, quoted } from "../servers";
 import { onlyDatabase } from "./accounts";
 import { APPLIER } from "./applier";
-import { type Session, tolerating } from "./session";
+import { numberOf, type Session, tolerating } from "./session";
 import type { Sessions } from "./sessions";
 import { hasReached } from "./snapshot";
+import { beginningOf, type Statement, statementOf, translate } from "./statements";
 
 const CHANNEL = "FOR CHANNEL 'origin'";
 const NO_SUCH_CHANNEL = 3074;
@@ -55,7 +56,11 @@ async function startChannel(primary: Session, source: Source): Promise<void> {
         SOURCE_SSL=${Number(tls !== "off")}, SOURCE_SSL_CA='${authority}', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(tls === "verify")},
         GET_SOURCE_PUBLIC_KEY=${Number(tls === "off")}, SOURCE_CONNECT_RETRY=2, SOURCE_RETRY_COUNT=0, SOURCE_HEARTBEAT_PERIOD=2,
         PRIVILEGE_CHECKS_USER=${APPLIER}, REQUIRE_ROW_FORMAT=1, REQUIRE_TABLE_PRIMARY_KEY_CHECK=OFF ${CHANNEL}`);
-    await primary.run(`CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE=(${quoted(`${onlyDatabase(primary.database)}.%`)}),
+    // The rewrite does not change names in a statement. With the old name here, such a statement stops the applier, and is not lost.
+    const tables = [...new Set([primary.database, database])].map((name) =>
+        quoted(`${onlyDatabase(name)}.%`),
+    );
+    await primary.run(`CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE=(${tables.join()}),
         REPLICATE_REWRITE_DB=(${rewrite}) ${CHANNEL}`);
     await primary.run(
         `START REPLICA USER=${quoted(username)} PASSWORD=${quoted(password)} ${CHANNEL}`,
@@ -76,6 +81,11 @@ interface Failure {
     readonly number: number;
     readonly message: string;
     readonly gtid: string;
+}
+
+/** A failure with its statement, unless the transaction has rows. */
+interface Stop extends Failure {
+    readonly statement: Statement | undefined;
 }
 
 async function stateOf(primary: Session): Promise<ChannelState> {
@@ -109,8 +119,8 @@ async function stateOf(primary: Session): Promise<ChannelState> {
 
 /** Errors of a statement that the applier may not run. */
 const DENIED = [1044, 1045, 1142, 1227, 1370, 1410, 4006];
-/** Errors of a statement whose object is not here: a database, view, routine, trigger, XA transaction or event. */
-const UNKNOWN = [1049, 1051, 1305, 1360, 1397, 1539];
+/** Errors of a statement whose object is not here: a default database, database, view, routine, trigger, XA transaction or event. */
+const UNKNOWN = [1046, 1049, 1051, 1305, 1360, 1397, 1539];
 /** The filter has left no row of an XA transaction. */
 const EMPTY_XA = 3898;
 
@@ -118,8 +128,8 @@ const EMPTY_XA = 3898;
  * Skips a statement that the filter lets through although it is not for this cluster: one about accounts, about a routine in another
  * database, or with a definer that does not come along. Rows are never skipped. The comparison finds whatever is missing after that.
  */
-async function skipIfForeign(primary: Session, { number, message, gtid }: Failure) {
-    const isForeign = [...DENIED, ...UNKNOWN].includes(number) && message.includes("' on query.");
+async function skipIfForeign(primary: Session, { number, gtid, statement }: Stop) {
+    const isForeign = [...DENIED, ...UNKNOWN].includes(number) && statement !== undefined;
     if (!isForeign && number !== EMPTY_XA) return false;
     log(`the statement ${gtid} is skipped, because it is not for this cluster (error ${number})`);
     await primary.run(`SET gtid_next=${quoted(gtid)}`);
@@ -135,31 +145,70 @@ const isFinal = ({ number }: Failure): boolean => number === TOO_LARGE;
 const retry = (primary: Session) => primary.run(`START REPLICA SQL_THREAD ${CHANNEL}`);
 
 /** A failure with its remedy. The server's message may end with a statement that has the application's data. */
-function explain(failure: Failure): string {
-    if (isFinal(failure)) {
-        return `transaction ${failure.gtid} is too large for the group: raise quorum:resources.memory, of which a transaction may have a 16th`;
+function explain(stop: Stop, database: string): string {
+    const { gtid, statement } = stop;
+    if (isFinal(stop)) {
+        return `transaction ${gtid} is too large for the group: raise quorum:resources.memory, of which a transaction may have a 16th`;
     }
-    const said = failure.message
+    const said = stop.message
         .replace(/^.*?end_log_pos \d+; /s, "")
-        .replace(/\. Default database.*/s, "");
-    return `transaction ${failure.gtid} cannot be applied (${said}): take back what was changed on the new cluster, or destroy the stack and begin again`;
+        .replace(/^Error '(.*?)' on query\. Default database.*/s, "$1")
+        .replace(/^You have an error in your SQL syntax.*/s, "a syntax error in this release");
+    if (!statement) {
+        return `transaction ${gtid} cannot be applied (${said}): take back what was changed on the new cluster, or destroy the stack and begin again`;
+    }
+    return (
+        `the new cluster cannot run the statement "${beginningOf(statement)}" (${said}). Run it there as root, in words that it accepts: ` +
+        `USE ${named(database)}; ALTER SCHEMA READ ONLY = 0; SET gtid_next='${gtid}'; <statement>; ` +
+        `To skip it, write BEGIN; COMMIT in its place. To see all of it, run ${statement.query}`
+    );
+}
+
+/** Does some work in a session of the applier, while the new database is open. */
+export type Applying = (work: (applier: Session) => Promise<void>) => Promise<void>;
+
+/** Runs the statement in other words, if there are any. Resolves to what still stops the applier. */
+async function reword(sessions: Sessions, stop: Stop, applying: Applying) {
+    const run = stop.statement && (await translate(stop.statement, await sessions.both()));
+    if (!run) return stop;
+    let left: Stop | undefined;
+    // A failed login must not count as a statement that is denied, and skipped.
+    await applying((applier) =>
+        run(applier).catch((error: unknown) => {
+            left = { ...stop, number: numberOf(error), message: messageOf(error) };
+        }),
+    );
+    if (!left) log(`the statement ${stop.gtid} has run with the names of this cluster`);
+    return left;
+}
+
+/** Lets the applier go on after a failure. */
+async function overcome(sessions: Sessions, failure: Failure, applying: Applying): Promise<void> {
+    const primary = await sessions.primary();
+    const { gtid } = failure;
+    // Somebody may have followed the remedy.
+    if (gtid !== "" && (await hasReached(primary, gtid, 0))) return retry(primary);
+    const statement = gtid === "" ? undefined : await statementOf(primary, gtid);
+    const stop = await reword(sessions, { ...failure, statement }, applying);
+    if (!stop) return retry(primary);
+    if (await skipIfForeign(primary, stop)) return;
+    if (!isFinal(stop)) {
+        await retry(primary);
+        if (await hasReached(primary, gtid, START_SECONDS)) return;
+    }
+    throw new Error(explain(stop, primary.database));
 }
 
 /** How long a channel may take to connect, or to fail again, in seconds. */
 const START_SECONDS = 3;
 
 /** Resolves when the channel runs: to true if it had stopped at a transaction. */
-export async function tendChannel(sessions: Sessions): Promise<boolean> {
+export async function tendChannel(sessions: Sessions, applying: Applying): Promise<boolean> {
     const primary = await sessions.primary();
     let state = await stateOf(primary);
-    const { failure } = state;
-    if (failure) {
-        if (await skipIfForeign(primary, failure)) return true;
-        if (!isFinal(failure)) {
-            await retry(primary);
-            if (await hasReached(primary, failure.gtid, START_SECONDS)) return true;
-        }
-        throw new Error(explain(failure));
+    if (state.failure) {
+        await overcome(sessions, state.failure, applying);
+        return true;
     }
     if (state.isStarted && state.isConnected) return false;
     // The Secret may have another password by now.

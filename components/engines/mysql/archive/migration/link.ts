@@ -7,11 +7,13 @@ import type { Source } from "../../../archive/migration/source";
 import { sleep } from "../../../archive/wait";
 import { parseTransactions } from "../../agent/decide/transactions";
 import { quoted } from "../servers";
+import { asApplier } from "./applier";
 import { carryAccounts, carryPrograms } from "./carrying";
 import { removeChannel, removeChannels, stopChannel, tendChannel } from "./channel";
 import { countersOf, describeSchema, describeSettings } from "./description";
 import { alteration, endBlockers, isClosed, refusesWrites, setClosed } from "./fence";
 import { decide, handOver } from "./handover";
+import { carryIndexes } from "./indexes";
 import { notesOf, obstaclesOf } from "./obstacles";
 import { type Column, qualified, summaryOf, tablesOf } from "./rows";
 import { Sessions, type Side } from "./sessions";
@@ -51,6 +53,26 @@ export class MysqlLink implements Link {
         await work().finally(() => this.setClosed("new", true));
     }
 
+    private async alter(statements: readonly string[]): Promise<void> {
+        if (statements.length === 0) return;
+        const primary = await this.sessions.primary();
+        await this.whileOpen(async () => {
+            for (const statement of statements) {
+                this.watches.new?.own.add(statement);
+                await primary.run(statement);
+            }
+        });
+    }
+
+    private async tendChannel(): Promise<boolean> {
+        const primary = await this.sessions.primary();
+        return tendChannel(this.sessions, (work) =>
+            this.whileOpen(() =>
+                asApplier(primary, (login) => this.sessions.openPrimary(login), work),
+            ),
+        );
+    }
+
     public async isFollowing(): Promise<boolean> {
         return ["following", "closing"].includes(
             (await stageOf(await this.sessions.primary())) ?? "",
@@ -63,13 +85,14 @@ export class MysqlLink implements Link {
         try {
             // Statements that are skipped come in series, and the applier stops at each.
             const end = performance.now() + SKIPPING_SECONDS * 1000;
-            while ((await tendChannel(this.sessions)) && performance.now() < end) await sleep(0.1);
+            while ((await this.tendChannel()) && performance.now() < end) await sleep(0.1);
         } finally {
             // This comes second, because only the channel ends a prepared transaction that it has brought.
             await this.setClosed("new", true);
         }
         const servers = await this.sessions.both();
         const isNear = () => this.catchUp(1);
+        await carryIndexes(servers, isNear, (statements) => this.alter(statements));
         await carryPrograms(servers, isNear, {
             whileOpen: (work) => this.whileOpen(work),
             open: (login) => this.sessions.openPrimary(login),
@@ -87,7 +110,7 @@ export class MysqlLink implements Link {
         const [gtids, end] = [await executedBy(servers.old), performance.now() + seconds * 1000];
         while (!(await hasReached(servers.new, gtids, 0.1))) {
             if (performance.now() > end) return false;
-            await tendChannel(this.sessions);
+            await this.tendChannel();
             // The statement that has closed the old database arrives here too, and waits for readers.
             if (this.hasClosedOld) await endBlockers(servers.new);
         }
@@ -197,14 +220,7 @@ export class MysqlLink implements Link {
                 ([table, next]) =>
                     `ALTER TABLE ${qualified(primary, table)} AUTO_INCREMENT = ${next}`,
             );
-        if (statements.length > 0) {
-            await this.whileOpen(async () => {
-                for (const statement of statements) {
-                    this.watches.new?.own.add(statement);
-                    await primary.run(statement);
-                }
-            });
-        }
+        await this.alter(statements);
         return this.sessions.onBoth(async (session) => {
             const counters = [...(await countersOf(session))];
             return new Map(
