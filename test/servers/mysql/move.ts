@@ -1,10 +1,15 @@
 // A migration of MySQL on the bench: an old server, the origin job, a group of one member, and the follower. The test does the agent's part.
 import { randomInt, randomUUID } from "node:crypto";
+import dns from "node:dns";
 import driver from "mysql2/promise";
+import { vi } from "vitest";
+import type { Cluster } from "../../../components/engines/archive/cluster.js";
+import type { Source } from "../../../components/engines/archive/migration/source.js";
 import type { ServerOrigin } from "../../../components/engines/archive/task.js";
 import type { Sql } from "../../../components/engines/mysql/agent/connection.js";
 import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
 import { layOriginAuthority } from "../../../components/engines/mysql/agent/origin.js";
+import { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { type Container, succeeded } from "../container.js";
 import { type Bench, LocalCluster } from "../pods.js";
@@ -24,7 +29,7 @@ export class Move {
     private readonly run: string;
 
     public constructor(
-        bench: Bench,
+        private readonly bench: Bench,
         public readonly old: Server,
         origin: Partial<ServerOrigin> = {},
     ) {
@@ -74,6 +79,37 @@ export class Move {
     /** What `pulumi up` does with `origin.cutover`. */
     public cutOver() {
         return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
+    }
+
+    /** Lets this process find both servers by their names. */
+    public resolveHosts(): void {
+        const lookup = dns.lookup as (...all: unknown[]) => void;
+        const addresses = {
+            [this.old.host]: this.old.address,
+            [this.cluster.host]: this.cluster.address,
+        };
+        const resolve = (host: string, ...rest: unknown[]) =>
+            lookup(addresses[host] ?? host, ...rest);
+        vi.spyOn(dns, "lookup").mockImplementation(resolve);
+    }
+
+    public source(changes: Partial<Source> = {}): Source {
+        return {
+            ...{ ...this.origin, username: "root", password: OLD_PASSWORD, label: "" },
+            ...{ authority: this.bench.authorityText, ...changes },
+        };
+    }
+
+    /** Calls the verbs in this process, and opens the old database afterwards. */
+    public async withLink(work: (link: MysqlLink) => Promise<unknown>, changes?: Partial<Source>) {
+        const cluster = {
+            writeHost: this.cluster.host,
+            memberHosts: () => Promise.resolve([this.cluster.host]),
+            authority: () => Promise.resolve(this.bench.authorityText),
+            passwords: () => Promise.resolve((name: string) => this.cluster.password(name)),
+        };
+        const link = new MysqlLink(this.source(changes), cluster as unknown as Cluster, "shop");
+        await work(link).finally(() => link.reopen().finally(link.end));
     }
 
     public async doChores(): Promise<void> {

@@ -1,10 +1,8 @@
 // What refuses a migration of MySQL: obstacles before the copy, differences during the follow, and writes behind the fence.
-import dns from "node:dns";
 import { readFileSync } from "node:fs";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import type { Cluster } from "../../../components/engines/archive/cluster.js";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Source } from "../../../components/engines/archive/migration/source.js";
-import { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
+import type { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
 import { summaryOf, tablesOf } from "../../../components/engines/mysql/archive/migration/rows.js";
 import { openOld } from "../../../components/engines/mysql/archive/migration/session.js";
 import { clientOf } from "../../../components/engines/mysql/archive/servers.js";
@@ -13,7 +11,7 @@ import { Authority } from "../../../sandbox/test/authority.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../container.js";
 import { Bench, IS_LONG, LocalCluster } from "../pods.js";
-import { OLD_PASSWORD, Server } from "../servers.js";
+import { Server } from "../servers.js";
 import { DIFFERENCES } from "./differences.js";
 import { Move, type Side } from "./move.js";
 
@@ -50,22 +48,8 @@ afterAll(() => bench.close());
 
 const isOpen = () => move.ask("old", "UPDATE visits SET n = n").then(() => true);
 
-const sourceOf = (changes: Partial<Source> = {}): Source => ({
-    ...{ ...move.origin, username: "root", password: OLD_PASSWORD, label: "" },
-    ...{ authority: bench.authorityText, ...changes },
-});
-
-/** Calls the verbs in this process, and opens the old database afterwards. */
-async function withLink(work: (link: MysqlLink) => Promise<unknown>, changes?: Partial<Source>) {
-    const cluster = {
-        writeHost: move.cluster.host,
-        memberHosts: () => Promise.resolve([move.cluster.host]),
-        authority: () => Promise.resolve(bench.authorityText),
-        passwords: () => Promise.resolve((name: string) => move.cluster.password(name)),
-    };
-    const link = new MysqlLink(sourceOf(changes), cluster as unknown as Cluster, "shop");
-    await work(link).finally(() => link.reopen().finally(link.end));
-}
+const sourceOf: Move["source"] = (changes) => move.source(changes);
+const withLink: Move["withLink"] = (work, changes) => move.withLink(work, changes);
 
 describe("the link", () => {
     const close = async (link: MysqlLink) => {
@@ -77,16 +61,7 @@ describe("the link", () => {
     const strangers = () =>
         readFileSync(new Authority(`${bench.folder}/${Math.random()}`).file("ca.crt"), "utf8");
 
-    beforeAll(() => {
-        const lookup = dns.lookup as (...all: unknown[]) => void;
-        const addresses = {
-            [move.old.host]: move.old.address,
-            [move.cluster.host]: move.cluster.address,
-        };
-        const resolve = (host: string, ...rest: unknown[]) =>
-            lookup(addresses[host] ?? host, ...rest);
-        vi.spyOn(dns, "lookup").mockImplementation(resolve);
-    });
+    beforeAll(() => move.resolveHosts());
 
     test("verifies the old server as `tls` says", async () => {
         const opens = (changes: Partial<Source>) =>

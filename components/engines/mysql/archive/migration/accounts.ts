@@ -5,16 +5,24 @@ import { hash } from "node:crypto";
 import { named, quoted } from "../servers";
 import { type Session, tolerating } from "./session";
 
-/** Users that do not come along: those of the server, of Quorum and of cloud providers. An anonymous one could hide Quorum's. */
-const RESERVED =
-    /^(|root|quorum|quorum_(origin|visitor)|replication|clone|kine|mysql\..*|rds.*|cloudsql.*)$/s;
+/** The users of the server itself and of cloud providers. */
+const PROVIDED = /^(mysql\..*|rds(admin|repladmin.*|proxyadmin|_superuser_role)|cloudsql.*)$/s;
+/** The users that a new cluster has. An anonymous one could hide them. */
+const RESERVED = /^(|root|quorum|quorum_(origin|visitor)|replication|clone|kine)$/;
+
+/**
+ * The application's user takes the place of all accounts with its name. One with another host would hide it from that network, and
+ * would have its rights on the database.
+ */
+export const staysBehind = (user: string, application: string): boolean =>
+    user === application || RESERVED.test(user) || isProvided(user);
+export const isProvided = (user: string): boolean => PROVIDED.test(user);
 
 /** Splits `user@host`, as information_schema shows a definer. */
 export function splitAccount(text: string): [user: string, host: string] {
     const at = text.lastIndexOf("@");
     return [text.slice(0, at), text.slice(at + 1)];
 }
-export const isReserved = (user: string): boolean => RESERVED.test(user);
 export const accountOf = (user: string, host: string): string => `${named(user)}@${named(host)}`;
 
 /** A database's name as a pattern that matches only that name. */
@@ -38,26 +46,41 @@ const known = (list: string): string[] => {
     );
 };
 
+interface Right {
+    /** What follows ON; `*` for the database. */
+    readonly object: string;
+    /** "" for the whole object. */
+    readonly column: string;
+    readonly privileges: readonly string[];
+}
+
 export interface Account {
+    readonly user: string;
     readonly plugin: string;
     /** The password's hash, in hexadecimal. */
     readonly secret: string;
+    /** The hash of the second password (RETAIN CURRENT PASSWORD); "" for none. */
+    readonly retained: string;
     /** The options of CREATE USER that follow the password. */
     readonly options: string;
-    /** What follows GRANT, up to TO. */
-    readonly rights: string[];
+    readonly rights: Right[];
     readonly roles: { readonly role: string; readonly isAdmin: boolean }[];
     readonly defaultRoles: string[];
     /** Whether it has privileges on the server or on other databases. */
-    hasOtherRights: boolean;
+    readonly hasOtherRights: boolean;
+    /** Whether some of its rights on the database are global ones. */
+    readonly hasGlobalRights: boolean;
+    /** Its roles that stay behind. `rights` has their rights too. */
+    readonly lostRoles: string[];
 }
 
 /** By `user`@`host`. */
 export type Accounts = ReadonlyMap<string, Account>;
 
-const LOGINS = `SELECT user, host, plugin, HEX(authentication_string), ${HELD}, user_attributes ->> '$.Restrictions',
+const LOGINS = `SELECT user, host, plugin, HEX(authentication_string), HEX(user_attributes ->> '$.additional_password'),
+    ${HELD}, user_attributes ->> '$.Restrictions',
     'Y' IN (process_priv, super_priv, reload_priv, file_priv, create_user_priv, repl_slave_priv, repl_client_priv)
-        OR (user, host) IN (SELECT user, host FROM mysql.global_grants),
+        OR (user, host) IN (SELECT user, host FROM mysql.global_grants UNION SELECT user, host FROM mysql.proxies_priv),
     account_locked, password_expired, ssl_type, ssl_cipher, x509_issuer, x509_subject,
     max_questions, max_updates, max_connections, max_user_connections, password_lifetime, password_reuse_history, password_reuse_time,
     user_attributes ->> '$.Password_locking.failed_login_attempts', user_attributes ->> '$.Password_locking.password_lock_time_days'
@@ -89,6 +112,12 @@ function optionsOf([isLocked, isExpired, tls, cipher, issuer, subject, ...number
 
 /** The accounts that come along. The application's user is not among them: Quorum gives it its password and its rights. */
 export async function accountsOf(session: Session, application: string): Promise<Accounts> {
+    const all = await allAccountsOf(session, application);
+    return new Map([...all].filter(([, { user }]) => !staysBehind(user, application)));
+}
+
+/** Also those that stay behind. */
+export async function allAccountsOf(session: Session, application: string): Promise<Accounts> {
     const database = quoted(session.database);
     // Of the rows that match a database, the server uses the one whose first wildcard comes last.
     const onDatabases = await session.rows(`SELECT user, host, ${HELD},
@@ -96,8 +125,8 @@ export async function accountsOf(session: Session, application: string): Promise
         ORDER BY LENGTH(REGEXP_REPLACE(CONVERT(db USING utf8mb4), '(?<!\\\\\\\\)[%_].*', '')) DESC`);
     const accounts = new Map<string, Account>();
     for (const row of await session.rows(LOGINS)) {
-        const [user, host, plugin, secret, global, restrictions, isAdmin, ...options] = row;
-        if (isReserved(user!) || (user === application && host === "%")) continue;
+        const [user, host, plugin, secret, retained, global, restrictions, isAdmin, ...options] =
+            row;
         const own = onDatabases.filter((each) => each[0] === user && each[1] === host);
         const revoked = (
             JSON.parse(restrictions || "[]") as { Database: string; Privileges: string[] }[]
@@ -107,17 +136,20 @@ export async function accountsOf(session: Session, application: string): Promise
         const inherited = known(global!).filter((name) => !revoked.includes(name));
         const held = known([...inherited, own.find((each) => each[3] === "1")?.[2]].join());
         accounts.set(accountOf(user!, host!), {
+            user: user!,
             // A role has the old server's default plugin, and never uses it.
             plugin: secret === "" && options[0] === "Y" ? "caching_sha2_password" : plugin!,
             secret: secret!.replaceAll(/\W/g, ""),
+            retained: retained!.replaceAll(/\W/g, ""),
             options: optionsOf(options),
-            rights: held.length > 0 ? [`${held.join(", ")} ON *`] : [],
-            ...{ roles: [], defaultRoles: [] },
+            rights: [{ object: "*", column: "", privileges: held }],
+            ...{ roles: [], defaultRoles: [], lostRoles: [] },
+            hasGlobalRights: inherited.length > 0,
             hasOtherRights: isAdmin === "1" || global !== "" || own.some((each) => each[3] === "0"),
         });
     }
     await addObjectRights(session, accounts);
-    await addRoles(session, accounts);
+    await addRoles(session, accounts, application);
     return accounts;
 }
 
@@ -136,47 +168,96 @@ async function addObjectRights(session: Session, accounts: Accounts): Promise<vo
     for (const query of queries) {
         const rows = await session.rows(`SELECT user, host, ${query}`);
         for (const [user, host, type, object, column, list] of rows) {
-            const held = known(list!).map((name) => (column ? `${name} (${named(column)})` : name));
             const kind = ["FUNCTION", "PROCEDURE"].find((each) => each === type) ?? "TABLE";
-            if (held.length === 0) continue;
-            accounts
-                .get(accountOf(user!, host!))
-                ?.rights.push(`${held.join(", ")} ON ${kind} ${named(object!)}`);
+            accounts.get(accountOf(user!, host!))?.rights.push({
+                object: `${kind} ${named(object!)}`,
+                column: column!,
+                privileges: known(list!),
+            });
         }
     }
 }
 
-async function addRoles(session: Session, accounts: Accounts): Promise<void> {
+/** A role that stays behind, such as a cloud provider's, leaves its rights and its own roles to its members. */
+async function addRoles(session: Session, accounts: Accounts, application: string): Promise<void> {
     const edges =
         await session.rows(`SELECT to_user, to_host, from_user, from_host, with_admin_option,
         (to_user, to_host, from_user, from_host) IN (SELECT user, host, default_role_user, default_role_host FROM mysql.default_roles)
         FROM mysql.role_edges ORDER BY from_user, from_host`);
-    for (const [user, host, roleUser, roleHost, isAdmin, isDefault] of edges) {
-        const [account, role] = [
-            accounts.get(accountOf(user!, host!)),
-            accountOf(roleUser!, roleHost!),
-        ];
-        if (!account || !accounts.has(role)) continue;
-        account.roles.push({ role, isAdmin: isAdmin === "Y" });
-        if (isDefault === "1") account.defaultRoles.push(role);
+    const grants = edges.map(([user, host, roleUser, roleHost, isAdmin, isDefault]) => ({
+        ...{ member: accountOf(user!, host!), role: accountOf(roleUser!, roleHost!) },
+        ...{ isAdmin: isAdmin === "Y", isDefault: isDefault === "1" },
+    }));
+    const own = new Map([...accounts].map(([name, { rights }]) => [name, [...rights]]));
+    for (const [name, account] of accounts) {
+        const seen = new Set([name]);
+        const pending = grants.filter(({ member }) => member === name);
+        for (const { role, isAdmin, isDefault } of pending) {
+            if (seen.has(role) || !accounts.has(role)) continue;
+            seen.add(role);
+            const isLost = [account, accounts.get(role)!].some(({ user }) =>
+                staysBehind(user, application),
+            );
+            if (isLost) {
+                account.lostRoles.push(role);
+                account.rights.push(...own.get(role)!);
+                const inner = grants.filter(({ member }) => member === role);
+                pending.push(...inner.map((grant) => ({ ...grant, isDefault })));
+            } else {
+                account.roles.push({ role, isAdmin });
+                if (isDefault) account.defaultRoles.push(role);
+            }
+        }
     }
+}
+
+/** What follows GRANT, up to TO: one text for each object or column. */
+function grantsOf({ rights }: Account): string[] {
+    const groups = new Map<string, Right>();
+    for (const right of rights) {
+        const key = JSON.stringify([right.object, right.column]);
+        const privileges = [...(groups.get(key)?.privileges ?? []), ...right.privileges];
+        groups.set(key, { ...right, privileges });
+    }
+    return [...groups.values()].flatMap(({ object, column, privileges }) => {
+        const held = known(privileges.join());
+        const list = held.map((name) => (column ? `${name} (${named(column)})` : name));
+        return held.length > 0 ? [`${list.join(", ")} ON ${object}`] : [];
+    });
+}
+
+export const privilegesOnDatabase = ({ rights }: Account): string[] =>
+    known(rights.flatMap(({ object, privileges }) => (object === "*" ? privileges : [])).join());
+
+/** Whether it has what GRANT ALL gives on the database. */
+export function hasAll(account: Account): boolean {
+    const held = [...privilegesOnDatabase(account), "GRANT OPTION"];
+    return PRIVILEGES.every(([, name]) => held.includes(name));
 }
 
 /** The properties of an account. They appear in messages, so the password's hash is hashed again. */
 export const propertiesOf = (account: Account): Record<string, string> => ({
-    password: `${account.plugin} ${hash("sha256", account.secret).slice(0, 12)}`,
+    password: `${account.plugin} ${hash("sha256", account.secret + account.retained).slice(0, 12)}`,
     options: account.options,
-    rights: account.rights.toSorted().join("; "),
-    roles: account.roles.map(({ role, isAdmin }) => role + (isAdmin ? " (admin)" : "")).join(", "),
-    "default roles": account.defaultRoles.join(", "),
+    rights: grantsOf(account).toSorted().join("; "),
+    roles: account.roles
+        .map(({ role, isAdmin }) => role + (isAdmin ? " (admin)" : ""))
+        .toSorted()
+        .join(", "),
+    "default roles": account.defaultRoles.toSorted().join(", "),
 });
 
 /** Creates accounts without rights, in place of those with the same names. */
 export async function createAccounts(target: Session, accounts: Accounts): Promise<void> {
-    for (const [name, { plugin, secret, options }] of accounts) {
+    for (const [name, { plugin, secret, retained, options }] of accounts) {
+        const login = (hex: string) =>
+            `${name} IDENTIFIED WITH ${quoted(plugin)} ${hex && `AS 0x${hex}`}`;
         await target.run(`DROP USER IF EXISTS ${name}`);
+        if (retained) await target.run(`CREATE USER ${login(retained)}`);
         await target.run(
-            `CREATE USER ${name} IDENTIFIED WITH ${quoted(plugin)} ${secret && `AS 0x${secret}`} ${options}`,
+            retained
+                ? `ALTER USER ${login(secret)} RETAIN CURRENT PASSWORD ${options}`
+                : `CREATE USER ${login(secret)} ${options}`,
         );
     }
 }
@@ -188,8 +269,9 @@ const MISSING = [1054, 1146, 1305];
 export async function grantRights(target: Session, accounts: Accounts): Promise<void> {
     await target.run(`USE ${named(target.database)}`);
     const all = ` ON ${named(onlyDatabase(target.database))}.*`;
-    for (const [name, { rights, roles, defaultRoles }] of accounts) {
-        for (const right of rights) {
+    for (const [name, account] of accounts) {
+        const { roles, defaultRoles } = account;
+        for (const right of grantsOf(account)) {
             await target
                 .run(`GRANT ${right.replace(/ ON \*$/, all)} TO ${name}`)
                 .catch(tolerating(...MISSING));

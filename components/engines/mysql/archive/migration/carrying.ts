@@ -42,8 +42,9 @@ interface Access {
 }
 
 export async function carryPrograms(servers: Both<Session>, isNear: IsNear, access: Access) {
-    const theirs = (await programsOf(servers.old, needsDefiner)).map((program) =>
-        broughtAlong(program, servers.new.database),
+    const { database } = servers.new;
+    const theirs = (await programsOf(servers.old, (each) => needsDefiner(each, database))).map(
+        (program) => broughtAlong(program, database),
     );
     const titles = new Set(theirs.map(titleOf));
     const found = await programsOf(servers.new, (program) => titles.has(titleOf(program)));

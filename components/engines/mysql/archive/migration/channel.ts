@@ -47,8 +47,9 @@ export const removeChannels = (sessions: Sessions) => sessions.onMembers(removeC
 async function startChannel(primary: Session, source: Source): Promise<void> {
     const { host, port, username, password, tls, database } = source;
     const authority = tls === "verify" || tls === "verify-ca" ? ORIGIN_AUTHORITY : "";
-    const rewrite =
-        database === primary.database ? "" : `(${named(database)}, ${named(primary.database)})`;
+    // The filter sees the new names. So the old server's own database with the new name gets one that the filter leaves out.
+    const renamed = `(${named(database)}, ${named(primary.database)}), (${named(primary.database)}, \`not followed\`)`;
+    const rewrite = database === primary.database ? "" : renamed;
     await removeChannel(primary);
     await setLimit(primary, LARGER);
     await primary.run(`CHANGE REPLICATION SOURCE TO SOURCE_HOST=${quoted(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1,

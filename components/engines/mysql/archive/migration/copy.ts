@@ -12,6 +12,7 @@ import { opened } from "../recover";
 import { named, quoted, startServer, type Workshop } from "../servers";
 import { accountsOf, createAccounts, grantRights, onlyDatabase } from "./accounts";
 import { asApplier, createApplier } from "./applier";
+import { exactDefaultsOf } from "./columns";
 import { describeSchema } from "./description";
 import { hasHashes, obstaclesOf, spaceObstacle } from "./obstacles";
 import { broughtAlong, createPrograms, isTrigger, programsOf } from "./programs";
@@ -80,6 +81,7 @@ async function definitionsOf(old: Session, application: string) {
     }
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
+        defaults: await exactDefaultsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
             WHERE schema_name = ${quoted(old.database)}`),
@@ -121,12 +123,14 @@ async function load(
     admin: Session,
     applier: Session,
 ): Promise<void> {
-    const { tables, creations, accounts, programs, collation } = snapshot;
+    const { tables, creations, defaults, accounts, programs, collation } = snapshot;
     const { database } = admin;
     await applier.run(`CREATE DATABASE ${named(database)} COLLATE ${quoted(collation)}`);
     await applier.run(`USE ${named(database)}`);
     await applier.run("SET foreign_key_checks=OFF");
     for (const creation of creations) await applier.run(creation);
+    for (const [table, clauses] of defaults)
+        await applier.run(`ALTER TABLE ${named(table)} ${clauses.join()}`);
     // The application's user gets its password when the data is renewed.
     await admin.run(
         `CREATE USER ${named(database)}@'%' IDENTIFIED BY RANDOM PASSWORD PASSWORD EXPIRE NEVER`,

@@ -3,6 +3,7 @@
 import type { Description } from "../../../archive/migration/link";
 import { quoted } from "../servers";
 import * as accounts from "./accounts";
+import { floatDefaultsOf } from "./columns";
 import * as programs from "./programs";
 import type { Session } from "./session";
 
@@ -119,6 +120,10 @@ async function tableEntries(session: Session): Promise<Entry[]> {
             );
             objects.set(key!, { ...objects.get(key!), ...Object.fromEntries(found) });
         }
+    }
+    for (const { table, column, value } of await floatDefaultsOf(session)) {
+        const key = `table ${table}, column ${column}`;
+        objects.set(key, { ...objects.get(key), default: `'${value}'` });
     }
     return [...objects].map(([title, properties]) => entryOf(title, properties));
 }

@@ -4,7 +4,7 @@ import { log } from "../../../archive/log";
 import type { Both } from "../../../archive/migration/link";
 import { canName, eventAlterations } from "../../agent/events";
 import { quoted } from "../servers";
-import { APPLIER } from "./applier";
+import { APPLIER, guardAccounts } from "./applier";
 import { SESSION, type Session } from "./session";
 import { ORIGIN, setStage } from "./state";
 
@@ -30,6 +30,7 @@ export async function handOver(primary: Session): Promise<void> {
     await primary.run("LOCK INSTANCE FOR BACKUP");
     await alterEvents(primary).finally(() => primary.run("UNLOCK INSTANCE"));
     await primary.run(`DROP USER IF EXISTS ${APPLIER}`);
+    await guardAccounts(primary, false);
     await primary.run(`DROP TABLE ${ORIGIN}`);
 }
 

@@ -7,8 +7,10 @@ import type { Source } from "../../../archive/migration/source";
 import { sleep } from "../../../archive/wait";
 import { parseTransactions } from "../../agent/decide/transactions";
 import { quoted } from "../servers";
+import { guardAccounts } from "./applier";
 import { carryAccounts, carryPrograms } from "./carrying";
 import { removeChannel, removeChannels, stopChannel, tendChannel } from "./channel";
+import { exactDefaultsOf } from "./columns";
 import { countersOf, describeSchema, describeSettings } from "./description";
 import { alteration, endBlockers, isClosed, refusesWrites, setClosed } from "./fence";
 import { decide, handOver } from "./handover";
@@ -16,7 +18,7 @@ import { notesOf, obstaclesOf } from "./obstacles";
 import { type Column, qualified, summaryOf, tablesOf } from "./rows";
 import { Sessions, type Side } from "./sessions";
 import { BEGIN_SNAPSHOT, executedBy, hasReached, whilePaused } from "./snapshot";
-import { stampsOf } from "./stamps";
+import { stampsOf, Statements } from "./stamps";
 import { setAuthority, setStage, stageOf } from "./state";
 import { Watch, without } from "./writes";
 
@@ -28,6 +30,7 @@ export class MysqlLink implements Link {
     private readonly watches: Partial<Record<Side, Watch>> = {};
     private readonly largestRows = new Map<string, number>();
     private columns = new Map<string, Column[]>();
+    private statements: Statements | undefined;
     private hasClosedOld = false;
 
     public constructor(
@@ -60,6 +63,7 @@ export class MysqlLink implements Link {
     public async follow(): Promise<string | undefined> {
         const primary = await this.sessions.primary();
         await setAuthority(primary, this.source.authority);
+        await guardAccounts(primary, true);
         try {
             // Statements that are skipped come in series, and the applier stops at each.
             const end = performance.now() + SKIPPING_SECONDS * 1000;
@@ -117,6 +121,7 @@ export class MysqlLink implements Link {
     public async tables(): Promise<Table[]> {
         const columns = await this.sessions.onBoth(tablesOf);
         const stamps = await this.sessions.onBoth(stampsOf);
+        await this.statements?.read();
         const old = await this.sessions.with("old");
         const sizes = await old.rows(`SELECT table_name, data_length FROM information_schema.tables
             WHERE table_schema = ${quoted(old.database)} AND table_type = 'BASE TABLE'`);
@@ -129,7 +134,12 @@ export class MysqlLink implements Link {
             )
             .map(([name, bytes]) => ({
                 ...{ name: name!, bytes: Number(bytes) },
-                stamp: [stamps.old(name!), stamps.new(name!), layoutOf("old", name!)].join(" "),
+                stamp: [
+                    stamps.old(name!),
+                    stamps.new(name!),
+                    layoutOf("old", name!),
+                    this.statements?.about(name!) ?? 0,
+                ].join(" "),
             }));
     }
 
@@ -164,7 +174,9 @@ export class MysqlLink implements Link {
 
     private async close(side: Side): Promise<void> {
         const session = await this.sessions.with(side);
-        this.watches[side] = await Watch.after(session, () => this.setClosed(side, true));
+        this.watches[side] = await Watch.after(session, this.database, () =>
+            this.setClosed(side, true),
+        );
         if (await refusesWrites(session)) return;
         throw new Error(
             `somebody has opened ${session.database} again: let nobody run ALTER SCHEMA during the cutover`,
@@ -175,11 +187,15 @@ export class MysqlLink implements Link {
         // After a refused cutover, the statement that has opened the old database may still be on its way.
         await this.catchUp(1);
         await this.close("new");
+        this.statements = await Statements.fromNow(await this.sessions.with("old"), this.database);
     }
 
     public async closeOld(): Promise<void> {
-        // The log since the beginning of the comparison is read now, while the old server still takes writes.
+        // The logs since the beginning of the comparison are read now, while the old server still takes writes. The second reading has
+        // what was written during the first.
+        await this.statements?.read();
         await this.writesTo("new");
+        await this.statements?.read();
         // A database that somebody else has closed stays closed after a refusal.
         if (!(await isClosed(await this.sessions.with("old")))) {
             await setStage(await this.sessions.primary(), "closing");
@@ -191,15 +207,15 @@ export class MysqlLink implements Link {
     public async carrySequences(): Promise<Both<Description>> {
         const primary = await this.sessions.primary();
         const before = await this.sessions.onBoth(countersOf);
-        const statements = [...before.old]
-            .filter(([table, next]) => (before.new.get(table) ?? next) !== next)
-            .map(
-                ([table, next]) =>
-                    `ALTER TABLE ${qualified(primary, table)} AUTO_INCREMENT = ${next}`,
-            );
-        if (statements.length > 0) {
+        const behind = [...before.old].filter(
+            ([table, next]) => (before.new.get(table) ?? next) !== next,
+        );
+        if (behind.length > 0) {
+            const defaults = await exactDefaultsOf(primary);
             await this.whileOpen(async () => {
-                for (const statement of statements) {
+                for (const [table, next] of behind) {
+                    const clauses = [`AUTO_INCREMENT = ${next}`, ...(defaults.get(table) ?? [])];
+                    const statement = `ALTER TABLE ${qualified(primary, table)} ${clauses.join()}`;
                     this.watches.new?.own.add(statement);
                     await primary.run(statement);
                 }

@@ -3,7 +3,18 @@
 import type { Both } from "../../../archive/migration/link";
 import { about, type Source } from "../../../archive/migration/source";
 import { named, quoted, seriesOf } from "../servers";
-import { accountOf, accountsOf, splitAccount } from "./accounts";
+import {
+    type Account,
+    accountOf,
+    accountsOf,
+    allAccountsOf,
+    hasAll,
+    isProvided,
+    privilegesOnDatabase,
+    splitAccount,
+    staysBehind,
+} from "./accounts";
+import { emojiColumnsOf } from "./columns";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
@@ -36,6 +47,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
     }
     return present([
         ...(await serverObstacles(servers, source)),
+        ...(await nameObstacles(servers)),
         ...(await tableObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
@@ -105,6 +117,25 @@ async function serverObstacles({ old, new: own }: Both<Session>, source: Source)
     ];
 }
 
+/** What has the name of the new database and its user on the old server. */
+async function nameObstacles({ old, new: own }: Both<Session>): Promise<Found> {
+    const remedy = `choose another quorum:database, and name ${old.database} in quorum:origin.server.database`;
+    const accounts = [...(await allAccountsOf(old, own.database))];
+    const namesake = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoted(own.database)} AND schema_name <> ${quoted(old.database)}`;
+    return [
+        // The channel cannot leave out a statement that names that database.
+        (await old.value(namesake)) !== "" &&
+            `it has another database ${own.database}, whose statements would change the new one: ${remedy}`,
+        about(
+            accounts
+                .filter(([, each]) => each.user === own.database && !hasAll(each))
+                .map(([name]) => name),
+            (names) =>
+                `${names} would become the application's user, and gain all rights on the database: GRANT ALL on it, or RENAME USER, or ${remedy}`,
+        ),
+    ];
+}
+
 const HASH = "\\b(md5|sha1?)`?\\s*\\(";
 
 async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> {
@@ -139,6 +170,11 @@ async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> 
                 (name) => !withKey.includes(name),
             ),
             (names) => `${names} have no primary key: add one`,
+        ),
+        about(
+            await emojiColumnsOf(old),
+            (names) =>
+                `${names} have an emoji in an ENUM or SET, which MySQL shows as "?": make them VARCHAR. If it is a question mark, GRANT CREATE TEMPORARY TABLES, so that Quorum can tell`,
         ),
         about(
             used.filter((name) => !collations.includes(name)),
@@ -215,22 +251,69 @@ export async function spaceObstacle(old: Session, freeBytes: number) {
     );
 }
 
+/** Names every account that stays behind, loses something, or may gain something. */
+async function accountNotes(old: Session, application: string): Promise<Found> {
+    // A note has few names, so those of the server and the provider come last.
+    const all = [...(await allAccountsOf(old, application))].sort(
+        ([, a], [, b]) => Number(isProvided(a.user)) - Number(isProvided(b.user)),
+    );
+    const kept = all.filter(([, { user }]) => !staysBehind(user, application));
+    const note = (among: typeof all, fits: (account: Account) => boolean, text: string) =>
+        about(
+            among.filter(([, account]) => fits(account)).map(([name]) => name),
+            (names) => `${names} ${text}`,
+        );
+    // An account without rights of its own on a database has those of its name at a wider host pattern. That is not so for global rights.
+    const mayInherit = (account: Account) =>
+        privilegesOnDatabase(account).length === 0 &&
+        kept.some(
+            ([, other]) =>
+                other.user === account.user &&
+                (other.hasGlobalRights || other.lostRoles.length > 0),
+        );
+    return [
+        note(
+            all,
+            ({ user }) => user === application,
+            `become the application's user ${application}@%, with its rights and the binding's password: give their clients that password`,
+        ),
+        note(
+            all,
+            ({ user }) =>
+                user !== application &&
+                staysBehind(user, application) &&
+                !user.startsWith("mysql."),
+            "stay behind: give their clients other accounts",
+        ),
+        note(
+            kept,
+            ({ hasOtherRights }) => hasOtherRights,
+            "keep only their rights on the database: GRANT others, such as PROCESS, after the cutover",
+        ),
+        note(
+            kept,
+            ({ lostRoles }) => lostRoles.length > 0,
+            "have roles that stay behind, and get those roles' rights on the database as their own",
+        ),
+        note(
+            kept,
+            mayInherit,
+            "may gain the rights on the database of an account with the same name and another host: RENAME USER to prevent that",
+        ),
+    ];
+}
+
 /** What does not come along, and refuses nothing. `largestRows` has the tables that were compared so far. */
 export async function notesOf(
     { old, new: own }: Both<Session>,
     largestRows: ReadonlyMap<string, number>,
 ) {
-    const accounts = [...(await accountsOf(old, own.database))];
     const definers = (await namesOf(old))
-        .filter(needsDefiner)
+        .filter((program) => needsDefiner(program, own.database))
         .map(({ definer }) => accountOf(...splitAccount(definer)));
     const limit = Number(await own.value("SELECT @@global.max_allowed_packet"));
     return present([
-        about(
-            accounts.filter(([, { hasOtherRights }]) => hasOtherRights).map(([name]) => name),
-            (names) =>
-                `${names} keep only their rights on the database: GRANT others, such as PROCESS, after the cutover`,
-        ),
+        ...(await accountNotes(old, own.database)),
         about(
             [...new Set(definers)],
             (names) =>
@@ -241,12 +324,6 @@ export async function notesOf(
             [...largestRows].filter(([, bytes]) => 2 * bytes > limit).map(([table]) => table),
             (names) =>
                 `${names} have rows that are too large for an update within the limit of ${limit >> 20} MiB: raise quorum:resources.memory`,
-        ),
-        about(
-            await old.list(`SELECT CONCAT(table_name, '.', column_name) FROM information_schema.columns
-                WHERE table_schema = ${quoted(old.database)} AND data_type IN ('enum', 'set') AND column_type LIKE '%?%'`),
-            (names) =>
-                `MySQL shows an emoji in the values of an ENUM or SET as "?", and it is copied so: check ${names}`,
         ),
         !(await hasHashes(own)) &&
             "quorum:image lacks MD5() and SHA1(): use SHA2() in applications",

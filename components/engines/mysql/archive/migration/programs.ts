@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../archive/log";
 import { named, quoted } from "../servers";
-import { accountOf, isReserved, splitAccount } from "./accounts";
+import { accountOf, splitAccount, staysBehind } from "./accounts";
 import { SESSION, type Session } from "./session";
 
 export interface Program {
@@ -100,12 +100,12 @@ export const titleOf = ({ kind, name }: Pick<Program, "kind" | "name">): string 
 export const isTrigger = ({ kind }: Pick<Program, "kind">): boolean => kind === "TRIGGER";
 
 /** Whether the definer does not come along. On the new cluster, root@localhost is Quorum's. */
-export const needsDefiner = ({ definer }: Pick<Program, "definer">): boolean =>
-    isReserved(splitAccount(definer)[0]);
+export const needsDefiner = ({ definer }: Pick<Program, "definer">, application: string): boolean =>
+    staysBehind(splitAccount(definer)[0], application);
 
 /** A program as the new cluster gets it. The application's user takes the place of a definer that does not come along. */
 export const broughtAlong = (program: Program, application: string): Program =>
-    needsDefiner(program) ? { ...program, definer: `${application}@%` } : program;
+    needsDefiner(program, application) ? { ...program, definer: `${application}@%` } : program;
 
 export const propertiesOf = (program: Program): Record<string, string> => ({
     definition: Buffer.from(program.algorithm + program.text, "latin1").toString(),

@@ -23,15 +23,54 @@ export async function logStatus(session: Session) {
 export const without = (all: string, ...others: string[]): string =>
     formatTransactions(lacking(parseTransactions(...others), parseTransactions(all)));
 
-/** A position in the log, and the transactions that need not be looked for after it. */
-interface Mark {
+export interface Position {
     readonly file: string;
     readonly position: number;
+}
+
+/** A position in the log, and the transactions that need not be looked for after it. */
+interface Mark extends Position {
     readonly executed: string;
 }
 
 /** Statements about accounts change no data, and accounts are compared. */
 const ABOUT_ACCOUNTS = /^(GRANT|REVOKE|SET DEFAULT ROLE|(CREATE|ALTER|DROP) USER) /;
+
+const ABOUT_TRANSACTIONS = /^(BEGIN|COMMIT|ROLLBACK|SAVEPOINT|XA)\b/;
+
+const statementOf = (info: string): string =>
+    info.replace(/^use `(?:[^`]|``)*`; /, "").replace(/ \/\* xid=\d+ \*\/$/, "");
+
+/** Whether the statement of an event may change a definition or rows. */
+export const mayChange = (info: string): boolean =>
+    ![ABOUT_ACCOUNTS, ABOUT_TRANSACTIONS].some((kind) => kind.test(statementOf(info)));
+
+const wordsOf = (text: string): string[] => text.toLowerCase().match(/[\w$]+/g) ?? [];
+
+/**
+ * Tells whether a statement may have a name, however that is quoted. A name may directly follow the version in a comment. The log has
+ * the client's character set, so every statement may have a name that is not ASCII.
+ */
+export function namedIn(statement: string): (name: string) => boolean {
+    const words = new Set(wordsOf(`${statement} ${statement.replaceAll(/\/\*!\d{5,6}/g, " ")}`));
+    return (name) => /[^ -~]/.test(name) || wordsOf(name).every((word) => words.has(word));
+}
+
+/** Passes on the events of the log from a position on, each with its place. False if the log no longer has that position. */
+export async function readLog(
+    session: Session,
+    start: Position,
+    take: (type: string, info: string, place: string) => void,
+): Promise<boolean> {
+    const files = await session.list("SHOW BINARY LOGS");
+    for (const file of files.slice(Math.max(0, files.indexOf(start.file)))) {
+        const from = file === start.file ? `FROM ${start.position}` : "";
+        await session.each(`SHOW BINLOG EVENTS IN ${quoted(file)} ${from}`, (row) =>
+            take(row[2]!.toString(), row[5]?.toString() ?? "", `${file}:${row[1]!.toString()}`),
+        );
+    }
+    return files.includes(start.file);
+}
 
 /** Watches one server from the closing of its database on. */
 export class Watch {
@@ -41,14 +80,23 @@ export class Watch {
 
     private constructor(
         private readonly session: Session,
+        private readonly application: string,
         private start: Mark,
     ) {}
 
     /** A transaction is in the log a moment before it counts as executed. So the position is taken before the closing. */
-    public static async after(session: Session, closing: () => Promise<void>): Promise<Watch> {
+    public static async after(
+        session: Session,
+        application: string,
+        closing: () => Promise<void>,
+    ): Promise<Watch> {
         const { file, position } = await logStatus(session);
         await closing();
-        return new Watch(session, { file, position, executed: await executedBy(session) });
+        return new Watch(session, application, {
+            file,
+            position,
+            executed: await executedBy(session),
+        });
     }
 
     /**
@@ -68,22 +116,16 @@ export class Watch {
     }
 
     private async read(gtids: string): Promise<void> {
-        const { session, start } = this;
-        const files = await session.list("SHOW BINARY LOGS");
         const wanted = parseTransactions(gtids);
         const found: string[] = [];
         let isWanted = false;
-        for (const file of files.slice(Math.max(0, files.indexOf(start.file)))) {
-            const from = file === start.file ? `FROM ${start.position}` : "";
-            await session.each(`SHOW BINLOG EVENTS IN ${quoted(file)} ${from}`, (row) => {
-                const [type, info] = [row[2]!.toString(), row[5]?.toString() ?? ""];
-                if (type.startsWith("Gtid")) {
-                    const gtid = /'(.*)'/.exec(info)![1]!;
-                    isWanted = includes(wanted, parseTransactions(gtid));
-                    if (isWanted) found.push(gtid);
-                } else if (isWanted) this.judge(type, info);
-            });
-        }
+        await readLog(this.session, this.start, (type, info) => {
+            if (type.startsWith("Gtid")) {
+                const gtid = /'(.*)'/.exec(info)![1]!;
+                isWanted = includes(wanted, parseTransactions(gtid));
+                if (isWanted) found.push(gtid);
+            } else if (isWanted) this.judge(type, info);
+        });
         const unread = without(gtids, found.join());
         if (unread !== "") this.signs.add(`the transactions ${unread}, which its log lacks`);
     }
@@ -95,12 +137,10 @@ export class Watch {
             this.signs.add(`a write to table ${table.slice(database.length + 1)}`);
         }
         if (type !== "Query") return;
-        const statement = info
-            .replace(/^use `(?:[^`]|``)*`; /, "")
-            .replace(/ \/\* xid=\d+ \*\/$/, "");
-        const name = database.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-        const isAbout = new RegExp(`(?<![\\w$])${name}(?![\\w$])`, "i").test(info);
-        if (isAbout && !this.own.has(statement) && !ABOUT_ACCOUNTS.test(statement)) {
+        const statement = statementOf(info);
+        // The channel also applies a statement of the old server that names the new database.
+        const isAbout = [database, this.application].some(namedIn(info));
+        if (isAbout && !this.own.has(statement) && mayChange(info)) {
             // The rest of a statement may have the application's data.
             this.signs.add(`the statement ${statement.split(/\s+/, 3).join(" ")} ...`);
         }
