@@ -6,8 +6,9 @@ import { isDeepStrictEqual } from "node:util";
 import { log } from "../../../archive/log";
 import type { Both } from "../../../archive/migration/link";
 import { named, quoted } from "../servers";
-import { qualified } from "./rows";
 import type { Session } from "./session";
+
+export type Alteration = readonly [table: string, clauses: readonly string[]];
 
 /** The indexes of a table, by name. `columns` begins with the `columns` of each shorter index that this one can replace. */
 type Indexes = Map<string, { readonly columns: string; readonly isUnique: boolean }>;
@@ -48,23 +49,26 @@ function clausesFor(theirs: Indexes, ours: Indexes): string[] {
 
 /**
  * @param isNear waits a moment until the new cluster has all that the old server has now. False if it is too far behind.
- * @param alter runs statements on the new database.
+ * @param alter alters tables of the new database.
  */
 export async function carryIndexes(
     servers: Both<Session>,
     isNear: () => Promise<boolean>,
-    alter: (statements: readonly string[]) => Promise<void>,
+    alter: (alterations: readonly Alteration[]) => Promise<void>,
 ): Promise<void> {
     const theirs = await indexesOf(servers.old);
     const plan = async () =>
-        [...(await indexesOf(servers.new))].flatMap(([table, ours]) => {
-            const clauses = clausesFor(theirs.get(table) ?? ours, ours).join(", ");
-            return clauses ? [`ALTER TABLE ${qualified(servers.new, table)} ${clauses}`] : [];
-        });
+        [...(await indexesOf(servers.new))]
+            .map(([table, ours]): Alteration => [
+                table,
+                clausesFor(theirs.get(table) ?? ours, ours),
+            ])
+            .filter(([, clauses]) => clauses.length > 0);
     if ((await plan()).length === 0 || !(await isNear())) return;
     // A difference that is only on its way must be left to the replication.
-    const statements = await plan();
+    const alterations = await plan();
     if (!isDeepStrictEqual(theirs, await indexesOf(servers.old))) return;
-    for (const statement of statements) log(`as on the old server: ${statement}`);
-    await alter(statements);
+    for (const [table, clauses] of alterations)
+        log(`alter table ${table} as the old server has done: ${clauses.join(", ")}`);
+    await alter(alterations);
 }
