@@ -1,5 +1,6 @@
 // A migration of the database `prod` into `shop`, from a server on which other things have the new cluster's names. The tests of this file
 // are the steps of one migration.
+import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
 import { eventually } from "../../cluster/kubernetes.js";
@@ -101,9 +102,12 @@ describe.runIf(IS_LONG)("a database that gets another name", () => {
                 new Map((await link.tables()).map(({ name, stamp }) => [name, stamp]));
             await link.closeNew();
             const before = await stamps();
+            // The new cluster skips it, as docs/migrate.md allows.
+            const next = `SET gtid_next='${randomUUID()}:1'`;
+            await move.ask("new", `${next}; BEGIN; COMMIT`);
             await move.ask(
                 "old",
-                "FLUSH BINARY LOGS; ALTER TABLE prod.big DROP COLUMN t, ADD COLUMN t TEXT; FLUSH BINARY LOGS",
+                `FLUSH BINARY LOGS; ${next}; ALTER TABLE prod.big DROP COLUMN t, ADD COLUMN t TEXT; SET gtid_next=AUTOMATIC; FLUSH BINARY LOGS`,
             );
             await link.closeOld();
             expect(await link.catchUp(20)).toBe(true);

@@ -1,5 +1,5 @@
-// Signs that a table's rows may have changed without a row in the binary log. TRUNCATE and ALTER TABLE do that, and the channel leaves
-// out a statement that names a renamed database. InnoDB then has another table under the same name, or the log has the statement.
+// Signs that a table's rows may have changed without a row in the binary log. TRUNCATE and ALTER TABLE do that, and such a statement
+// may be skipped in the new cluster. InnoDB then has another table under the same name, or the log has the statement.
 
 import type { Session } from "./session";
 import { logStatus, mayChange, namedIn, type Position, readLog } from "./writes";
