@@ -115,12 +115,14 @@ export function registerGuest(
 ): pulumi.Resource {
     const own = `${cluster.spec.name}-${component}`;
     const name = guestRole({ namespace: cluster.spec.namespace, name: own });
-    const metadata = { ...cluster.metadata(name, component), namespace };
+    const reader = cluster.spec.namespace;
+    const { labels, ...rest } = cluster.metadata(name, component);
+    // By this label the namespace's owner finds all rights of one reader (docs/secrets.md).
+    const metadata = { ...rest, namespace, labels: { ...labels, "quorum.dev/reader": reader } };
     const granted = rules(name);
     const secrets = granted
         .filter(({ resource }) => resource === "secrets")
         .flatMap(({ names }) => names!.map((secret) => ({ namespace, name: secret })));
-    const reader = cluster.spec.namespace;
     const hooks =
         namespace === reader
             ? undefined

@@ -121,6 +121,13 @@ describe.each([
             new RegExp(`image evil/node:1 read .*victim/.*\\(quorum:${key}\\).*${goes}`),
         );
         expect(inVictim(result)).toContain("RoleBinding");
+        // The documented command that withdraws consent must find every binding.
+        const page = readFileSync("docs/secrets.md", "utf8");
+        const [, label, value] = /delete rolebindings --selector (\S+)=(\S+)/.exec(page)!;
+        for (const { inputs } of result.state.values()) {
+            if (valueAt(inputs, "metadata.namespace") !== "victim") continue;
+            expect(valueAt(inputs, "metadata.labels")).toMatchObject({ [label!]: value });
+        }
     });
 });
 
