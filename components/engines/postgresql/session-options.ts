@@ -7,6 +7,8 @@
 const SETTINGS = [
     // Whose code a name leads to, and with whose rights it runs. With `row_security=off` a query fails where it would run a policy.
     "search_path=pg_catalog,pg_temp role=none row_security=off",
+    // Whether a session can begin: a library that is missing ends it.
+    "local_preload_libraries=",
     // How a statement is read.
     "client_encoding=UTF8 standard_conforming_strings=on array_nulls=on transform_null_equals=off",
     // How an answer is written.

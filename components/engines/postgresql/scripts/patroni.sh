@@ -56,7 +56,7 @@ password_file() { # FILE USER KEY
 verified() { echo "sslmode=verify-full sslrootcert=$AUTHORITY channel_binding=require connect_timeout=5"; }
 
 # Start-up options, which take precedence over the settings of a database's owner. ../session-options.ts has the same, with the reasons.
-readonly SESSION_OPTIONS="-c search_path=pg_catalog,pg_temp -c role=none -c row_security=off \
+readonly SESSION_OPTIONS="-c search_path=pg_catalog,pg_temp -c role=none -c row_security=off -c local_preload_libraries= \
 -c client_encoding=UTF8 -c standard_conforming_strings=on -c array_nulls=on -c transform_null_equals=off \
 -c DateStyle=ISO,MDY -c IntervalStyle=postgres -c TimeZone=UTC -c extra_float_digits=1 -c bytea_output=hex -c quote_all_identifiers=off \
 -c client_min_messages=warning \

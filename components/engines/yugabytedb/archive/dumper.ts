@@ -26,7 +26,7 @@ async function connect({ runner, cluster }: Dump) {
         PGPASSFILE: runner.file("pgpass", `*:*:*:yugabyte:${password}\n`),
         PGCONNECT_TIMEOUT: "5",
         // As in scripts/yugabyte.sh. This does not keep a load from running the functions of constraints (docs/engines/yugabytedb.md).
-        PGOPTIONS: "-c search_path=pg_catalog,pg_temp -c role=none",
+        PGOPTIONS: "-c search_path=pg_catalog,pg_temp -c role=none -c local_preload_libraries=",
         PGSSLMODE: "verify-full",
         PGSSLROOTCERT: `${PATHS.certificates}/ca.crt`,
         PGSSLCERT: `${PATHS.certificates}/node.crt`,

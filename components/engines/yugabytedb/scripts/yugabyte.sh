@@ -39,7 +39,7 @@ ysqlsh() { # HOST USER PASSWORD-FILE DATABASE [OPTION...]
 # to the catalogue, whatever others have created or set in the database (../../postgresql/session-options.ts).
 ysql() { # HOST USER PASSWORD-FILE DATABASE [OPTION...] <SQL
   local options=''
-  [[ $2 != yugabyte ]] || options='-c search_path=pg_catalog,pg_temp -c role=none'
+  [[ $2 != yugabyte ]] || options='-c search_path=pg_catalog,pg_temp -c role=none -c local_preload_libraries='
   PGOPTIONS=$options ysqlsh "$@" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse
 }
 
