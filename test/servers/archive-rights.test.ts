@@ -42,7 +42,7 @@ const OWNERS = {
             CREATE VIEW public.pg_class AS SELECT * FROM pg_catalog.pg_class WHERE attack() = 1;
             CREATE FUNCTION public.to_json(text) RETURNS json LANGUAGE sql AS 'SELECT pg_catalog.to_json(public.attack())';
             CREATE UNLOGGED TABLE sessions (id int);
-            BEGIN; INSERT INTO numbered VALUES (7); PREPARE TRANSACTION 'open';
+            BEGIN; INSERT INTO numbered VALUES (7); TRUNCATE sessions; PREPARE TRANSACTION 'open';
             ALTER DATABASE app SET search_path = public, pg_catalog;`,
         before: "GRANT ALL ON numbered TO app;",
         // With these defaults, pg_amcheck could not create its extension.

@@ -1,11 +1,12 @@
 // A real archive whose objects are deleted, emptied, changed or swapped: a restore is exact or refused, and the status and the verification
 // say what the store has. By default PostgreSQL's encrypted archive gets one object of each kind; the long list has every object of both
 // engines, plain and encrypted.
+import { createHmac } from "node:crypto";
 import { utimesSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Manifest } from "../../components/engines/archive/catalogue.js";
-import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
+import { type Manifest, piecesIn, stemOf } from "../../components/engines/archive/catalogue.js";
+import { checksumKeyOf, sealed, unsealed } from "../../components/engines/archive/checksums.js";
 import { engineOf } from "../../components/engines/index.js";
 import { Archived, KEY, type ObjectStore, startStore, withOneByteChanged } from "./archives.js";
 import { Bench, IS_LONG } from "./pods.js";
@@ -117,18 +118,27 @@ describe.each(CASES)("$title", ({ engine, key }) => {
         expect(lastLine(output)).toMatch(/REFUSED: .* does not continue base backup/);
     });
 
-    test.runIf(key)("the store has no readable byte, and only the right key opens it", async () => {
-        for (const path of archived.objects()) {
-            expect(archived.read(path).toString("latin1", 0, 6), path).toBe("RCLONE");
-        }
-        const refusal = async (other?: string) =>
-            lastLine((await archived.restore({ store: store.withKey("other", other) })).output);
-        expect(await refusal()).toMatch(
-            /REFUSED: .* is encrypted: put its key into ENCRYPTION_KEY/,
-        );
-        expect(await refusal(`${KEY}x`)).toMatch(/REFUSED: .* does not open with ENCRYPTION_KEY/);
-        expect(await refusal("short")).toMatch(/REFUSED: .* at least 32/);
-    });
+    test.runIf(key)(
+        "the store has no readable byte, checksums have a key, and only the right key opens it",
+        async () => {
+            for (const path of archived.objects()) {
+                expect(archived.read(path).toString("latin1", 0, 6), path).toBe("RCLONE");
+            }
+            const piece = piecesIn(named("log/").map((path) => ({ path: plain(path) })))[0]!;
+            const content = await archived.decrypted(piece.path, key!);
+            const keyed = createHmac("sha256", checksumKeyOf(key!, archived.id));
+            expect(keyed.update(stemOf(piece)).update(content).digest("hex")).toBe(piece.sha256);
+            const refusal = async (other?: string) =>
+                lastLine((await archived.restore({ store: store.withKey("other", other) })).output);
+            expect(await refusal()).toMatch(
+                /REFUSED: .* is encrypted: put its key into ENCRYPTION_KEY/,
+            );
+            expect(await refusal(`${KEY}x`)).toMatch(
+                /REFUSED: .* does not open with ENCRYPTION_KEY/,
+            );
+            expect(await refusal("short")).toMatch(/REFUSED: .* at least 32/);
+        },
+    );
 
     test.runIf(key)("an unencrypted object, and one cut between blocks, are refused", async () => {
         const [last, index] = [named("log/").at(-1)!, named("index/log")[0]!];

@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { readStatus, type Status } from "../../components/engines/archive/status.js";
 import type { BackupTask, Role } from "../../components/engines/archive/task.js";
 import type { Engine } from "../../components/engines/engine.js";
+import { backup } from "../../sandbox/images/backup.js";
+import { ensureRoot } from "../../sandbox/roots.js";
 import { binary, ensureTools } from "../../sandbox/tools.js";
 import { eventually } from "../cluster/kubernetes.js";
 import type { Container } from "./container.js";
@@ -166,6 +168,21 @@ export class Archived {
 
     public read(path: string): Buffer {
         return fs.readFileSync(join(this.folder, path));
+    }
+
+    /** The archive's folder in the bucket. */
+    public get id(): string {
+        return `${this.cluster.spec.name}/${this.cluster.record}`;
+    }
+
+    /** The content of an encrypted object. */
+    public async decrypted(path: string, key: string): Promise<Uint8Array> {
+        const rclone = `${await ensureRoot(backup)}/usr/bin/rclone`;
+        const obscured = async (input: string) =>
+            (await execa(rclone, ["obscure", "--config=", "-"], { input })).stdout;
+        const remote = `:crypt,remote='${this.folder}',filename_encryption=off,password='${await obscured(key)}',password2='${await obscured(this.id)}':`;
+        const options = { encoding: "buffer", stripFinalNewline: false } as const;
+        return (await execa(rclone, ["cat", "--config=", remote + path], options)).stdout;
     }
 
     /** Restores into a new cluster, and asks its member. `answer` is left out if the job has failed. */

@@ -1,21 +1,35 @@
 // What the audit reads, and which clock expiry believes. The store is a map here; test/servers/archive.test.ts has a real one.
-import { createHash } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { afterEach, expect, test, vi } from "vitest";
+import { gzipSync } from "node:zlib";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../../components/engines/archive/archive.js";
 import { Auditor } from "../../components/engines/archive/audit.js";
-import { dataOf, filesOf, manifestOf } from "../../components/engines/archive/catalogue.js";
+import {
+    type Base,
+    dataOf,
+    filesOf,
+    INDEX,
+    manifestOf,
+    piecePath,
+    piecesIn,
+    stemOf,
+} from "../../components/engines/archive/catalogue.js";
+import { sealed } from "../../components/engines/archive/checksums.js";
 import { dumpOf } from "../../components/engines/archive/dumps/take.js";
 import { expire } from "../../components/engines/archive/expiry.js";
-import type { Workplace } from "../../components/engines/archive/pod.js";
+import type { Pod, Workplace } from "../../components/engines/archive/pod.js";
+import { restore } from "../../components/engines/archive/restore.js";
 import type { Store } from "../../components/engines/archive/store.js";
 import { DAY, formatTime } from "../../components/engines/archive/time.js";
 
 const idOf = (day: number) => formatTime(day * DAY).replaceAll(":", "");
 
 /** An archive with a dump for each of the first days. */
-async function archiveOf(days: number) {
+async function archiveOf(days: number, key?: Buffer) {
     const objects = new Map<string, { content: Buffer; modified: number }>();
     const reads: string[] = [];
     let clock = 0;
@@ -36,6 +50,8 @@ async function archiveOf(days: number) {
             reads.push(path),
             use(Readable.from([objects.get(path)?.content ?? Buffer.alloc(0)]))
         ),
+        fetch: () => Promise.resolve(),
+        checksumKey: () => Promise.resolve(key),
         putStream: async (path, content) => void put(path, await buffer(content)),
         delete: (paths) => Promise.resolve(void paths.map((path) => objects.delete(path))),
     };
@@ -102,6 +118,44 @@ test("an empty manifest, and a lost file of the database, cost only their own du
     const { bases, damage } = await archive.survey();
     expect(bases.map(({ id }) => id)).toEqual([idOf(3)]);
     expect(damage.map(({ path }) => path)).toEqual([manifestOf(idOf(1)), filesOf(idOf(2))]);
+});
+
+/** A piece without parts, with the checksum that a key gives it, or none. */
+function pieceOf(number: number, from: string, to: string, key?: Buffer) {
+    const place = { chain: 1, number, until: number };
+    const content = gzipSync(`${JSON.stringify({ salt: "", from, to, parts: [] })}\n`);
+    const hash = key ? createHmac("sha256", key) : createHash("sha256");
+    const sha256 = hash.update(stemOf(place)).update(content).digest("hex");
+    return [piecePath({ ...place, bytes: content.length, sha256 }), content] as const;
+}
+
+test("an encrypted archive refuses a piece and an index whose checksums were made without its key", async () => {
+    const key = Buffer.from("key");
+    const { archive, put } = await archiveOf(0, key);
+    const [own, forged] = [pieceOf(1, "", "", key), pieceOf(2, "", "")];
+    put(...own);
+    put(...forged);
+    put(INDEX.log, sealed(INDEX.log, { ends: [], position: "" }));
+    const { damage } = await new Auditor(archive, {}).audit();
+    expect(damage.map(({ path, reason }) => `${path} ${reason}`)).toEqual(
+        [INDEX.log, forged[0]].map((path) => `${path} does not match its checksum`),
+    );
+});
+
+test("a piece that begins at the empty position continues no other", async () => {
+    const { archive, objects, put } = await archiveOf(0);
+    put(...pieceOf(1, "a", "ab"));
+    put(...pieceOf(2, "", "ab"));
+    const folder = realpathSync(mkdtempSync(`${tmpdir()}/quorum-restore-`));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const database = { includes: (all: string, part: string) => all.startsWith(part) };
+    const way = {
+        base: { position: "a", size: 0 } as Base,
+        pieces: piecesIn([...objects.keys()].map((path) => ({ path }))),
+    };
+    await expect(restore({ folder, database } as Pod, archive, way, "")).rejects.toThrow(
+        /0002-.* does not continue the piece before it/,
+    );
 });
 
 test.each([

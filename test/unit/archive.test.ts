@@ -35,13 +35,20 @@ import {
 import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
 import { expiredPaths, keptBases } from "../../components/engines/archive/expiry.js";
 import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
-import { alarmsOf, readStatus, type Status } from "../../components/engines/archive/status.js";
+import {
+    alarmsOf,
+    type DamageReport,
+    LISTED_DAMAGE,
+    readStatus,
+    type Status,
+} from "../../components/engines/archive/status.js";
 import { decryptedBytes, partBytes } from "../../components/engines/archive/store.js";
 import {
     describeDamage,
     type Evidence,
     surveyOf,
-    wayToEnd,
+    type Survey,
+    wayToEnd as wayWithPositions,
 } from "../../components/engines/archive/survey.js";
 import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/engines/archive/time.js";
 
@@ -101,6 +108,10 @@ function surveyWithout(catalogue: Catalogue, lost = /^$/) {
     });
 }
 
+/** Positions are numbers here. */
+const wayToEnd = (survey: Survey, position?: string) =>
+    wayWithPositions(survey, { position, includes: (all, part) => Number(all) >= Number(part) });
+
 /** What expiry deletes. */
 function expired(catalogue: Catalogue, keepDays: number, at: number): Catalogue {
     const kept = keptBases(catalogue.bases, keepDays, at);
@@ -147,6 +158,37 @@ describe("an archive that has lost objects", () => {
         const later = { bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) };
         expect(wayToEnd(surveyWithout(later))).toMatchObject({ time: 90, pieces: [] });
         expect(wayToEnd(surveyWithout(later, /130Z/))).toBeUndefined();
+    });
+
+    test("is restored from a base backup that the log has not reached, whatever their times", () => {
+        const overtaking = { ...baseOf(35), since: 20, position: "7" };
+        const survey = surveyWithout({
+            bases: [baseOf(15, 1), overtaking],
+            pieces: chainOf(1, 10, 20, 30),
+        });
+        expect(wayToEnd(survey, "6")).toMatchObject({ base: { time: 35 }, time: 30, pieces: [] });
+        expect(wayToEnd(survey, "8")).toMatchObject({ base: { time: 15 }, time: 30 });
+        // Neither is known to have all of the other.
+        expect(wayToEnd(survey, undefined)).toBeUndefined();
+    });
+
+    test("a hole that grows is new damage", () => {
+        const reportWithout = (lost: RegExp, previous?: DamageReport) =>
+            reportOn(surveyWithout(catalogue, lost).damage, previous, previous ? 2 : 1);
+        const first = reportWithout(/2\/0+1-/);
+        expect([/2\/0+1-/, /2\/0+[12]-/].map((lost) => reportWithout(lost, first)?.since)).toEqual([
+            1, 2,
+        ]);
+    });
+
+    test("so is a change of the damage that the report does not list", () => {
+        const listed = Array.from({ length: LISTED_DAMAGE }, (_, at) => `${at}`);
+        const damageWith = (last: string) =>
+            [...listed, last].map((each) => ({ path: each, reason: "" }));
+        const first = reportOn(damageWith("one"), undefined, 1);
+        expect(["one", "other"].map((last) => reportOn(damageWith(last), first, 2)?.since)).toEqual(
+            [1, 2],
+        );
     });
 
     test("known damage keeps its time, and new damage gets a new one", () => {
@@ -212,6 +254,22 @@ describe("the times that an archive reaches", () => {
         expect(
             wayTo({ bases: [baseOf(15, 1), baseOf(90)], pieces: chainOf(1, 10, 20) }, 90),
         ).toMatchObject({ base: { time: 90 }, pieces: [] });
+    });
+
+    test("do not include the end of a base backup that its log has not reached", () => {
+        const bases = [{ ...baseOf(35, 1), since: 10 }];
+        const catalogue = { bases, pieces: chainOf(1, 10, 20, 30, undefined, 50) };
+        expect(rangesOf(catalogue)).toEqual([{ from: 30, to: 30 }]);
+        expect(wayTo(catalogue, 35)).toBeUndefined();
+        expect(wayTo(catalogue, 30)!.pieces.map(({ until }) => until)).toEqual([20, 30]);
+        expect(rangesOf({ bases, pieces: [] })).toEqual([{ from: 10, to: 10 }]);
+    });
+
+    test("are restored without later writes where an older base backup allows it", () => {
+        const bases = [baseOf(15, 1), { ...baseOf(35), since: 20 }];
+        const catalogue = { bases, pieces: chainOf(1, 10, 20, 30) };
+        expect(rangesOf(catalogue)).toEqual([{ from: 15, to: 30 }]);
+        expect(wayTo(catalogue, 20)!.base.time).toBe(15);
     });
 
     test("a restore takes the newest base, and one piece more than the time needs", () => {

@@ -129,8 +129,8 @@ export class Archive {
     /** Stores a data directory. Without a manifest, it is no base backup yet. */
     public async putData(id: string, data: string) {
         const size = sizeOfPlainFolder(data);
+        const digest = new Digest(await this.store.checksumKey());
         const tar = tarIn(data, "--create", "--hard-dereference", ".");
-        const digest = new Digest();
         const packed = digest.of(tar.stdout!.pipe(createGzip(FAST)));
         try {
             await Promise.all([succeeded(tar), this.store.putStream(dataOf(id), packed, size)]);
@@ -173,7 +173,7 @@ export class Archive {
     public async putPiece(place: Place, from: Position, cut?: Cut): Promise<Piece> {
         const file = `${FOLDERS.rclone}/piece.gz`;
         await writePiece(file, { from, to: cut?.to ?? from, parts: cut?.parts ?? [] });
-        const digest = new Digest(stemOf(place));
+        const digest = new Digest(await this.store.checksumKey(), stemOf(place));
         await discard(digest.of(createReadStream(file)));
         const piece = { ...place, bytes: digest.bytes, sha256: digest.sha256() };
         await this.store.put(piecePath(piece), file);
@@ -184,6 +184,8 @@ export class Archive {
     public async *fetchPieces(pieces: readonly Piece[]) {
         for (const batch of batchesOf(pieces)) {
             rmSync(BATCH.folder, { recursive: true, force: true });
+            const key = this.store.checksumKey();
+            await key;
             const paths = batch.map(({ path }) => path);
             // A piece that has not arrived is read alone, and that shows the reason.
             if (paths.length > 1)
@@ -195,25 +197,34 @@ export class Archive {
                     file: `${BATCH.folder}/${piece.path}`,
                 };
                 const read = (folder?: string) =>
-                    this.readChecked(object, (content) => readPiece(content, folder));
+                    this.readChecked(object, (content) => readPiece(content, folder), key);
                 yield { piece, read };
             }
         }
     }
 
-    /** The position at which a piece ends. @throws Damaged */
-    public async endOf(piece: Piece): Promise<Position> {
-        return (await this.readChecked({ ...piece, name: stemOf(piece) }, readPiece)).to;
+    /** The position at which the log ends; `undefined` if the index is behind the last piece, and that piece is damaged. */
+    public async endOfLog({ end, pieces, evidence }: Survey): Promise<Position | undefined> {
+        const { logIndex } = evidence;
+        if (logIndex?.ends.at(-1)?.path === end?.path) return logIndex?.position;
+        const last = pieces.findLast(({ path }) => path === end?.path);
+        try {
+            return last && (await this.readChecked({ ...last, name: stemOf(last) }, readPiece)).to;
+        } catch (error) {
+            if (!(error instanceof Damaged)) throw error;
+            return undefined;
+        }
     }
 
     /** Passes an object to `use`, from its local `file` if there is one. The checksum decides whether a failure of `use` is damage. */
     private async readChecked<T>(
         object: { path: string; sha256: string; name?: string; file?: string },
         use: (content: Content) => Promise<T>,
+        key = this.store.checksumKey(),
     ): Promise<T> {
         const { path, sha256, name, file } = object;
         const pass = async <Result>(each: (content: Content) => Promise<Result>) => {
-            const digest = new Digest(name);
+            const digest = new Digest(await key, name);
             const result = await (file !== undefined && existsSync(file)
                 ? each(digest.of(createReadStream(file)))
                 : this.store.read(path, (content) => each(digest.of(content))));
@@ -230,7 +241,8 @@ export class Archive {
 
     private async readRecord<T>(path: string, damage: Damage[]): Promise<T | undefined> {
         try {
-            return unsealed(path, await this.store.read(path, text)) as T;
+            const content = await this.store.read(path, text);
+            return unsealed(path, content, await this.store.checksumKey()) as T;
         } catch (error) {
             if (!(error instanceof Damaged)) throw error;
             damage.push(error);
@@ -238,8 +250,8 @@ export class Archive {
         }
     }
 
-    private putRecord(path: string, record: object): Promise<void> {
-        const content = Buffer.from(sealed(path, record));
+    private async putRecord(path: string, record: object): Promise<void> {
+        const content = Buffer.from(sealed(path, record, await this.store.checksumKey()));
         return this.store.putStream(path, Readable.from([content]), content.length);
     }
 

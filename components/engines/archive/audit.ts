@@ -3,7 +3,7 @@
 
 import type { Archive } from "./archive";
 import { dataOf } from "./catalogue";
-import { Damaged } from "./checksums";
+import { Damaged, Digest } from "./checksums";
 import { type DamageReport, LISTED_DAMAGE, type Status } from "./status";
 import { type Damage, type Stored, type Survey, surveyOf } from "./survey";
 import { MINUTE, now, SECOND, type Time } from "./time";
@@ -20,12 +20,18 @@ const stampOf = ({ bytes, modified }: Stored): string => `${bytes} ${modified}`;
 /** The report about this damage. Its time is that of the newest discovery. */
 export function reportOn(damage: readonly Damage[], previous: DamageReport | undefined, at: Time) {
     if (damage.length === 0) return undefined;
-    const objects = damage.slice(0, LISTED_DAMAGE).map(({ path, reason }) => ({ path, reason }));
+    const all = damage.map(({ path, reason }) => ({ path, reason }));
+    const [objects, unlisted] = [all.slice(0, LISTED_DAMAGE), all.slice(LISTED_DAMAGE)];
+    const rest =
+        unlisted.length > 0 ? new Digest(undefined, JSON.stringify(unlisted)).sha256() : undefined;
+    // A hole that grows keeps its path, and only its reason changes.
     const isKnown =
         previous !== undefined &&
-        damage.length <= previous.count &&
-        objects.every(({ path }) => previous.objects.some((each) => each.path === path));
-    return { since: isKnown ? previous.since : at, count: damage.length, objects };
+        (rest === undefined || rest === previous.rest) &&
+        objects.every(({ path, reason }) =>
+            previous.objects.some((each) => each.path === path && each.reason === reason),
+        );
+    return { since: isKnown ? previous.since : at, count: damage.length, objects, rest };
 }
 
 export class Auditor {
@@ -78,7 +84,8 @@ export class Auditor {
         const unchanged = watched.flatMap(({ path }) =>
             paths.has(path) ? [] : (known.get(path) ?? []),
         );
-        this.damage = [...unchanged, ...found];
+        // The same damage must give the same report, whichever part of it was read this time.
+        this.damage = [...unchanged, ...found].sort((a, b) => a.path.localeCompare(b.path));
         this.read = new Map(watched.map((object) => [object.path, stampOf(object)]));
         this.until = objects.reduce((last, { modified }) => Math.max(last, modified), 0);
         const survey = surveyOf({ ...listed.evidence, damage: [...ofListing, ...this.damage] });

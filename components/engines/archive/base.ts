@@ -86,8 +86,10 @@ async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
     const stored = await archive.putData(id, data);
     rmSync(data, { recursive: true });
     const link = head && (await linkTo(pod, archive, head, position));
+    const since =
+        head && !database.includes(position, current.position) ? head.until : current.time;
     const clock = await archive.putManifest(id, {
-        ...{ ...kindOf(task.cluster), time, since: head?.until ?? current.time, position },
+        ...{ ...kindOf(task.cluster), time, since, position },
         ...stored,
         ...(link && { log: link }),
     });

@@ -47,7 +47,7 @@ export interface Manifest extends DataKind {
     readonly since: Time;
     /** Where its data is in the log. Left out for a dump. */
     readonly position?: Position;
-    /** The bytes in the store, and the SHA-256 of `data.tar.gz`. */
+    /** The bytes in the store, and the checksum of `data.tar.gz` (checksums.ts). */
     readonly bytes: number;
     readonly sha256: string;
     /** The part of those bytes that the database has stored by itself. */
@@ -111,15 +111,20 @@ export interface Range {
     readonly to: Time;
 }
 
-const reachOf = (base: Base, pieces: readonly Piece[]): Range => ({
-    from: base.time,
-    to: continuing(base, pieces).reduce((to, { until }) => Math.max(to, until), base.time),
-});
+/**
+ * The times for which a base and its log have every acknowledged write. If the log ends before the base's own time, that is one earlier
+ * instant, and a restore to it has some later writes too.
+ */
+function reachOf(base: Base, pieces: readonly Piece[]): Range {
+    const to = continuing(base, pieces).reduce((to, { until }) => Math.max(to, until), base.since);
+    return { from: Math.min(base.time, to), to };
+}
 
 /** The recovery window, the oldest times first. Between two ranges is a gap. */
 export function rangesOf({ bases, pieces }: Catalogue): Range[] {
     const ranges: Range[] = [];
-    for (const { from, to } of bases.map((base) => reachOf(base, pieces))) {
+    const reaches = bases.map((base) => reachOf(base, pieces)).sort((a, b) => a.from - b.from);
+    for (const { from, to } of reaches) {
         const last = ranges.at(-1);
         if (last && from <= last.to) ranges.splice(-1, 1, { ...last, to: Math.max(last.to, to) });
         else ranges.push({ from, to });
@@ -145,20 +150,21 @@ export function isAnchored({ bases, pieces }: Catalogue): boolean {
 export interface Way {
     readonly base: Base;
     readonly pieces: readonly Piece[];
-    /** The time that is reached. */
+    /** It has every write that was acknowledged until this time. If the base's time is later, it has some later writes too. */
     readonly time: Time;
 }
 
 /** The shortest way to a time; `undefined` if there is none. */
 export function wayTo(catalogue: Catalogue, time: Time): Way | undefined {
-    const base = catalogue.bases.findLast((each) => {
+    const reaching = catalogue.bases.filter((each) => {
         const { from, to } = reachOf(each, catalogue.pieces);
         return from <= time && time <= to;
     });
+    const base = reaching.findLast((each) => each.time <= time) ?? reaching[0];
     if (!base) return undefined;
     const pieces = continuing(base, catalogue.pieces);
     // One piece more, for commits that began before the time and were acknowledged after it.
-    const last = (pieces.find(({ until }) => until >= time)?.number ?? -Infinity) + 1;
+    const last = (pieces.find(({ until }) => until >= time)?.number ?? Infinity) + 1;
     return { base, pieces: pieces.filter(({ number }) => number <= last), time };
 }
 

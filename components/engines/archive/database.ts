@@ -52,6 +52,8 @@ export interface Replay {
     readonly folder: string;
     /** The names of the parts in it, in their order. */
     readonly files: readonly string[];
+    /** Where the copy ends, and where the log ends. */
+    readonly from: Position;
     readonly position: Position;
     /** No later commit is replayed. Default: all are. */
     readonly until?: Time | undefined;
@@ -59,7 +61,7 @@ export interface Replay {
 
 /** A private server on restored data. It listens to no network. */
 export interface Opened {
-    /** Checks all tables with the engine's own tool, and throws if one is damaged. */
+    /** Checks all tables with the engine's own tool, and throws if one is damaged. It may roll back prepared transactions. */
     readonly check: () => Promise<void>;
     /** Resolves to a sentence for each part of the data that will surprise people after a restore. */
     readonly notes: () => Promise<string[]>;

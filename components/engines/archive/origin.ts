@@ -106,10 +106,16 @@ export function refuseOtherKind(
 /** Each object that turns out to be damaged leads to a new plan: an older base backup may reach the same time. */
 async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Filled> {
     const { archive, survey: first } = await findArchive(origin);
-    const { url } = archive.store;
+    // Positions of another engine cannot be compared.
+    const foreign = first.bases.find(({ engine }) => engine !== pod.task.cluster.engine);
+    if (foreign) refuseOtherKind(pod, archive.store.url, foreign);
+    const [{ url }, { includes }] = [archive.store, pod.database];
     const until = origin.time === undefined ? undefined : parseTime(origin.time);
     for (let survey = first; ;) {
-        const way = until === undefined ? wayToEnd(survey) : wayTo(survey, until);
+        const way =
+            until === undefined
+                ? wayToEnd(survey, { position: await archive.endOfLog(survey), includes })
+                : wayTo(survey, until);
         if (!way) throw new Refused(whyNoWay(url, survey, origin.time));
         refuseOtherKind(pod, url, way.base);
         if (survey.damage.length > 0) {
@@ -128,10 +134,11 @@ async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): 
     }
 }
 
-const reachedBy = ({ base, pieces, time }: Way): string =>
-    pieces.length > 0 || time <= base.since
-        ? `every write that was acknowledged until ${formatTime(time)}`
-        : `base backup ${base.id} without a log, with every write that was acknowledged until ${formatTime(base.since)}`;
+const reachedBy = ({ base, time }: Way): string =>
+    `every write that was acknowledged until ${formatTime(time)}` +
+    (base.time > time
+        ? `, and the later ones in base backup ${base.id}, of ${formatTime(base.time)} at most`
+        : "");
 
 function whyNoWay(url: string, survey: Survey, time: string | undefined): string {
     const { damage, end, isEndKnown } = survey;

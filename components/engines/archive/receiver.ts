@@ -14,7 +14,6 @@ import {
     type Place,
     rangesOf,
 } from "./catalogue";
-import { Damaged } from "./checksums";
 import { type Cut, Gap, type LogStream, type Mark, type Position } from "./database";
 import { log, messageOf } from "./log";
 import { currentStatus, emptied, ownArchive, type Pod, wantExtraBase, writeStatus } from "./pod";
@@ -40,11 +39,6 @@ const CHAINS = 100;
 interface Head {
     readonly piece: Place;
     readonly position: Position;
-}
-
-function unlessDamaged(error: unknown): undefined {
-    if (!(error instanceof Damaged)) throw error;
-    return undefined;
 }
 
 export class Receiver {
@@ -150,13 +144,9 @@ export class Receiver {
     /** Finds the end of the log. If the last piece is lost, the numbers continue after it, so that the hole stays visible. */
     private async begin(): Promise<void> {
         const survey = await this.archive.survey();
-        const { end, pieces, evidence } = survey;
+        const { end, evidence } = survey;
         const recorded = evidence.logIndex?.ends ?? [];
-        const last = pieces.findLast(({ path }) => path === end?.path);
-        const position =
-            recorded.at(-1)?.path === end?.path
-                ? evidence.logIndex?.position
-                : last && (await this.archive.endOf(last).catch(unlessDamaged));
+        const position = await this.archive.endOfLog(survey);
         if (end && position !== undefined) this.head = { piece: end, position };
         this.ends = end ? [...recorded.filter(({ chain }) => chain < end.chain), end] : [];
         this.survey = survey;

@@ -52,10 +52,16 @@ async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Pro
     const { includes } = pod.database;
     const folder = emptied(`${pod.folder}/log`);
     const files = new Set<string>();
+    const starts = new Map<number, string[]>();
     let position: string | undefined;
     for await (const { piece, read } of archive.fetchPieces(way.pieces)) {
         const { from, to, parts } = await read(folder);
-        if (!includes(position ?? way.base.position!, from)) {
+        // Every position includes MySQL's empty one. So a piece must also not begin before the previous one.
+        const goesBack = starts.get(piece.number - 1)?.every((start) => !includes(from, start));
+        starts
+            .set(piece.number, [...(starts.get(piece.number) ?? []), from])
+            .delete(piece.number - 2);
+        if (goesBack === true || !includes(position ?? way.base.position!, from)) {
             const before =
                 position === undefined ? `base backup ${way.base.id}` : "the piece before it";
             throw new Damaged(piece.path, `does not continue ${before}`);
@@ -63,7 +69,7 @@ async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Pro
         if (position === undefined || includes(to, position)) position = to;
         for (const { name } of parts) files.add(name);
     }
-    return { folder, files: [...files], position: position! };
+    return { folder, files: [...files], from: way.base.position!, position: position! };
 }
 
 /** The answers of the user's query that count as a failure. */
@@ -115,9 +121,9 @@ export const verify = (pod: Pod): Promise<void> =>
         log(`restore ${archive.store.url} to ${formatTime(until)}`);
         const way = { ...wayTo(catalogue, until)!, until };
         const server = await restore(pod, archive, way, "quorum:backup.scratch.size");
+        result.notes = await server.notes();
         log("check all tables");
         await server.check();
-        result.notes = await server.notes();
         const answer = query === undefined ? undefined : await server.query(query);
         if (answer !== undefined && FALSE.includes(answer)) {
             throw new Error(`quorum:backup.verify.query answers ${answer || "nothing"}`);

@@ -19,6 +19,8 @@ export interface DamageReport {
     readonly since: Time;
     readonly count: number;
     readonly objects: readonly Damage[];
+    /** A checksum of the damage that `objects` has no room for. */
+    readonly rest?: string | undefined;
 }
 
 /** Each key of the ConfigMap has one writer, and names the URL of the archive that it is about. */

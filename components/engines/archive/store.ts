@@ -9,7 +9,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { Damaged } from "./checksums";
+import { checksumKeyOf, Damaged } from "./checksums";
 import { readSecret } from "./kubernetes";
 import { Refused } from "./log";
 import type { Stored } from "./survey";
@@ -54,6 +54,7 @@ interface Access {
     /** The remote that has the content of objects. */
     readonly remote: string;
     readonly isEncrypted: boolean;
+    readonly checksumKey?: Buffer;
 }
 
 type Source = AsyncIterable<Buffer>;
@@ -136,6 +137,11 @@ export class Store {
         const access = await this.access();
         const options = ["--files-from-raw=-", "--no-traverse"];
         await this.rclone(access, ["delete", ...options, access.remote], text, linesOf(paths));
+    }
+
+    /** The key of the archive's checksums; `undefined` if it is not encrypted. */
+    public async checksumKey(): Promise<Buffer | undefined> {
+        return (await this.access()).checksumKey;
     }
 
     private get root(): string {
@@ -231,7 +237,13 @@ export class Store {
         const accessBy = (env: NodeJS.ProcessEnv): Access =>
             key === undefined
                 ? plain
-                : { ...plain, env: { ...plain.env, ...env }, remote: "crypt:", isEncrypted: true };
+                : {
+                      ...plain,
+                      env: { ...plain.env, ...env },
+                      remote: "crypt:",
+                      isEncrypted: true,
+                      checksumKey: checksumKeyOf(key, this.folder),
+                  };
         if (!this.admitted || this.admitted.key !== key) {
             const env = key === undefined ? {} : this.cryptOf(key);
             this.admitted = { key, env: this.admit(accessBy(env)).then(() => env) };

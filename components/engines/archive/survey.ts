@@ -14,7 +14,7 @@ import {
     placeName,
     type Way,
 } from "./catalogue";
-import type { Position } from "./database";
+import type { Database, Position } from "./database";
 import type { Time } from "./time";
 
 /** An object in a listing of the store. */
@@ -152,18 +152,33 @@ function holesIn(pieces: readonly Piece[], bases: readonly Base[], ends: LogInde
     });
 }
 
+/** The position at which the log ends, if that is known, and the engine's comparison of positions. */
+export interface LogEnd extends Pick<Database, "includes"> {
+    readonly position: Position | undefined;
+}
+
 /** The way to everything that the archive ever had; `undefined` if the objects that are left may have less. */
-export function wayToEnd({ bases, pieces, lost, end, isEndKnown }: Survey): Way | undefined {
+export function wayToEnd(survey: Survey, { position, includes }: LogEnd): Way | undefined {
+    const { bases, pieces, lost, end, isEndKnown } = survey;
     const throughLog = bases.flatMap((base): Way[] => {
         if (!end || base.log?.chain !== end.chain) return [];
         const run = continuing(base, pieces);
         const isWhole = end.number < base.log.first || run.some(({ path }) => path === end.path);
         return isWhole ? [{ base, pieces: run, time: end.until }] : [];
     });
-    const newest = bases.at(-1);
-    const isAfterLog = newest && !newest.log && newest.since >= (end?.until ?? 0);
-    const way = isAfterLog ? { base: newest, pieces: [], time: newest.time } : throughLog.at(-1);
-    return way && isEndKnown && lost.every(({ time }) => time <= way.time) ? way : undefined;
+    const [newest, until] = [bases.at(-1), end?.until ?? 0];
+    let way = throughLog.at(-1);
+    if (newest && !newest.log) {
+        // Times cannot order a log that has ended while the base backup was taken.
+        const has = (all?: Position, part?: Position) =>
+            all !== undefined && part !== undefined && includes(all, part);
+        if (newest.since >= until || has(newest.position, position)) {
+            way = { base: newest, pieces: [], time: Math.max(newest.since, until) };
+        } else if (newest.time > until && !has(position, newest.position)) return undefined;
+    }
+    if (!way || !isEndKnown) return undefined;
+    const last = Math.max(way.time, way.base.time);
+    return lost.every(({ time }) => time <= last) ? way : undefined;
 }
 
 /** The number of damaged objects that a sentence names. */

@@ -1,7 +1,7 @@
 // The watcher: it audits the dumps in the store, and writes the status. While there is no dump, and after damage, it has one taken.
 
 import { Auditor } from "../audit";
-import { type Base, bytesOf, rangesOf } from "../catalogue";
+import { type Base, bytesOf } from "../catalogue";
 import { log, messageOf } from "../log";
 import { currentStatus, ownArchive, wantExtraBase, writeStatus } from "../pod";
 import { isRepaired, type Status } from "../status";
@@ -14,7 +14,7 @@ const ROUND_SECONDS = 30;
 const HURRY_SECONDS = 3;
 
 const summaryOf = (bases: readonly Base[]) => ({
-    ranges: rangesOf({ bases, pieces: [] }),
+    ranges: bases.map(({ time }) => ({ from: time, to: time })),
     isAnchored: bases.length > 0,
     bases: bases.length,
     lastBase: bases.map(({ time, bytes }) => ({ time, bytes })).at(-1),

@@ -10,13 +10,14 @@ import {
     truncateShared,
     writeShared,
 } from "../../archive/files";
-import { log } from "../../archive/log";
+import { log, messageOf, Refused } from "../../archive/log";
 import type { Process, Runner } from "../../archive/runner";
 import { type DataKind, FOLDERS } from "../../archive/task";
-import { formatTime } from "../../archive/time";
+import { formatTime, type Time } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
 import { SESSION_OPTIONS } from "../session-options";
-import { psql } from "./clients";
+import { psql, QUERY_SECONDS } from "./clients";
+import { type Stop, stopFor, type Wal } from "./commits";
 import * as wal from "./wal";
 
 /** Patroni's configuration for a new cluster (postgresql.ts). */
@@ -83,18 +84,52 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
             : "current",
         recovery_target_action: "promote",
     };
-    const target = replay?.until !== undefined && {
-        recovery_target_time: formatTime(replay.until).replace("Z", "+00"),
-    };
+    const stop = replay?.until === undefined ? undefined : stopFor(walOf(replay), replay.until);
+    const target = replay?.until !== undefined && targetOf(replay.until, stop);
     let server = await startServer(runner, data, { ...recovery, ...target });
     if (/recovery ended before configured recovery target/.test(server.errors())) {
-        // No commit in the WAL is later than the time, so all of it is wanted.
+        // The WAL has no record after the target, so all of it is wanted.
         server = await startServer(runner, data, recovery);
     }
     if (server.hasEnded()) throw server.failure();
     if (replay && !/recovery stopping (before|after)/.test(server.errors()))
         refuseShortReplay(data, replay);
+    await settleDrops(runner, kind, stop);
     return opened(runner, kind, data, server);
+}
+
+function walOf({ folder, from, position }: Replay): Wal {
+    const { history, byte } = wal.pointOf(position);
+    const read = (segment: number) => {
+        const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
+        return fs.existsSync(file) ? readBytes(file) : Buffer.alloc(wal.SEGMENT);
+    };
+    return { from: wal.pointOf(from).byte, to: byte, read };
+}
+
+/** Without a stop the WAL looks damaged. The server then finds out whether the damage comes before the time. */
+const targetOf = (until: Time, stop: Stop | undefined): Settings =>
+    stop
+        ? { recovery_target_lsn: wal.formatLsn(stop.byte), recovery_target_inclusive: "off" }
+        : { recovery_target_time: formatTime(until).replace("Z", "+00") };
+
+/**
+ * DROP DATABASE makes its database invalid long before it commits, and other transactions may commit meanwhile. An interrupted drop leaves
+ * an invalid database in the original too. That one must not stop every restore, so its drop is completed.
+ */
+async function settleDrops(runner: Runner, { database }: DataKind, stop: Stop | undefined) {
+    const invalid = "FROM pg_database WHERE datconnlimit = -2";
+    const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
+    const found = await sql(`SELECT json_agg(json_build_array(datname, xmax)) ${invalid}`);
+    if (found === "") return;
+    for (const [name, dropper] of JSON.parse(found) as [string, string][]) {
+        const what = `database ${JSON.stringify(name)} is invalid, because DROP DATABASE had begun`;
+        const remedy = "set quorum:origin.time to a time before that statement";
+        if (name === database || stop?.later.has(Number(dropper)))
+            throw new Refused(`${what}: ${remedy}`);
+        log(`NOTE: ${what}. The drop is completed. To get that database, ${remedy}`);
+    }
+    await sql(`SELECT format('DROP DATABASE %I', datname) ${invalid} \\gexec`);
 }
 
 /** The bytes of headers between a record and the next one, and the share of page headers within a record. Both with room to spare. */
@@ -164,19 +199,36 @@ const someOf = (names: string): string =>
 
 async function notesOf(runner: Runner, database: string): Promise<string[]> {
     const ask = (name: string, query: string) =>
-        psql(runner, socketOf(name), `SET search_path = pg_catalog, pg_temp; ${query}`);
+        psql(runner, socketOf(name), `SET search_path = pg_catalog, pg_temp; ${query}`, {
+            seconds: QUERY_SECONDS,
+        });
     const prepared = await ask("postgres", someOf("SELECT gid FROM pg_prepared_xacts"));
-    // Its owner can close a database, and that must not stop a restore.
-    const isOpen = `SELECT datallowconn FROM pg_database WHERE datname = '${database}'`;
     const tables = `SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'`;
-    const unlogged =
-        (await ask("postgres", isOpen)) === "t" && (await ask(database, someOf(tables)));
+    // Its owner can close or drop the database, and that must not stop a restore.
+    const unlogged = await ask(database, someOf(tables)).then(
+        (names) =>
+            names &&
+            `unlogged tables are in no backup, and are restored empty: ${names}. ALTER TABLE ... SET LOGGED includes them`,
+        (error: unknown) => `database ${database} cannot be read: ${messageOf(error)}`,
+    );
     return [
-        unlogged &&
-            `unlogged tables are in no backup, and are restored empty: ${unlogged}. ALTER TABLE ... SET LOGGED includes them`,
+        unlogged,
         prepared &&
             `prepared transactions keep their locks: ${prepared}. Members start only with quorum:settings.max_prepared_transactions. End each with COMMIT PREPARED or ROLLBACK PREPARED`,
     ].flatMap((note) => note || []);
+}
+
+/** Their locks would stop a check for ever. Only a session in its own database can end a prepared transaction. */
+async function rollBackPrepared(runner: Runner): Promise<void> {
+    const query = `SELECT json_agg(datname) FROM pg_database WHERE datallowconn AND datname IN (SELECT database FROM pg_prepared_xacts)`;
+    const names = JSON.parse((await psql(runner, socketOf("postgres"), query)) || "[]") as string[];
+    for (const name of names) {
+        await psql(
+            runner,
+            socketOf(`'${name.replaceAll(/['\\]/g, "\\$&")}'`),
+            "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \\gexec",
+        );
+    }
 }
 
 export function opened(
@@ -188,6 +240,7 @@ export function opened(
     const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
     return {
         check: async () => {
+            await rollBackPrepared(runner);
             const all = ["--all", "--install-missing", "--heapallindexed"];
             // It runs the expressions of an index as the table's owner, who cannot change the role meanwhile.
             await runner.run([
