@@ -263,8 +263,7 @@ const mounting = (
 
 function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
     const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
-    const fixed = engine.choices.settings?.permanent ?? {};
-    const permanent = Object.fromEntries(Object.entries(settings).filter(([key]) => key in fixed));
+    const stored = engine.choices.settings?.stored ?? {};
     const cluster = {
         name,
         namespace,
@@ -272,7 +271,7 @@ function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
         engine: engine.name,
         version,
         database,
-        permanent,
+        settings: Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored)),
     };
     // Kubernetes would expand what follows a `$`.
     const text = JSON.stringify({ cluster, ...task } satisfies Task).replaceAll("$", "\\u0024");

@@ -237,6 +237,8 @@ export interface SettingsPart {
     readonly taken: "by a restart" | "at once";
     /** Settings that cannot change after a server was initialised, with their defaults. */
     readonly permanent?: Readonly<Record<string, string>>;
+    /** Settings that the stored data depends on, with their defaults. A backup records them, and a restore needs the same. */
+    readonly stored?: Readonly<Record<string, string>>;
 }
 
 /** New passwords for a running cluster (`quorum:credentials.rotate`). */

@@ -43,7 +43,7 @@ export async function startStore(bench: Bench) {
 export type ObjectStore = Awaited<ReturnType<typeof startStore>>;
 
 /** What Quorum's membership job creates. */
-function accountsOf(cluster: LocalCluster): string {
+export function accountsOf(cluster: LocalCluster): string {
     const of = (account: string) => `'${cluster.password(account)}'`;
     return cluster.engine.name === "postgresql"
         ? `CREATE ROLE quorum LOGIN PASSWORD ${of("admin")} IN ROLE pg_monitor;

@@ -146,11 +146,9 @@ export class LocalCluster {
             },
         });
         const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
-        const fixed = engine.choices.settings?.permanent ?? {};
-        const permanent = Object.fromEntries(
-            Object.entries(settings).filter(([key]) => key in fixed),
-        );
-        const cluster = { name, namespace, clusterDomain, version, database, permanent };
+        const stored = engine.choices.settings?.stored ?? {};
+        const own = Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored));
+        const cluster = { name, namespace, clusterDomain, version, database, settings: own };
         const program = await bench.start({
             image: node,
             command: ["node", ...NODE_FLAGS, `${FOLDERS.program}/${ARCHIVE_FILE}`, role],

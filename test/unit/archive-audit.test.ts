@@ -49,7 +49,7 @@ async function archiveOf(days: number) {
                 engine: "cockroachdb",
                 version: "26.2.2",
                 database: "app",
-                permanent: {},
+                settings: {},
                 namespace: "shop",
             },
             ...{ time, since: time, modified, size: 4, bytes: 8, fileBytes: 4 },

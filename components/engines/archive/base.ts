@@ -39,8 +39,8 @@ export const takeBase = (pod: Pod): Promise<void> =>
 export const newId = (): string => secondBefore(now()).replaceAll(":", "");
 
 /** The part of a manifest that says which cluster has made the backup, and which clusters can use it. */
-export function kindOf({ namespace, engine, version, database, permanent }: Task["cluster"]) {
-    return { namespace, engine, version, database, permanent };
+export function kindOf({ namespace, engine, version, database, settings }: Task["cluster"]) {
+    return { namespace, engine, version, database, settings };
 }
 
 /**

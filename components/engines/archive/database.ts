@@ -74,8 +74,8 @@ export interface Opened {
 export interface Database {
     /** The name of the data directory on a member's disk. */
     readonly dataFolder: string;
-    /** The settings that are fixed when a server is initialised, with their defaults. */
-    readonly permanent: Readonly<Record<string, string>>;
+    /** The settings that the stored data depends on, with their defaults. */
+    readonly storedSettings: Readonly<Record<string, string>>;
     /** Why this release cannot open data of that version, as a clause; `undefined` if it can. */
     readonly cannotOpen: (version: string) => string | undefined;
     /** Whether a server at the position `all` has everything up to `part`. */

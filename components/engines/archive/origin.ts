@@ -79,9 +79,16 @@ async function openOrigin(pod: Pod, origin: OriginTask): Promise<Filled> {
     }
 }
 
+/** The same text for all spellings of a setting's value. */
+const meaningOf = (value: string): string =>
+    value
+        .toLowerCase()
+        .replace(/^(on|true)$/, "1")
+        .replace(/^(off|false)$/, "0");
+
 /** Refuses data that this cluster's members could not serve, with all reasons. */
 export function refuseOtherKind(
-    { task, database }: { task: Task; database: Pick<Database, "cannotOpen" | "permanent"> },
+    { task, database }: { task: Task; database: Pick<Database, "cannotOpen" | "storedSettings"> },
     what: string,
     found: DataKind,
 ): void {
@@ -95,9 +102,11 @@ export function refuseOtherKind(
         ...(found.database === own.database
             ? []
             : [`its application's database is ${found.database}: set quorum:database to that`]),
-        ...Object.entries(database.permanent).flatMap(([name, standard]) => {
-            const [theirs, ours] = [found, own].map((kind) => kind.permanent[name] ?? standard);
-            return theirs === ours ? [] : `it needs quorum:settings.${name} ${theirs!}`;
+        ...Object.entries(database.storedSettings).flatMap(([name, standard]) => {
+            const [theirs, ours] = [found, own].map((kind) => kind.settings[name] ?? standard);
+            return meaningOf(theirs!) === meaningOf(ours!)
+                ? []
+                : `it needs quorum:settings.${name} ${theirs! || '""'}`;
         }),
     ];
     if (reasons.length > 0) throw new Refused(`${what} does not fit; ${reasons.join("; ")}`);
@@ -194,7 +203,7 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
     const what = `cluster ${reference.namespace}/${reference.name}`;
     const source = new Cluster(reference, task.cluster.clusterDomain);
     const specification = await source.specification();
-    refuseOtherKind(pod, what, { ...specification, permanent: specification.settings ?? {} });
+    refuseOtherKind(pod, what, { ...specification, settings: specification.settings ?? {} });
     const { position } = await database.mark(source, source.writeHost);
     const { replica, primary, isAlone } = await findDonor(pod, source, position);
     const donor = replica ?? (isAlone ? primary : undefined);

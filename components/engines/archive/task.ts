@@ -21,8 +21,8 @@ export interface DataKind {
     readonly engine: string;
     readonly version: string;
     readonly database: string;
-    /** The settings that are fixed when a server is initialised, without those that have their default. */
-    readonly permanent: Readonly<Record<string, string>>;
+    /** The part of quorum:settings that the stored data depends on. */
+    readonly settings: Readonly<Record<string, string>>;
 }
 
 export interface BackupTask {

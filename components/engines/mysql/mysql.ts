@@ -29,7 +29,7 @@ import {
     SHARED_SCRIPTS,
     SPEAKER,
 } from "../shared";
-import { PERMANENT } from "./permanent";
+import { PERMANENT, STORED } from "./stored";
 
 const SQL: Port = { name: "mysql", port: 3306, scope: "client" };
 
@@ -437,6 +437,7 @@ export const mysql: Engine = {
                 }),
             taken: "by a restart",
             permanent: PERMANENT,
+            stored: STORED,
         },
         credentials: {
             job: rotation,

@@ -27,9 +27,10 @@ export class Move {
         bench: Bench,
         public readonly old: Server,
         origin: Partial<ServerOrigin> = {},
+        spec: object = {},
     ) {
         const name = `moved-${randomUUID().slice(0, 6)}`;
-        this.cluster = new LocalCluster(bench, mysql, { name, database: "shop" });
+        this.cluster = new LocalCluster(bench, mysql, { name, database: "shop", ...spec });
         this.run = bench.newFolder();
         Object.assign(this.cluster.files, { "/run/mysqld": this.run });
         this.origin = {

@@ -91,7 +91,11 @@ export async function checkOrigin(task: Task): Promise<void> {
         isSameSeries(version, task.cluster.version)
             ? undefined
             : `dump ${base.id} is of another release series`;
-    refuseOtherKind({ task, database: { cannotOpen, permanent: {} } }, archive.store.url, base);
+    refuseOtherKind(
+        { task, database: { cannotOpen, storedSettings: {} } },
+        archive.store.url,
+        base,
+    );
     await writeLoad(task, {
         cluster: recordId(),
         asked,

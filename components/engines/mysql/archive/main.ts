@@ -2,7 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { main } from "../../archive/main";
-import { PERMANENT } from "../permanent";
+import { STORED } from "../stored";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";
@@ -22,7 +22,7 @@ main((runner, kind, folder) => {
     const workshop = { runner, kind, folder };
     return {
         dataFolder: "data",
-        permanent: PERMANENT,
+        storedSettings: STORED,
         cannotOpen: (version) =>
             seriesOf(version) === seriesOf(kind.version)
                 ? undefined

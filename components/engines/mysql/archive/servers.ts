@@ -107,6 +107,16 @@ const PRIVATE = [
     ...["--secure-file-priv=NULL", "--log-error-verbosity=1"],
 ];
 
+/**
+ * Turns off the checks that only refuse statements: the original has accepted all that a private server gets. Other checks are off by default,
+ * or the log says for each statement whether they apply (sql_mode, foreign_key_checks, sql_require_primary_key).
+ */
+const LENIENT = [
+    ...["--innodb-strict-mode=OFF", "--restrict-fk-on-non-standard-key=OFF"],
+    ...["--regexp-time-limit=0", "--regexp-stack-limit=2147483647"],
+    "--max-points-in-geometry=1048576",
+];
+
 export interface PrivateServer {
     readonly sql: Sql;
     /** The option by which clients log in. */
@@ -129,9 +139,11 @@ export async function startServer(
     data: string,
     options: readonly string[] = [],
 ): Promise<PrivateServer> {
+    // An empty server knows no names of time zones. `open` sets the zone (recover.ts).
+    const settings = Object.entries(kind.settings).filter(([name]) => name !== "default_time_zone");
     const own = [
         ...["mysqld", "--no-defaults", `--datadir=${data}`, `--tmpdir=${folder}`],
-        ...Object.entries(kind.permanent).map(([name, value]) => `--${name}=${value}`),
+        ...settings.map(([name, value]) => `--${name}=${value}`),
     ];
     if (!existsSync(data)) await runner.run([...own, "--initialize-insecure", ...PRIVATE]);
     const [socket, pid] = [`${FOLDERS.run}/mysqld.sock`, `${FOLDERS.run}/mysqld.pid`];
@@ -147,7 +159,7 @@ export async function startServer(
         `--pid-file=${pid}`,
         `--init-file=${runner.file("visit.sql", visit.join("\n"))}`,
     ];
-    const process = runner.start([...own, ...files, ...PRIVATE, ...options]);
+    const process = runner.start([...own, ...files, ...PRIVATE, ...LENIENT, ...options]);
     const user = VISITOR.split("@")[0]!;
     const login = optionFile(runner, "private", { socket, user, password });
     const sql = clientOf(runner, login);

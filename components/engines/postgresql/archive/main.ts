@@ -16,7 +16,7 @@ interface BackupManifest {
 
 main((runner, kind, folder) => ({
     dataFolder: "pgdata",
-    permanent: {},
+    storedSettings: {},
     cannotOpen: (version) =>
         majorOf(version) === majorOf(kind.version)
             ? undefined

@@ -1,6 +1,7 @@
 // Everything about a database except its rows, in texts that are equal for a faithful copy from MySQL 8.0 to 9.7.
 
 import type { Description } from "../../../archive/migration/link";
+import { FULLTEXT } from "../../stored";
 import { quoted } from "../servers";
 import * as accounts from "./accounts";
 import * as programs from "./programs";
@@ -151,9 +152,7 @@ const SETTINGS =
     `sql_mode character_set_server collation_server auto_increment_increment auto_increment_offset autocommit
     transaction_isolation explicit_defaults_for_timestamp div_precision_increment group_concat_max_len lc_time_names default_week_format
     block_encryption_mode cte_max_recursion_depth max_sp_recursion_depth event_scheduler activate_all_roles_on_login mandatory_roles
-    innodb_ft_min_token_size innodb_ft_max_token_size innodb_ft_enable_stopword ngram_token_size`.split(
-        /\s+/,
-    );
+    ${Object.keys(FULLTEXT).join(" ")}`.split(/\s+/);
 
 /** One time zone has many names, and SYSTEM is another one on each machine. So its offsets are compared. */
 const offsetIn = (month: string) => {

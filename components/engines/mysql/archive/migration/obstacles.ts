@@ -4,6 +4,7 @@ import type { Both } from "../../../archive/migration/link";
 import { about, type Source } from "../../../archive/migration/source";
 import { named, quoted, seriesOf } from "../servers";
 import { accountOf, accountsOf, splitAccount } from "./accounts";
+import { fulltextObstacles } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
@@ -37,6 +38,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
     return present([
         ...(await serverObstacles(servers, source)),
         ...(await tableObstacles(servers)),
+        ...(await fulltextObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
 }

@@ -1,0 +1,27 @@
+// The copy builds FULLTEXT indexes anew. No comparison reads them, and a setting that is corrected later does not change them.
+
+import type { Both } from "../../../archive/migration/link";
+import { FULLTEXT } from "../../stored";
+import { quoted } from "../servers";
+import type { Session } from "./session";
+
+/** Why the new cluster's FULLTEXT indexes would have other words than the old server's. */
+export async function fulltextObstacles({ old, new: own }: Both<Session>): Promise<string[]> {
+    const hasIndex = `SELECT 1 FROM information_schema.statistics WHERE table_schema = ${quoted(old.database)} AND index_type = 'FULLTEXT'`;
+    if ((await old.value(hasIndex)) === "") return [];
+    const obstacles = [];
+    for (const name of Object.keys(FULLTEXT)) {
+        const query = `SELECT IFNULL(@@global.${name}, '')`;
+        const [theirs, ours] = [await old.value(query), await own.value(query)];
+        if (name.endsWith("_stopword_table") && theirs !== "") {
+            obstacles.push(
+                `its ${name} is set, and the copy would build FULLTEXT indexes without that table: drop them, and create them after the cutover`,
+            );
+        } else if (theirs !== ours) {
+            obstacles.push(
+                `its FULLTEXT indexes depend on ${name}, which is ${theirs || "empty"}: set the same in quorum:settings`,
+            );
+        }
+    }
+    return obstacles;
+}
