@@ -10,7 +10,17 @@ import { eventually } from "../cluster/kubernetes.js";
 import { Bench, LocalCluster } from "./pods.js";
 import { Scripts } from "./scripts.js";
 
-const SETTINGS = { default_time_zone: "+01:00", max_connections: "77" };
+/** The server shows most of these values in another form. */
+const SETTINGS = {
+    ...{ default_time_zone: "+1:00", max_connections: "77", max_heap_table_size: "20000" },
+    ...{ sort_buffer_size: "1M", join_buffer_size: "300001", max_join_size: "16g" },
+    ...{ slow_query_log: "0", local_infile: "true", log_slow_slave_statements: "1" },
+    ...{ long_query_time: "0.5", innodb_max_dirty_pages_pct: "80", open_files_limit: "1000" },
+    ...{ sql_mode: "no_zero_date,Traditional", log_output: "TABLE,FILE", mandatory_roles: "" },
+    ...{ optimizer_switch: "mrr=off,skip_scan=default", transaction_isolation: "1" },
+    ...{ character_set_server: "UTF8MB4", init_connect: "SET @a = 'é, b'; DO 1", back_log: "0" },
+    ...{ innodb_monitor_enable: "all", innodb_redo_log_capacity: "100000000" },
+};
 const bench = new Bench();
 const clusterWith = (settings: object) =>
     new LocalCluster(bench, mysql, { replication: "async", settings });
@@ -20,26 +30,33 @@ const scripts = new Scripts(cluster);
 const updated = (settings: object) => new Scripts(clusterWith(settings));
 const status = async (of = scripts) => (await of.run({ command: script("status.sh") })).output;
 
+/** Starts a member with empty data, and resolves to its socket. */
+async function startMember(of: Scripts, { address, disk }: LocalCluster) {
+    const { init, containers } = mysql.member(of.facts, of.facts.first);
+    const run = bench.newFolder();
+    // The mounted settings are those of an update that was refused. Only this member's address is used, so that others can have the port.
+    const files = { ...mysql.configuration(updated({ sql_mode: "STRICT" }).facts) };
+    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", address);
+    const mounts = {
+        "/var/lib/mysql": disk,
+        "/run/mysqld": run,
+        "/quorum/configuration": bench.newFolder(files),
+    };
+    expect((await of.run(init[0]!, mounts)).output).toContain("An empty server was made");
+    const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited"];
+    await of.start({ ...containers[0]!, command: [...limited, ...containers[0]!.command] }, mounts);
+    return `${run}/mysqld.sock`;
+}
+
 let root: Connection;
 let app: Connection;
 const rowsOf = async (statement: string) => (await root.query(statement))[0];
 
 beforeAll(async () => {
-    const { init, containers } = mysql.member(scripts.facts, scripts.facts.first);
-    const run = bench.newFolder();
-    // The mounted settings are those of an update that was refused. Only this member's address is used, so that others can have the port.
-    const files = { ...mysql.configuration(updated({ sql_mode: "STRICT" }).facts) };
-    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", cluster.address);
-    const mounts = {
-        "/var/lib/mysql": cluster.disk,
-        "/run/mysqld": run,
-        "/quorum/configuration": bench.newFolder(files),
-    };
-    expect((await scripts.run(init[0]!, mounts)).output).toContain("An empty server was made");
-    await scripts.start(containers[0]!, mounts);
+    const socketPath = await startMember(scripts, cluster);
     const as = (user: string) =>
         createConnection({
-            socketPath: `${run}/mysqld.sock`,
+            socketPath,
             user,
             password: cluster.password(user),
         });
@@ -85,10 +102,40 @@ test("the status names a member that has not loaded a renewed certificate", asyn
 });
 
 test("a value that the server would change is refused", async () => {
-    const settings = { max_connections: "200000", innodb_io_capacity: "5" };
+    const settings = { wait_timeout: "0", innodb_io_capacity: "5" };
     expect((await updated(settings).upgradeCheck()).output).toContain(
-        "REFUSED: MySQL would change these settings: 'innodb_io_capacity' would be 100 and not 5;'max_connections' would be 100000 and not 200000.",
+        "REFUSED: MySQL would change these settings: 'innodb_io_capacity' would be 100 and not 5;'wait_timeout' would be 1 and not 0.",
     );
+});
+
+test("a word that is no boolean is refused", async () => {
+    const settings = { slow_query_log: "yes", innodb_print_all_deadlocks: "enabled" };
+    expect((await updated(settings).upgradeCheck()).output).toContain(
+        "settings: 'innodb_print_all_deadlocks' would be OFF and not enabled (write ON or OFF);'slow_query_log' would be OFF and not yes",
+    );
+});
+
+test("the status names each value that differs from the running server's", async () => {
+    const others = {
+        ...{ sort_buffer_size: "2097152", slow_query_log: "ON", local_infile: "OFF" },
+        ...{ long_query_time: "0.25", sql_mode: "NO_ZERO_DATE", log_output: "FILE" },
+        ...{ optimizer_switch: "mrr=on", max_heap_table_size: "18432", time_zone: "+01:30" },
+        mandatory_roles: "reader",
+    };
+    const set = (name: string, value: string) =>
+        root.query(`SET GLOBAL ${name} = ${/^[\d.]+$/.test(value) ? value : `'${value}'`}`);
+    const query = "SELECT variable_name, variable_value FROM performance_schema.global_variables";
+    const before = new Map((await root.query({ sql: query, rowsAsArray: true }))[0] as []);
+    for (const [name, value] of Object.entries(others)) await set(name, value);
+    const said = await status();
+    for (const name of Object.keys(others)) await set(name, before.get(name) as string);
+    expect(said).toContain("; sort_buffer_size is '2097152' and not '1M'; ");
+    expect(said.match(/\w+(?= is ')/g)!.sort()).toEqual(
+        Object.keys(others)
+            .map((name) => name.replace("time_zone", "default_$&"))
+            .sort(),
+    );
+    expect(await status()).not.toContain("other values");
 });
 
 test("a value of SET PERSIST shows in the status, and refuses the update", async () => {
@@ -194,4 +241,49 @@ test("the application gets no right from Kine's job, and reads neither Kine's ta
         ["GRANT USAGE ON *.* TO `app`@`%`"],
         ["GRANT ALL PRIVILEGES ON `app`.* TO `app`@`%`"],
     ]);
+});
+
+test("a value that the server changes at its start fails the update of a new cluster, which keeps running", async () => {
+    const settings = {
+        innodb_io_capacity: "3000",
+        innodb_io_capacity_max: "1000",
+        innodb_page_cleaners: "8",
+        max_connections: "5000",
+        table_open_cache: "9000",
+    };
+    const other = new LocalCluster(bench, mysql, {
+        name: "other",
+        namespace: "other",
+        replication: "async",
+        settings,
+    });
+    const of = new Scripts(other);
+    const login = {
+        socketPath: await startMember(of, other),
+        user: "root",
+        password: other.password("root"),
+    };
+    let admin!: Connection;
+    await eventually("the server", 120, async () =>
+        Boolean((admin = await createConnection(login))),
+    );
+    await admin.query("SET GLOBAL read_only = OFF");
+    await admin.query("CREATE DATABASE quorum");
+    const { name } = of.facts.first;
+    const plan = mysql.membership(of.facts);
+    const env = { ...plan.env, MEMBERS: name, FORMS: name, PRIMARY: name, RECORD_UID: "1" };
+    const said =
+        "innodb_io_capacity is '1000' and not '3000'; innodb_page_cleaners is '1' and not '8'; " +
+        "max_connections is '1190' and not '5000'; table_open_cache is '400' and not '9000'.";
+    expect((await of.run({ ...plan, env })).output).toContain(
+        `REFUSED: ${name} has changed these settings: ${said}`,
+    );
+    expect(await status(of)).toContain(`has other values than quorum:settings: ${said}`);
+    await admin.query("CREATE DATABASE written");
+    // A value of SET GLOBAL fails no update.
+    await admin.query("SET GLOBAL innodb_io_capacity = 500");
+    expect((await of.run({ ...plan, env })).output).toContain(
+        "has changed these settings: innodb_page_cleaners is",
+    );
+    admin.destroy();
 });

@@ -20,6 +20,7 @@ import {
     script,
 } from "../engine";
 import { AGENT_FILE, agentProgram } from "./agent-program";
+import { differencesQuery } from "./in-force";
 import { settingRefusal } from "./settings";
 import {
     clusterEnvironment,
@@ -190,7 +191,8 @@ replica_net_timeout = 10
         ...(given !== "" && { "settings.cnf": `[mysqld]\n${given}` }),
     };
     const includes = Object.keys(files).map((name) => `!include ${PATHS.configuration}/${name}\n`);
-    return { "my.cnf": includes.join(""), ...files };
+    const query = given !== "" && { "differences.sql": differencesQuery(spec.settings!) };
+    return { "my.cnf": includes.join(""), ...files, ...query };
 }
 
 /**

@@ -133,7 +133,7 @@ const QUORUMS = "is Quorum's to set: its guarantees, or the start of a member, d
 /** Prefixes that MySQL accepts before every name (https://dev.mysql.com/doc/refman/9.7/en/option-modifiers.html). */
 const MODIFIER = /^(loose|skip|disable|enable|maximum)_/;
 /** The current form of a name. MySQL also accepts older words in some names. */
-const nameOfToday = (name: string): string =>
+export const nameOfToday = (name: string): string =>
     name.replace(/(?<=^|_)slave(?=_|$)/, "replica").replace(/(?<=^|_)master(?=_|$)/, "source");
 
 /** True if `name` can stand for the listed name: MySQL's releases before 9.7 accept the beginning of a name for the whole name. */

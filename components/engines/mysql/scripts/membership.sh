@@ -145,7 +145,21 @@ SQL
   [[ $users == 0 ]] || sql_at "$host" <<<"$(rights)"
 }
 
-verb_finish() { await 'no primary takes writes' serve_application; }
+# Fails the update if a server has not accepted a setting as it is. SET GLOBAL (DYNAMIC) fails no update. The status shows that, and also has
+# the members that do not answer now.
+refuse_changed_settings() {
+  local member differences SQL_SECONDS=15
+  for member in $(words "$MEMBERS"); do
+    differences=$(differences_at "$(address_of "$member")" "variable_source <> 'DYNAMIC'") || continue
+    [[ -z $differences ]] ||
+      refuse "$member has changed these settings: $differences. The cluster runs, and the member's log may say why. Correct quorum:settings."
+  done
+}
+
+verb_finish() {
+  await 'no primary takes writes' serve_application
+  refuse_changed_settings
+}
 
 # Asks the members for the data of an earlier stack. Sets old (the cluster whose data it is), answering, silent, and complete. `complete` is
 # set when that stack closed its database (closing.sh): then a member with the newest mark has everything. A member that was away when the

@@ -54,6 +54,17 @@ options_file() { echo "/run/mysqld/my-$(sha256sum <<<"${1%$'\n'}" | cut -c -16).
 wanted_settings() { [[ ! -e /quorum/configuration/settings.cnf ]] || sed 1d /quorum/configuration/settings.cnf; }
 # Prints their names, as a list for IN.
 wanted_names() { echo "''$(wanted_settings | sed -E "s/ .*//; s/^default_(time_zone)$/\1/; s/.*/,'&'/" | tr -d '\n')"; }
+# Selects a row if a server was started with other settings than those. serve.sh writes report_host into the file with the settings.
+is_outdated() {
+  echo "SELECT variable_name FROM performance_schema.variables_info
+    WHERE variable_name = 'report_host' AND variable_path <> '$(options_file "$(wanted_settings)")'"
+}
+# Prints the settings that a server was started with, and that are not in force (in-force.ts).
+differences_at() { # HOST [CONDITION]
+  [[ -e /quorum/configuration/differences.sql ]] || return 0
+  sql_at "$1" --default-character-set=utf8mb4 <<<"$(</quorum/configuration/differences.sql)
+    AND NOT EXISTS ($(is_outdated)) AND ${2:-TRUE} ORDER BY 1" | paste -s -d ';' | sed 's/;/; /g'
+}
 
 # Prints the address to which the member's name resolves: that of its pod, or in layout cluster-per-zone that of its load balancer.
 ip_of() { # MEMBER

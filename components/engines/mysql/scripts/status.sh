@@ -48,19 +48,19 @@ channels_at() { # HOST
     IF(service_state = 'OFF', ': start it on the primary (docs/import.md)', '')) $CHANNELS"
 }
 
-# Prints where a server differs from quorum:settings. The server says from where it has each variable, and serve.sh writes report_host into
-# the file with the settings. SET GLOBAL is not seen: the server marks a variable in the same way after any session's own SET.
+# Prints where a server differs from quorum:settings.
 settings_at() { # HOST
-  local others
-  others=$(sql_at "$1" 2>/dev/null <<<"SELECT variable_name FROM performance_schema.variables_info
-    WHERE variable_name = 'report_host' AND variable_path <> '$(options_file "$(wanted_settings)")'
-    UNION SELECT variable_name FROM performance_schema.persisted_variables WHERE variable_name IN ($(wanted_names)) ORDER BY 1") || others=-
+  local others differences=''
+  others=$(sql_at "$1" 2>/dev/null <<<"$(is_outdated)
+    UNION SELECT variable_name FROM performance_schema.persisted_variables WHERE variable_name IN ($(wanted_names)) ORDER BY 1") &&
+    differences=$(differences_at "$1" 2>/dev/null) || others=-
   case $others in
     '') ;;
     -) echo "  does not say which settings it has" ;;
     *report_host*) echo "  runs without the newest quorum:settings: their update has not reached this member. Run pulumi up" ;;
     *) echo "  has other values than quorum:settings, by SET PERSIST: ${others//$'\n'/, }. Run RESET PERSIST there, and delete its pod" ;;
   esac
+  [[ -z $differences ]] || echo "  has other values than quorum:settings: $differences. Correct quorum:settings, or undo a SET GLOBAL"
 }
 
 # Prints the scheduled events that replication has disabled, and the primary's agent has not enabled again (agent/chores.ts).

@@ -40,8 +40,9 @@ refuse_bad_settings() {
   local answer name own=(--socket=/tmp/socket --pid-file=/tmp/pid)
   for name in datadir tmpdir innodb-tmpdir replica-load-tmpdir; do own+=("--$name=/tmp"); done
   if answer=$(mysqld --defaults-file=/quorum/configuration/my.cnf "${own[@]}" --log-error-verbosity=2 --validate-config 2>&1); then
-    # For a value out of range the server only warns, and uses another one.
-    answer=$(sed -nE "s/.* option ('[^']*'): .*value ([^ ]*) adjusted to ([0-9.]*[0-9]).*/\1 would be \3 and not \2/p" <<<"$answer" |
+    # The server only warns, and uses another value: for one out of range, and for a word that is no boolean.
+    answer=$(sed -nE "s/.* option ('[^']*'): .*value ([^ ]*) adjusted to ([0-9.]*[0-9]).*/\1 would be \3 and not \2/p
+      s/.* option ('[^']*'): boolean value '(.*)' was not recognized.*/\1 would be OFF and not \2 (write ON or OFF)/p" <<<"$answer" |
       sed -E ":name; s/^('[^'-]*)-/\1_/; t name" | sed -nE "/^($(wanted_names | tr , '|')) /p" | sort -u | paste -s -d ';')
     [[ -z $answer ]] || refuse "MySQL would change these settings: $answer. No member was touched; correct quorum:settings."
     return
@@ -64,7 +65,7 @@ refuse_persisted_settings() {
   [[ -n $(wanted_settings) ]] || return 0
   for member in $(words "$record_members"); do
     names=$(sql_at "$(address_of "$member")" 2>/dev/null <<<"SELECT variable_name FROM performance_schema.persisted_variables
-      WHERE variable_name IN ($(wanted_names))") || continue
+      WHERE variable_name IN ($(wanted_names)) ORDER BY 1") || continue
     [[ -z $names ]] || refuse "$member would ignore quorum:settings for ${names//$'\n'/, }, which SET PERSIST has set there." \
       "No member was touched. Run RESET PERSIST with each name on $member, and pulumi up again."
   done
