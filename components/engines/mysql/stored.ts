@@ -15,9 +15,9 @@ export const FULLTEXT = {
 } as const;
 
 /**
- * The settings by which a server stores other data or other index entries for the same binary log. Those that the log has for each statement
- * are left out: sql_mode, the character sets, explicit_defaults_for_timestamp, auto_increment_*. So are those that only change files, such
- * as innodb_file_per_table. From the variables of 9.7.4.
+ * The settings by which a server stores other data or other index entries for the same binary log. Those that the log has for each
+ * statement are left out: sql_mode, the character sets, explicit_defaults_for_timestamp, auto_increment_*. So are those that only change
+ * files, such as innodb_file_per_table. From the variables of 9.7.4.
  */
 export const STORED = {
     ...PERMANENT,

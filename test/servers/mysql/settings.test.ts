@@ -60,7 +60,8 @@ test.runIf(IS_LONG)(
         archived.member = member;
         await member.run(
             `CREATE TABLE numbered (id INT PRIMARY KEY);
-        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, day DATE AS (DATE(at)), third DECIMAL(9, 8) AS (ROUND(id / 3, 8)), KEY (day, third))`,
+        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, day DATE AS (DATE(at)),
+            third DECIMAL(9, 8) AS (ROUND(id / 3, 8)), KEY (day, third))`,
             "app",
         );
         await archived.startReceiver();
@@ -100,7 +101,8 @@ test.runIf(IS_LONG)(
 test.runIf(IS_LONG)("the listed defaults are the server's", async () => {
     const server = await Server.old(bench, "mysql");
     for (const [name, value] of Object.entries(STORED)) {
-        const query = `SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = '${name.replace("default_time", "time")}'`;
+        const query = `SELECT variable_value FROM performance_schema.global_variables
+            WHERE variable_name = '${name.replace("default_time", "time")}'`;
         expect(await server.run(query), name).toBe(value);
     }
     await server.container.kill();

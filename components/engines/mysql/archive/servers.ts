@@ -108,8 +108,8 @@ const PRIVATE = [
 ];
 
 /**
- * Turns off the checks that only refuse statements: the original has accepted all that a private server gets. Other checks are off by default,
- * or the log says for each statement whether they apply (sql_mode, foreign_key_checks, sql_require_primary_key).
+ * Turns off the checks that only refuse statements: the original has accepted all that a private server gets. Other checks are off by
+ * default, or the log says for each statement whether they apply (sql_mode, foreign_key_checks, sql_require_primary_key).
  */
 const LENIENT = [
     ...["--innodb-strict-mode=OFF", "--restrict-fk-on-non-standard-key=OFF"],

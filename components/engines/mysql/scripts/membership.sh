@@ -145,14 +145,15 @@ SQL
   [[ $users == 0 ]] || sql_at "$host" <<<"$(rights)"
 }
 
-# Fails the update if a server has not accepted a setting as it is. SET GLOBAL (DYNAMIC) fails no update. The status shows that, and also has
-# the members that do not answer now.
+# Fails the update if a server has not accepted a setting as it is. SET GLOBAL (DYNAMIC) fails no update. The status shows that, and
+# also has the members that do not answer now.
 refuse_changed_settings() {
   local member differences SQL_SECONDS=15
   for member in $(words "$MEMBERS"); do
     differences=$(differences_at "$(address_of "$member")" "variable_source <> 'DYNAMIC'") || continue
     [[ -z $differences ]] ||
-      refuse "$member has changed these settings: $differences. The cluster runs, and the member's log may say why. Correct quorum:settings."
+      refuse "$member has changed these settings: $differences." \
+        "The cluster runs, and the member's log may say why. Correct quorum:settings."
   done
 }
 

@@ -15,7 +15,8 @@ export async function fulltextObstacles({ old, new: own }: Both<Session>): Promi
         const [theirs, ours] = [await old.value(query), await own.value(query)];
         if (name.endsWith("_stopword_table") && theirs !== "") {
             obstacles.push(
-                `its ${name} is set, and the copy would build FULLTEXT indexes without that table: drop them, and create them after the cutover`,
+                `its ${name} is set, and the copy would build FULLTEXT indexes without that table: ` +
+                    "drop them, and create them after the cutover",
             );
         } else if (theirs !== ours) {
             obstacles.push(
