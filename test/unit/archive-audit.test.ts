@@ -65,7 +65,7 @@ async function archiveOf(days: number, key?: Buffer) {
                 engine: "cockroachdb",
                 version: "26.2.2",
                 database: "app",
-                permanent: {},
+                settings: {},
                 namespace: "shop",
             },
             ...{ time, since: time, modified, size: 4, bytes: 8, fileBytes: 4 },

@@ -20,6 +20,7 @@ import {
     script,
 } from "../engine";
 import { AGENT_FILE, agentProgram } from "./agent-program";
+import { differencesQuery } from "./in-force";
 import { settingRefusal } from "./settings";
 import {
     clusterEnvironment,
@@ -29,7 +30,7 @@ import {
     SHARED_SCRIPTS,
     SPEAKER,
 } from "../shared";
-import { PERMANENT } from "./permanent";
+import { PERMANENT, STORED } from "./stored";
 
 const SQL: Port = { name: "mysql", port: 3306, scope: "client" };
 
@@ -190,7 +191,8 @@ replica_net_timeout = 10
         ...(given !== "" && { "settings.cnf": `[mysqld]\n${given}` }),
     };
     const includes = Object.keys(files).map((name) => `!include ${PATHS.configuration}/${name}\n`);
-    return { "my.cnf": includes.join(""), ...files };
+    const query = given !== "" && { "differences.sql": differencesQuery(spec.settings!) };
+    return { "my.cnf": includes.join(""), ...files, ...query };
 }
 
 /**
@@ -437,6 +439,7 @@ export const mysql: Engine = {
                 }),
             taken: "by a restart",
             permanent: PERMANENT,
+            stored: STORED,
         },
         credentials: {
             job: rotation,

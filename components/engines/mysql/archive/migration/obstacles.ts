@@ -15,6 +15,7 @@ import {
     staysBehind,
 } from "./accounts";
 import { emojiColumnsOf } from "./columns";
+import { fulltextObstacles } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
@@ -49,6 +50,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
         ...(await serverObstacles(servers, source)),
         ...(await nameObstacles(servers)),
         ...(await tableObstacles(servers)),
+        ...(await fulltextObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
 }
