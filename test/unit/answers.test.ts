@@ -23,6 +23,9 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         'if [[ -n $(node_of "$FIRST") ]]; then is_replicated; else [[ $(sum_of unavailable) == 0 ]]; fi':
             "both branches need another answer",
     },
+    "engines/mysql/scripts/upgrade-check.sh": {
+        "[[ -n $(wanted_settings) ]] || return 0": "it reads a mounted file, and asks nobody",
+    },
     "engines/kaiwudb/dialect/dialect.sh": {
         '[[ $3 == true ]] && { list_has "$(annotation final)" "$1" || [[ $2 == dead && $(replicas_of "$1") == 0 ]]; }':
             "only the answer 0 makes it true",
