@@ -29,6 +29,6 @@ test("a restore names each setting that the new cluster must share with the orig
 });
 
 test("other spellings, written defaults and other settings do not refuse a restore", () => {
-    const original = { partial_revokes: "ON", default_time_zone: "system", wait_timeout: "60" };
+    const original = { partial_revokes: "ON", lc_time_names: "en_us", wait_timeout: "60" };
     expect(restoring(original, { partial_revokes: "1", ngram_token_size: "2" })).not.toThrow();
 });

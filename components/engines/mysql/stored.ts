@@ -16,16 +16,16 @@ export const FULLTEXT = {
 
 /**
  * The settings by which a server stores other data or other index entries for the same binary log. Those that the log has for each
- * statement are left out: sql_mode, the character sets, explicit_defaults_for_timestamp, auto_increment_*. So are those that only change
- * files, such as innodb_file_per_table. From the variables of 9.7.4.
+ * statement are left out: sql_mode, time zone, character sets, explicit_defaults_for_timestamp, auto_increment_*. So are those that only
+ * change files, such as innodb_file_per_table. From the variables of 9.7.4.
  */
 export const STORED = {
     ...PERMANENT,
     ...FULLTEXT,
     // FULLTEXT indexes of MyISAM.
     ...{ ft_min_word_len: "4", ft_max_word_len: "84", ft_stopword_file: "(built-in)" },
-    // A server computes the expressions of indexes and virtual columns again for each row of the log.
-    ...{ default_time_zone: "SYSTEM", div_precision_increment: "4", default_week_format: "0" },
+    // A server computes the expressions of functional indexes again for each row of the log.
+    ...{ div_precision_increment: "4", default_week_format: "0" },
     ...{ lc_time_names: "en_US", block_encryption_mode: "aes-128-ecb" },
     // The longest prefix of an index depends on the row format.
     innodb_default_row_format: "dynamic",

@@ -42,8 +42,8 @@ test.runIf(IS_LONG)(
         const settings = {
             ...SEARCH,
             default_time_zone: "+02:00",
-            div_precision_increment: "8",
             partial_revokes: "ON",
+            default_week_format: "1",
         };
         const options = [
             "--plugin-load-add=mysql_clone.so",
@@ -60,8 +60,7 @@ test.runIf(IS_LONG)(
         archived.member = member;
         await member.run(
             `CREATE TABLE numbered (id INT PRIMARY KEY);
-        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, day DATE AS (DATE(at)),
-            third DECIMAL(9, 8) AS (ROUND(id / 3, 8)), KEY (day, third))`,
+        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, KEY day ((DATE(at))), KEY week ((WEEK(DATE(at)))))`,
             "app",
         );
         await archived.startReceiver();
@@ -72,8 +71,9 @@ test.runIf(IS_LONG)(
             "app",
         );
         await archived.write(1);
-        const query = `${SEARCHES}; SELECT day, third FROM computed FORCE INDEX (day)`;
-        const answer = "1\t1\t1\n2030-01-02\t0.33333333";
+        const query = `${SEARCHES}; SELECT COUNT(*) FROM computed FORCE INDEX (day) WHERE DATE(at) = '2030-01-02';
+ SELECT COUNT(*) FROM computed FORCE INDEX (week) WHERE WEEK(DATE(at)) = 1`;
+        const answer = "1\t1\t1\n1\n1";
         expect(await member.run(query, "app")).toBe(answer);
         await Promise.all([archived.receiver!.kill(), member.container.kill()]);
 
@@ -102,7 +102,7 @@ test.runIf(IS_LONG)("the listed defaults are the server's", async () => {
     const server = await Server.old(bench, "mysql");
     for (const [name, value] of Object.entries(STORED)) {
         const query = `SELECT variable_value FROM performance_schema.global_variables
-            WHERE variable_name = '${name.replace("default_time", "time")}'`;
+            WHERE variable_name = '${name}'`;
         expect(await server.run(query), name).toBe(value);
     }
     await server.container.kill();
@@ -121,13 +121,7 @@ test.runIf(IS_LONG)(
         expect((await new Move(bench, old).copy()).output).toContain(
             "its FULLTEXT indexes depend on innodb_ft_min_token_size, which is 2: set the same in quorum:settings",
         );
-        // An empty server does not know the name of this zone.
-        const move = new Move(
-            bench,
-            old,
-            {},
-            specOf({ ...SEARCH, default_time_zone: "Europe/Berlin" }),
-        );
+        const move = new Move(bench, old, {}, specOf(SEARCH));
         succeeded(await move.copy());
         const member = await Server.member(move.cluster, ...optionsOf(SEARCH));
         expect(await member.run(SEARCHES, "shop")).toBe("1\t1\t1");

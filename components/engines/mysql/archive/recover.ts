@@ -29,8 +29,6 @@ export async function open(workshop: Workshop, data: string, replay?: Replay): P
     // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(workshop, data, [relay, plugin]);
-    const zone = workshop.kind.settings["default_time_zone"];
-    if (zone !== undefined) await server.sql(`SET GLOBAL time_zone=${quoted(zone)}`);
     if (wanted !== "") {
         await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4;
             START REPLICA SQL_THREAD`);

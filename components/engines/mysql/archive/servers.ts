@@ -139,11 +139,9 @@ export async function startServer(
     data: string,
     options: readonly string[] = [],
 ): Promise<PrivateServer> {
-    // An empty server knows no names of time zones. `open` sets the zone (recover.ts).
-    const settings = Object.entries(kind.settings).filter(([name]) => name !== "default_time_zone");
     const own = [
         ...["mysqld", "--no-defaults", `--datadir=${data}`, `--tmpdir=${folder}`],
-        ...settings.map(([name, value]) => `--${name}=${value}`),
+        ...Object.entries(kind.settings).map(([name, value]) => `--${name}=${value}`),
     ];
     if (!existsSync(data)) await runner.run([...own, "--initialize-insecure", ...PRIVATE]);
     const [socket, pid] = [`${FOLDERS.run}/mysqld.sock`, `${FOLDERS.run}/mysqld.pid`];
