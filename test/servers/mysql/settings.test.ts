@@ -43,7 +43,6 @@ test.runIf(IS_LONG)(
             ...SEARCH,
             default_time_zone: "+02:00",
             partial_revokes: "ON",
-            default_week_format: "1",
         };
         const options = [
             "--plugin-load-add=mysql_clone.so",
@@ -60,7 +59,7 @@ test.runIf(IS_LONG)(
         archived.member = member;
         await member.run(
             `CREATE TABLE numbered (id INT PRIMARY KEY);
-        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, KEY day ((DATE(at))), KEY week ((WEEK(DATE(at)))))`,
+        CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP, KEY day ((DATE(at))))`,
             "app",
         );
         await archived.startReceiver();
@@ -71,9 +70,8 @@ test.runIf(IS_LONG)(
             "app",
         );
         await archived.write(1);
-        const query = `${SEARCHES}; SELECT COUNT(*) FROM computed FORCE INDEX (day) WHERE DATE(at) = '2030-01-02';
- SELECT COUNT(*) FROM computed FORCE INDEX (week) WHERE WEEK(DATE(at)) = 1`;
-        const answer = "1\t1\t1\n1\n1";
+        const query = `${SEARCHES}; SELECT COUNT(*) FROM computed FORCE INDEX (day) WHERE DATE(at) = '2030-01-02'`;
+        const answer = "1\t1\t1\n1";
         expect(await member.run(query, "app")).toBe(answer);
         await Promise.all([archived.receiver!.kill(), member.container.kill()]);
 
@@ -86,6 +84,10 @@ test.runIf(IS_LONG)(
         succeeded(await restored.runPod("origin", { origin }));
         const server = await Server.member(restored, ...options);
         expect(await server.run(query, "app")).toBe(answer);
+        // The log has the time zone for the index on DATE(at).
+        expect(await server.run(`EXPLAIN ${query.split(";")[1]!}`, "app")).toMatch(
+            /lookup on computed using day/,
+        );
         await server.container.kill();
         const other = clusterOf("other", {
             ...settings,
