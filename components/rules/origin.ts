@@ -147,15 +147,21 @@ export function beginningOf(spec: CompleteSpec): string[] {
 }
 
 /** While a cluster follows a server, the way to that server may change, and the cutover may come. */
-function followingFindings(old: Side, wanted: Side, { completed }: Circumstances): Finding[] {
+function followingFindings(
+    old: Side,
+    wanted: Side,
+    { completed, running }: Circumstances,
+): Finding[] {
     const [before, after] = [old.origin!, wanted.origin];
+    // A refused cutover fails only its job, and the component still has its outputs. So the follower is asked wherever it can be.
+    const isCutOver = running?.isCutOver ?? (before.cutover === true && completed);
     const change = { path: "origin", old: before, new: after };
     const cutover = { path: "origin.cutover", old: before.cutover, new: after?.cutover };
     if (!after) {
         const reason =
             "the cluster still follows that server: set quorum:origin.cutover true first, and wait for that update.";
         return found(
-            !(before.cutover && completed) && {
+            !isCutOver && {
                 ...change,
                 severity: "refused",
                 reason,
@@ -163,7 +169,7 @@ function followingFindings(old: Side, wanted: Side, { completed }: Circumstances
             },
         );
     }
-    if (before.cutover && !after.cutover && completed) {
+    if (before.cutover && !after.cutover && isCutOver) {
         return [
             {
                 ...cutover,

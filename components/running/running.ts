@@ -15,7 +15,7 @@ import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../engines/archive/status";
-import { backupNames } from "../engines/archive/task";
+import { backupNames, followerStatus } from "../engines/archive/task";
 import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
@@ -43,6 +43,8 @@ export interface Running {
     readonly jobs: readonly string[];
     /** The status of the archive. Only read with the add-on backup, and left out before the add-on exists. */
     readonly backup?: Status;
+    /** Whether the follower has ended the replication from `origin.server`. Left out if there is no follower. */
+    readonly isCutOver?: boolean;
     /** `NAMESPACE/NAME` of each Secret that the specification names in another namespace -> whether it may be read. */
     readonly consents?: Readonly<Record<string, Consent>>;
     /** Whether the login may create an admission policy. Default: false. */
@@ -200,6 +202,11 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
             core.readNamespacedConfigMap({ namespace, name: backupNames(spec.name).status }),
         ));
     const isNew = statefulSets.items.length === 0;
+    // An update that removes the origin does not name it any more.
+    const follower = isNew
+        ? undefined
+        : await unlessRefused(core.readNamespacedConfigMap(followerStatus(spec)));
+    const progress = JSON.parse(follower?.data?.["follower"] ?? "{}") as { done?: object };
     const left =
         isNew && !spec.createNamespace ? await core.listNamespacedConfigMap(ours) : undefined;
     return {
@@ -208,6 +215,7 @@ export async function readRunning(settings: ClientSettings, spec: CompleteSpec):
         ...(slice && { record: ownAnnotations(slice.metadata?.annotations ?? {}) }),
         ...(kept?.data && { reached: readReached(kept.data) }),
         ...(status && { backup: readStatus(status.data ?? {}) }),
+        ...(follower && { isCutOver: progress.done !== undefined }),
         ...(secrets && { hasPasswords: secrets.items.length > 0 }),
         members: statefulSets.items.map((each) =>
             memberOf(

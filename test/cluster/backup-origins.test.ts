@@ -99,6 +99,11 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
             expect.stringMatching(/REFUSED: no cutover, because \(1\) .*orders.*open it by ALTER/),
         ]);
         await newerRowsArrive();
+        const removal = await moved.stack.up({ ...moved.config, origin: undefined });
+        expect([removal.exitCode === 0, removal.output]).toEqual([
+            false,
+            expect.stringContaining("still follows that server"),
+        ]);
         await moved.asSuperuser(leader, plain.dialect.difference[1]);
     });
 

@@ -213,6 +213,14 @@ describe("on a running cluster", () => {
     const following = { origin: { server } };
     const cutOver = { origin: { server, cutover: true } };
 
+    test("after a refused cutover the key may be taken back, and the origin may not be removed", () => {
+        const running = { members: [], claims: [], jobs: [], isCutOver: false };
+        expect(changes(cutOver, following, { running })).toEqual([]);
+        expect(changes(cutOver, {}, { running })).toEqual([
+            expect.stringMatching(/^refused: the cluster still follows/),
+        ]);
+    });
+
     test.each<[string, object, object, RegExp | undefined]>([
         [
             "the add-on is added",

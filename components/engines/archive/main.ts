@@ -35,7 +35,7 @@ export function main(open: OpenDatabase): void {
         verify: async () => verify(await openPod()),
         origin: async () => fillDisk(await openPod()),
         follow: async () => follow(await openPod()),
-        "await-follower": () => awaitFollower(taskOf()),
+        "await-follower": (isStopping) => awaitFollower(taskOf(), isStopping),
         following: async () =>
             console.log(`The cluster's origin: ${await describeFollowing(taskOf())}`),
     });

@@ -155,7 +155,7 @@ function whyNoWay(url: string, survey: Survey, time: string | undefined): string
     const cause = damage.length > 0 ? `: ${describeDamage(damage)}` : "";
     if (window === "") return `${url} has no usable base backup${cause}. Restore these objects`;
     if (time !== undefined) {
-        return `${url} does not reach ${time}${cause}. Choose a quorum:origin.time in ${window}, or leave the key out for the newest`;
+        return `${url} does not reach ${time}${cause}. Choose a quorum:origin.time in ${window}${damage.length > 0 ? "" : ", or leave the key out for the newest"}`;
     }
     const last = end && isEndKnown ? `, which is at ${formatTime(end.until)} or later` : "";
     return (

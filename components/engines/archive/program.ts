@@ -7,14 +7,16 @@ import type { Role, Task } from "./task";
 import { MINUTE, now } from "./time";
 import { sleep, waitFor } from "./wait";
 
-/** Role -> its work. Only the receiver is asked to stop; a signal ends every other role at once. */
+/** Role -> its work. The receiver, and the job that asks for a cutover, are asked to stop; a signal ends every other role at once. */
 type Roles = Partial<Record<Role, (isStopping: () => boolean) => Promise<unknown>>>;
 
 /** Runs the role that the command line names, and ends the process. */
 export function runRole(roles: Roles): void {
     let isStopping = false;
     const role = process.argv[2] as Role;
-    process.on("SIGTERM", () => (role === "receive" ? (isStopping = true) : process.exit(143)));
+    process.on("SIGTERM", () =>
+        ["receive", "await-follower"].includes(role) ? (isStopping = true) : process.exit(143),
+    );
     process.umask(0o077);
     // If the work waits for something that never comes, Node.js ends by itself. That is no success.
     process.exitCode = 1;

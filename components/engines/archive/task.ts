@@ -115,6 +115,12 @@ export const originStatus = ({ namespace, name }: Reference): Reference => ({
     name: `${name}-origin`,
 });
 
+/** The ConfigMap with the progress of a migration (migration/journal.ts). */
+export const followerStatus = ({ namespace, name }: Reference): Reference => ({
+    namespace,
+    name: `${name}-follower`,
+});
+
 /** The name of the Role and the RoleBinding by which an account may read objects in another namespace. */
 export const guestRole = ({ namespace, name }: Reference): string => `${name}.${namespace}`;
 

@@ -174,6 +174,14 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "RENAME total TO sum",
         /totals: column sum exists only in the new/,
     ),
+    "a number in a view": [
+        "old",
+        ...(["0.19", "19"].map(
+            (rate) =>
+                `CREATE OR REPLACE VIEW taxes AS SELECT weight * ${rate}::float8 AS tax FROM products`,
+        ) as [string, string]),
+        /view public.taxes: definition/,
+    ],
     "a function": alter(
         "old",
         "FUNCTION note",

@@ -79,7 +79,14 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
             "SELECT count(subconninfo) FROM pg_catalog.pg_subscription",
         );
     await expect(subscriptions("new")).rejects.toThrow(/permission denied/);
+    // Otherwise it could put a table of its own in the place of another owner's, which the follower fills as that owner.
+    const app = ["shop", move.cluster.password("app")] as const;
+    const creation = "BEGIN READ WRITE; CREATE TABLE public.later (); COMMIT";
+    await expect(move.ask("new", app, creation)).rejects.toThrow(
+        /until the cutover, only a superuser may change definitions/,
+    );
     expect(succeeded(await move.cutOver())).toMatch(/compared all 4 rows of 6 tables/);
+    await move.ask("new", app, creation);
     await move.reopen();
     expect(await subscriptions("new")).toBe("0");
     for (const server of [old, move.member!]) {
@@ -156,3 +163,18 @@ test.runIf(IS_LONG)(
         expect(old.container.output()).not.toContain("GAINED");
     },
 );
+
+test.runIf(IS_LONG)("a reference to a table lends the owner no access to its schema", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(OTHERS);
+    const move = new Move(bench, old);
+    const oid = await move.run("old", "SELECT 'vault.secrets'::regclass::oid");
+    await move.ask(
+        "old",
+        ["shop", "shop"],
+        `CREATE TABLE t (id int PRIMARY KEY, target regclass DEFAULT '${oid}'::regclass)`,
+    );
+    expect((await move.copy()).output).toMatch(
+        /REFUSED: .*permission denied for schema vault.*GRANT USAGE/,
+    );
+});

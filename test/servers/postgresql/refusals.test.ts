@@ -163,6 +163,23 @@ describe("during the cutover", () => {
         await move.run("old", "COMMIT PREPARED 'late'");
     });
 
+    test("a job that is stopped takes its request back", async () => {
+        const holder = await move.connect("old", "postgres", OLD_PASSWORD);
+        await holder.query("BEGIN; LOCK TABLE written IN ROW EXCLUSIVE MODE");
+        const job = await move.cluster.startPod("await-follower", {
+            origin: { ...move.origin, cutover: true },
+        });
+        await eventually("the comparison", 60, () => isClosed(move.member!));
+        job.signal("SIGTERM");
+        expect((await job.ended).output).toMatch(/REFUSED: the job was stopped/);
+        await holder.end();
+        await eventually("the end of the attempt", 60, async () => !(await isClosed(move.member!)));
+        expect(move.follower!.output()).toContain(
+            "no cutover: the update that asked for it has ended",
+        );
+        expect(await isClosed(move.old)).toBe(false);
+    });
+
     test("somebody who opens the new cluster meanwhile refuses it", async () => {
         const { holder, update } = await heldCutover();
         await move.member!.run(

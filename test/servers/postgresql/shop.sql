@@ -10,6 +10,7 @@ ALTER ROLE analyst SET default_transaction_read_only = on;
 ALTER ROLE shop SET search_path = public, "Back Office";
 SELECT format('ALTER DATABASE %I SET work_mem = ''8MB''', current_database()) \gexec
 SELECT format('REVOKE TEMPORARY ON DATABASE %I FROM PUBLIC', current_database()) \gexec
+SELECT format('REVOKE CONNECT ON DATABASE %1$I FROM PUBLIC; GRANT CONNECT ON DATABASE %1$I TO shop, readers', current_database()) \gexec
 GRANT ALL ON SCHEMA public TO deployer;
 
 CREATE EXTENSION pg_trgm;
@@ -63,6 +64,7 @@ CREATE TABLE lines (order_id bigint, day date, product int REFERENCES products, 
 ALTER TABLE lines REPLICA IDENTITY FULL;
 INSERT INTO lines SELECT id, day, 1 + id % 100 FROM orders, generate_series(1, 2) WHERE day >= '2026-01-01';
 CREATE VIEW totals WITH (security_barrier) AS SELECT c.id, c.email, sum(total) FROM customers c JOIN orders ON customer = c.id GROUP BY c.id;
+CREATE VIEW taxes AS SELECT weight * 19::float8 AS tax FROM products;
 CREATE SEQUENCE tickets;
 CREATE TABLE written (id bigint PRIMARY KEY);
 CREATE TABLE counters (id int PRIMARY KEY, n bigint);

@@ -3,17 +3,12 @@
 import { randomUUID } from "node:crypto";
 import { send } from "../kubernetes";
 import { log } from "../log";
-import type { Task } from "../task";
-import { now } from "../time";
-import { type Progress, type Request, STALE } from "./progress";
-
-const objectOf = ({ cluster }: Task) => ({
-    namespace: cluster.namespace,
-    name: `${cluster.name}-follower`,
-});
+import { followerStatus, type Task } from "../task";
+import { now, SECOND } from "../time";
+import type { Progress, Request } from "./progress";
 
 export async function readJournal(task: Task) {
-    const { metadata, data = {} } = await send("GET", "configmaps", objectOf(task));
+    const { metadata, data = {} } = await send("GET", "configmaps", followerStatus(task.cluster));
     const part = (key: string): unknown => (key in data ? JSON.parse(data[key]!) : undefined);
     return {
         progress: part("follower") as Progress | undefined,
@@ -24,8 +19,11 @@ export async function readJournal(task: Task) {
 
 export async function writeRequest(task: Task, request: Request | undefined): Promise<void> {
     const data = { request: request ? JSON.stringify(request) : null };
-    await send("PATCH", "configmaps", objectOf(task), { data });
+    await send("PATCH", "configmaps", followerStatus(task.cluster), { data });
 }
+
+/** A request ends when its job has not renewed it for so long. The job does that every 5 s. */
+const REQUEST_LIFE = 20 * SECOND;
 
 /** A write fails when the job has renewed its request at the same moment. */
 const ATTEMPTS = 3;
@@ -57,7 +55,7 @@ export class ProgressWriter {
     /** The id of a request that waits for an answer. */
     public get waiting(): string | undefined {
         const { id, at = 0 } = this.request ?? {};
-        return now() - at < STALE && id !== this.progress.refusal?.request ? id : undefined;
+        return now() - at < REQUEST_LIFE && id !== this.progress.refusal?.request ? id : undefined;
     }
 
     /** Changes the progress. The next {@link save} writes it. */
@@ -87,7 +85,7 @@ export class ProgressWriter {
 
     private async patch(resourceVersion: string | undefined): Promise<void> {
         const data = { follower: JSON.stringify({ ...this.progress, at: now() }) };
-        await send("PATCH", "configmaps", objectOf(this.task), {
+        await send("PATCH", "configmaps", followerStatus(this.task.cluster), {
             metadata: { resourceVersion },
             data,
         });

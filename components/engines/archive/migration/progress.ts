@@ -56,8 +56,8 @@ export interface Request {
     readonly at: Time;
 }
 
-/** The age at which a status, or a request, counts no more. */
-export const STALE = MINUTE;
+/** The age at which a status counts no more. */
+const STALE = MINUTE;
 
 const sentence = (clause: string): string => clause.replace(/^./, (first) => first.toUpperCase());
 const notesOf = (notes: readonly string[]): string =>

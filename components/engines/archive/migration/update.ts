@@ -20,13 +20,18 @@ export async function describeFollowing(task: Task): Promise<string> {
 }
 
 /** Waits until the replication runs, or until it has ended if a cutover is wanted. Prints the progress, and the result. */
-export async function awaitFollower(task: Task): Promise<void> {
+export async function awaitFollower(task: Task, isStopping: () => boolean): Promise<void> {
     const { cutover } = task.origin as ServerOrigin;
     const [start, id] = [now(), randomUUID()];
     let [renewed, said] = [0, ""];
     let progress: Progress | undefined;
     try {
         await waitFor({ seconds: Infinity, every: LOOK_SECONDS }, async () => {
+            if (isStopping()) {
+                throw new Refused(
+                    "the job was stopped. A cutover that has closed the old database may still end: look at the status",
+                );
+            }
             const isDue = now() - renewed > PERIOD;
             if (isDue) {
                 renewed = now();

@@ -18,6 +18,7 @@ import { waitFor } from "../../archive/wait";
 import { SESSION_OPTIONS } from "../session-options";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
+import { FOLLOWER } from "./migration/roles";
 import * as wal from "./wal";
 
 /** Patroni's configuration for a new cluster (postgresql.ts). */
@@ -272,7 +273,9 @@ export function opened(
             await sql(`SELECT format('ALTER ROLE %I PASSWORD %L', rolname, verifier)
                 FROM (VALUES ${values.join()}) AS given (name, verifier) JOIN pg_roles ON rolname = name \\gexec`);
             const disabled = await sql(
-                "UPDATE pg_subscription SET subenabled = false WHERE subenabled RETURNING subname",
+                // A cluster that was being migrated refuses changes of definitions while that role can log in (migration/state.ts).
+                `UPDATE pg_authid SET rolcanlogin = false WHERE rolname = '${FOLLOWER}';
+                UPDATE pg_subscription SET subenabled = false WHERE subenabled RETURNING subname`,
             );
             if (disabled)
                 log(

@@ -28,7 +28,7 @@ import {
 import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored } from "./settings";
-import { addEntries, createState, PAIRS } from "./state";
+import { addEntries, createState, GUARDING_DEFINITIONS, PAIRS } from "./state";
 
 export interface Workshop {
     readonly runner: Runner;
@@ -265,7 +265,7 @@ function complete(
                 source,
                 await describe(sessions, database, new Set(found), definitions),
             );
-            await target.run(await forcing(target, "NO FORCE"));
+            await target.run(`${await forcing(target, "NO FORCE")} ${GUARDING_DEFINITIONS}`);
             return found;
         });
         const owners = (await rolesOf(old)).filter(({ isOwner }) => isOwner);

@@ -37,7 +37,8 @@ export function pairsOf(before: readonly Property[], after: readonly Property[])
     });
 }
 
-const TOKEN = /'(?:[^']|'')*'|"(?:[^"]|"")*"|[\w$]+|\S/gu;
+const TOKEN = /'(?:[^']|'')*'|"(?:[^"]|"")*"|\d[\w.]*|[\w$]+|\S/gu;
+const isName = (token: string | undefined): boolean => /^["a-z_]/.test(token ?? "");
 
 /** From PostgreSQL 16 on, a query of one table is printed without that table's name before each column. */
 function isSameQuery(older: string, newer: string): boolean {
@@ -45,10 +46,10 @@ function isSameQuery(older: string, newer: string): boolean {
     let at = 0;
     for (const [place, token] of short.entries()) {
         const isColumn =
-            token !== "." &&
+            isName(token) &&
             ![".", "("].includes(short[place + 1]!) &&
-            !["FROM", "JOIN", ".", ":"].includes(short[place - 1]!);
-        if (isColumn && long[at + 1] === ".") at += 2;
+            !["FROM", "JOIN", "ONLY", "COLLATE", ".", ":"].includes(short[place - 1]!);
+        if (isColumn && isName(long[at]) && long[at + 1] === ".") at += 2;
         if (long[at++] !== token) return false;
     }
     return at === long.length;
@@ -75,9 +76,10 @@ export async function describe(
         ...describeRoles(roles.new, (name) => name),
         ...settings.new,
     ]);
+    const qualifiesColumns = (await majorOfServer(sessions.old)) < 16;
     const translated = theirs.map(({ key, value, isPrinted }) => {
         const other = current.get(key) ?? value;
-        const isView = /^(materialized )?view .*: definition$/s.test(key);
+        const isView = qualifiesColumns && /^(materialized )?view .*: definition$/s.test(key);
         const isEqual =
             isPrinted &&
             other !== value &&

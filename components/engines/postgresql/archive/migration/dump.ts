@@ -84,6 +84,11 @@ export async function load(work: Load): Promise<void> {
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
     }).catch((error: unknown) => {
+        if (/permission denied for schema/.test(messageOf(error))) {
+            throw new Refused(
+                `${messageOf(error)}. On the old server, GRANT USAGE on that schema to the owner of this object`,
+            );
+        }
         if (!/does not exist/.test(messageOf(error))) throw error;
         throw new Refused(
             `${messageOf(error)}. If a function names objects without their schema, give it one on the old server: ALTER FUNCTION ... SET search_path = public`,

@@ -17,7 +17,7 @@ import { rolesOf } from "./roles";
 import { carrySequences, checksumOf, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
 import { storedSettings } from "./settings";
-import { endState, entriesOf, PAIRS } from "./state";
+import { endState, entriesOf, PAIRS, UNGUARDING_DEFINITIONS } from "./state";
 import { followTables, replicatedTables } from "./tables";
 
 const { SUBSCRIPTION, awaitConfirmation } = replication;
@@ -126,7 +126,7 @@ export class PostgresqlLink implements Link {
                     .filter(({ name, isPublished }) => !isPublished || !replicated.has(name))
                     .map(({ name }) => name),
                 (names) =>
-                    `${names} are not replicated yet: the rows of a table follow once both sides have it with a primary key, and no long transaction writes to it`,
+                    `${names} are not replicated yet: the rows of a table follow once both sides have it with the same owner and a primary key, and no long transaction writes to it`,
             ),
         ].filter((obstacle) => typeof obstacle === "string");
     }
@@ -244,7 +244,7 @@ export class PostgresqlLink implements Link {
             const sessions = await this.both();
             await sessions.new
                 .run(`BEGIN; ${await forcing(sessions.new, "NO FORCE")} ${await forcing(sessions.old, "FORCE")}
-                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; COMMIT`);
+                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING_DEFINITIONS}; COMMIT`);
         }
         await open(await this.session("outsideNew"), this.workshop.kind.database);
     }
@@ -255,7 +255,7 @@ export class PostgresqlLink implements Link {
             await this.session("outsideNew"),
         ];
         await replication.dropSlot(outsideOld, this.source);
-        await dropGuest(outsideNew);
+        await dropGuest(outsideNew, this.workshop.kind.database);
         await endState(outsideNew, await rolesOf(outsideOld));
         // Another link cannot enter the closed database. A publication without a slot does no harm.
         if (this.fences.old)

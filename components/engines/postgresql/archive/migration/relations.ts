@@ -37,7 +37,7 @@ export interface StoredTable {
     /** The quoted names of the columns that COPY has, and their types. */
     readonly columns: readonly string[];
     readonly types: readonly string[];
-    /** Changes with every statement that rewrites the table, or changes its columns or its publication. */
+    /** Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses. */
     readonly stamp: string;
     /** The name of the table whose partition it is. */
     readonly parent: string | null;
@@ -49,6 +49,9 @@ export interface StoredTable {
 
 const ofColumns = (value: string) =>
     `ARRAY(SELECT ${value} FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attname)`;
+/** Changes with the labels of an enum and the fields of a composite type, which the replication sends as text. */
+const OF_TYPES = `SELECT sum(version::text::bigint) FROM (SELECT xmin FROM pg_enum UNION ALL SELECT a.xmin FROM pg_attribute a
+    JOIN pg_class t ON t.oid = attrelid WHERE t.relkind = 'c') AS versions (version)`;
 const IN_PUBLICATION =
     "pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $1";
 
@@ -57,7 +60,8 @@ export const storedTables = (session: Session, publication: string): Promise<Sto
     session.rows(
         `SELECT c.oid, ${NAME} AS name, pg_get_userbyid(relowner) AS owner, coalesce(pg_table_size(c.oid), 0)::float8 AS bytes,
             ${ofColumns("quote_ident(attname)")} AS columns, ${ofColumns("format_type(atttypid, NULL)")} AS types,
-            concat_ws(' ', c.oid, c.xmin, relfilenode, ${ofColumns("xmin::text")},
+            concat_ws(' ', c.oid, c.xmin, relfilenode, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
+                CASE WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND atttypid >= 16384) THEN (${OF_TYPES}) END, ${ofColumns("xmin::text")},
                 (SELECT concat_ws(' ', r.oid, r.xmin, p.xmin) FROM ${IN_PUBLICATION})) AS stamp,
             (SELECT inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,
             relkind = 'r' AS "hasRows", EXISTS (SELECT FROM ${IN_PUBLICATION}) AS "isPublished",

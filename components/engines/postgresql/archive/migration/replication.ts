@@ -27,7 +27,7 @@ export const subscriptionLogin = (source: Source): string =>
 export const subscribing = (source: Source): string => `
     CREATE SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${subscriptionLogin(source)} PUBLICATION ${source.label}
         WITH (create_slot = false, slot_name = '${source.label}', copy_data = false, synchronous_commit = 'on', streaming = off);
-    ALTER SUBSCRIPTION ${SUBSCRIPTION} OWNER TO ${FOLLOWER}`;
+    ALTER SUBSCRIPTION ${SUBSCRIPTION} OWNER TO ${FOLLOWER}; ALTER ROLE ${FOLLOWER} LOGIN`;
 
 /** Waits until no process uses the slot. */
 export async function awaitRelease(session: Session, { label }: Source): Promise<void> {

@@ -19,24 +19,22 @@ export const GUARDING = `CREATE SCHEMA ${GUARD}; CREATE FUNCTION ${GUARD}.refuse
     CREATE EVENT TRIGGER ${GUARD} ON ddl_command_start EXECUTE FUNCTION ${GUARD}.refuse()`;
 export const UNGUARDING = `DROP SCHEMA ${GUARD} CASCADE`;
 
-/** The objects of the owner $1 with their parts, such as indexes and triggers. A superuser ($2) may have created anything. */
-const OBJECTS = `WITH owned AS (SELECT classid, objid FROM pg_shdepend WHERE deptype = 'o' AND refobjid = $1::regrole
-            AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
-        UNION SELECT classid, objid FROM pg_depend WHERE $2 AND objid >= 16384),
-    parts AS (TABLE owned UNION SELECT d.classid, d.objid FROM pg_depend d JOIN owned o ON (refclassid, refobjid) = (o.classid, o.objid)
-        WHERE deptype IN ('a', 'i') AND (d.classid <> 'pg_class'::regclass OR refclassid = 'pg_class'::regclass)),
-    used AS (SELECT DISTINCT refclassid AS classid, refobjid AS objid FROM pg_depend JOIN parts USING (classid, objid))`;
-const schemasOf = (objects: string) =>
-    `(SELECT DISTINCT schema FROM ${objects}, pg_identify_object(classid, objid, 0) WHERE schema !~ '^(pg_|information_schema$)') AS schemas`;
+/** The objects of the owner $1. The catalog does not list those of the first superuser, so a superuser ($2) counts as the owner of all. */
+const OWNED = `WITH owned AS (SELECT classid, objid FROM pg_shdepend WHERE deptype = 'o' AND refobjid = $1::regrole
+        AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+    UNION SELECT classid, objid FROM pg_depend WHERE $2 AND objid >= 16384)`;
+const ownsTable = (column: string) => `('pg_class'::regclass::oid, ${column}) IN (TABLE owned)`;
 
 /** Each selects what follows GRANT. */
 const NEEDED = {
-    "pre-data": `${OBJECTS} SELECT 'ALL ON SCHEMA ' || schema FROM ${schemasOf("owned")} UNION SELECT 'USAGE ON SCHEMA ' || schema FROM ${schemasOf("used")}`,
-    "post-data": `${OBJECTS} SELECT 'REFERENCES ON ' || confrelid::regclass FROM pg_constraint JOIN parts ON (classid, objid) = (tableoid, oid) WHERE contype = 'f'
-        UNION SELECT 'EXECUTE ON FUNCTION ' || tgfoid::regprocedure FROM pg_trigger JOIN parts ON (classid, objid) = (tableoid, oid) WHERE NOT tgisinternal`,
+    "pre-data": `${OWNED} SELECT 'ALL ON SCHEMA ' || schema FROM owned, pg_identify_object(classid, objid, 0) WHERE schema !~ '^(pg_|information_schema$)'
+        UNION SELECT 'USAGE ON SCHEMA ' || quote_ident(nspname) FROM pg_namespace
+            WHERE nspname !~ '^(pg_|information_schema$)' AND has_schema_privilege($1::regrole::oid, oid, 'USAGE')`,
+    "post-data": `${OWNED} SELECT 'REFERENCES ON ' || confrelid::regclass FROM pg_constraint WHERE contype = 'f' AND ${ownsTable("conrelid")}
+        UNION SELECT 'EXECUTE ON FUNCTION ' || tgfoid::regprocedure FROM pg_trigger WHERE NOT tgisinternal AND ${ownsTable("tgrelid")}`,
 };
 
-/** A superuser may have created an owner's objects. So each owner gets a temporary role, with the rights that these objects need. */
+/** A superuser may have created an owner's objects. So each owner gets a temporary role, with the rights that these objects need. It gets no other schema than those that it may use, or has objects in. */
 export class Loan {
     private readonly owners: readonly (readonly [owner: Role, role: string])[];
 

@@ -1,5 +1,6 @@
 // What a migration keeps in the new cluster until it has ended: the follower's role and two tables, in the database `postgres`.
 
+import { GUEST } from "./guest";
 import { FOLLOWER, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
 
@@ -46,6 +47,30 @@ const ENDING = `CREATE FUNCTION ${END}(readers jsonb) RETURNS void LANGUAGE plpg
             ALTER ROLE ${FOLLOWER} NOLOGIN;
         END;
     END $$`;
+
+const [GUARD, UNGUARD] = [`pg_catalog.${FOLLOWER}_guard`, `pg_catalog.${FOLLOWER}_unguard`];
+
+/**
+ * For the application's database: until the cutover, only superusers and Quorum change definitions there. Otherwise an owner could put
+ * a table with its own code in the place of another owner's, for the follower to fill. A restore turns the follower's login off.
+ */
+export const GUARDING_DEFINITIONS = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    DECLARE
+        callers text;
+    BEGIN
+        GET DIAGNOSTICS callers = PG_CONTEXT;
+        IF (callers ~ '\\n' OR session_user NOT IN ('quorum', '${GUEST}')) AND EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
+            AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper) THEN
+            RAISE 'until the cutover, only a superuser may change definitions in this database (docs/migrate.md)';
+        END IF;
+    END $$;
+    CREATE FUNCTION ${UNGUARD}() RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET event_triggers = off AS $$
+    BEGIN
+        IF EXISTS (SELECT FROM pg_subscription WHERE subname = '${FOLLOWER}') THEN RAISE 'the cluster still follows its origin'; END IF;
+        DROP FUNCTION ${GUARD}, ${UNGUARD} CASCADE;
+    END $$;
+    CREATE EVENT TRIGGER ${FOLLOWER} ON ddl_command_start EXECUTE FUNCTION ${GUARD}(); ALTER EVENT TRIGGER ${FOLLOWER} ENABLE ALWAYS`;
+export const UNGUARDING_DEFINITIONS = `SELECT ${UNGUARD}()`;
 
 /** `superuser` is a session of the private server in the database `postgres`. `owners` has their new names. */
 export async function createState(

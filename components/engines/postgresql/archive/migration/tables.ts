@@ -55,9 +55,15 @@ export async function followTables(ends: Ends): Promise<string[]> {
     await sessions.new.run(
         `SET LOCAL lock_timeout = '2s'; ${await forcing(sessions.new, "NO FORCE")}`,
     );
+    const owners = new Map(
+        (await storedTables(sessions.new, source.label)).map(({ name, owner }) => [name, owner]),
+    );
     const lacking = old.filter(
-        ({ name, hasRows, isReplicable, isPublished }) =>
-            hasRows && isReplicable && ours.has(name) && !(isPublished && replicated.has(name)),
+        ({ name, owner, hasRows, isReplicable, isPublished }) =>
+            hasRows &&
+            isReplicable &&
+            owners.get(name) === newName(owner) &&
+            !(isPublished && replicated.has(name)),
     );
     // A refresh would fail on a published table that the new cluster lacks.
     if (lacking.length === 0 || old.some(({ name, isPublished }) => isPublished && !ours.has(name)))
