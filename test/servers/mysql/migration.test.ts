@@ -93,7 +93,7 @@ test("statements with the old database's name or a newly reserved word are follo
     // gh-ost names the database in every statement. The server parses those of other databases too, before it filters them.
     await move.ask(
         "old",
-        `CREATE TABLE tools (id INT PRIMARY KEY, library INT COMMENT 'library é \`My-shop\`.x'); INSERT INTO tools VALUES (1, 1); FLUSH LOGS;
+        `CREATE TABLE tools (id INT PRIMARY KEY, library INT COMMENT 'library \`My-shop\`.x'); INSERT INTO tools VALUES (1, 1); FLUSH LOGS;
         USE other; CREATE TABLE library (id INT PRIMARY KEY);
         create /* gh-ost */ table ${ghost} like ${table}; alter /* gh-ost */ table ${ghost} ADD x INT AFTER id;
         INSERT INTO ${ghost} (id, library) SELECT * FROM ${table};

@@ -172,6 +172,8 @@ export type Applying = (work: (applier: Session) => Promise<void>) => Promise<vo
 async function reword(sessions: Sessions, stop: Stop, applying: Applying) {
     const run = stop.statement && (await translate(stop.statement, await sessions.both()));
     if (!run) return stop;
+    // With its own error it would count as a statement for another database, and be skipped.
+    if (typeof run === "string") return { ...stop, number: 0, message: run };
     let left: Stop | undefined;
     // A failed login must not count as a statement that is denied, and skipped.
     await applying((applier) =>

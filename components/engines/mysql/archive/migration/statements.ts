@@ -50,7 +50,7 @@ export async function statementOf(primary: Session, gtid: string): Promise<State
 
 const TEXT = String.raw`'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"`;
 /** The server runs what a comment with an exclamation mark has. */
-const COMMENT = String.raw`/\*(?!!).*?\*/|(?:#|--\s)[^\n]*`;
+const COMMENT = String.raw`/\*(?!!).*?\*/|(?:#|--(?=\s))[^\n]*`;
 const NAME = "`(?:[^`]|``)*`|[\\w$\\x80-\\xff]+";
 const TOKEN = new RegExp(`${TEXT}|${COMMENT}|${NAME}`, "gs");
 
@@ -75,7 +75,13 @@ export function beginningOf(statement: Statement): string {
 /** A stored program keeps its text and its session's settings, so it would differ after any translation. */
 const ABOUT_TABLES = /^(TRUNCATE|(CREATE|ALTER|DROP|RENAME) (TABLES?|(\w+ )?INDEX))\b/i;
 
-/** The statement in words for the new cluster. `undefined` if there are no other words. */
+/**
+ * The log does not show a statement's SQL mode and character set, and they decide where a text or a name ends. A server's release decides
+ * whether a versioned comment is code. So what was a text on the old server could run as code here.
+ */
+const AMBIGUOUS = /[\\"]|[^\t\n\r -~]|\/\*!/;
+
+/** The statement in words for the new cluster. `undefined` if it needs no other words; a reason if it cannot get them. */
 export async function translate(statement: Statement, servers: Both<Session>) {
     if (!ABOUT_TABLES.test(outlineOf(statement))) return undefined;
     const reservedBy = (session: Session) =>
@@ -94,6 +100,9 @@ export async function translate(statement: Statement, servers: Both<Session>) {
         return reserved.has(token.toUpperCase()) ? named(token) : token;
     });
     if (translated === text) return undefined;
+    if (AMBIGUOUS.test(text)) {
+        return "it needs other names, but a backslash, a double quote, a versioned comment or a character beyond ASCII makes it ambiguous: read all of it first, because a text in it may run as code";
+    }
     /** Runs it in a session of the applier, in the place of the old server's transaction. */
     return async (applier: Session): Promise<void> => {
         if (statement.database === asBytes(named(from))) await applier.run(`USE ${named(to)}`);
