@@ -5,6 +5,7 @@ import { FULLTEXT } from "../../stored";
 import { quoted } from "../servers";
 import * as accounts from "./accounts";
 import { floatDefaultsOf } from "./columns";
+import { parsersOf } from "./fulltext";
 import * as programs from "./programs";
 import type { Session } from "./session";
 
@@ -125,6 +126,10 @@ async function tableEntries(session: Session): Promise<Entry[]> {
     for (const { table, column, value } of await floatDefaultsOf(session)) {
         const key = `table ${table}, column ${column}`;
         objects.set(key, { ...objects.get(key), default: `'${value}'` });
+    }
+    for (const { table, index, parser } of await parsersOf(session)) {
+        const key = `table ${table}, index ${index}`;
+        objects.set(key, { ...objects.get(key), parser });
     }
     return [...objects].map(([title, properties]) => entryOf(title, properties));
 }

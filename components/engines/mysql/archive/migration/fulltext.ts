@@ -1,8 +1,9 @@
-// The copy builds FULLTEXT indexes anew. No comparison reads them, and a setting that is corrected later does not change them.
+// The copy builds FULLTEXT indexes anew. No comparison reads their words, and a setting that is corrected later does not change them.
 
 import type { Both } from "../../../archive/migration/link";
 import { FULLTEXT } from "../../stored";
 import { quoted } from "../servers";
+import { qualified } from "./rows";
 import type { Session } from "./session";
 
 /** Why the new cluster's FULLTEXT indexes would have other words than the old server's. */
@@ -25,4 +26,25 @@ export async function fulltextObstacles({ old, new: own }: Both<Session>): Promi
         }
     }
     return obstacles;
+}
+
+const NAME = "`(?:[^`]|``)*`";
+/** An index's comment comes before its parser. */
+const WITH_PARSER = new RegExp(
+    String.raw`\n  FULLTEXT KEY (${NAME}) \(${NAME}(?:,${NAME})*\)(?:'[^']*'|[^'\n])*? WITH PARSER (${NAME})`,
+    "g",
+);
+const unquoted = (name: string): string => name.slice(1, -1).replaceAll("``", "`");
+
+/** The FULLTEXT indexes that have a parser. Only SHOW CREATE TABLE shows it. */
+export async function parsersOf(session: Session) {
+    const tables = await session.list(`SELECT DISTINCT table_name FROM information_schema.statistics
+        WHERE table_schema = ${quoted(session.database)} AND index_type = 'FULLTEXT'`);
+    const parsers = [];
+    for (const table of tables) {
+        const [row] = await session.rows(`SHOW CREATE TABLE ${qualified(session, table)}`);
+        for (const [, index, parser] of row![1]!.matchAll(WITH_PARSER))
+            parsers.push({ table, index: unquoted(index!), parser: unquoted(parser!) });
+    }
+    return parsers;
 }
