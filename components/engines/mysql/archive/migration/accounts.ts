@@ -63,6 +63,12 @@ export interface Account {
     readonly retained: string;
     /** The options of CREATE USER that follow the password. */
     readonly options: string;
+    /** Whether its password has expired, by a statement or by age. */
+    readonly isExpired: boolean;
+    /** Whether its password will expire. No statement sets a password's age. */
+    readonly isAging: boolean;
+    /** Whether a login needs more than one factor. The others cannot come along, so `options` locks it. */
+    readonly hasFactors: boolean;
     readonly rights: Right[];
     readonly roles: { readonly role: string; readonly isAdmin: boolean }[];
     readonly defaultRoles: string[];
@@ -70,6 +76,8 @@ export interface Account {
     readonly hasOtherRights: boolean;
     /** Whether some of its rights on the database are global ones. */
     readonly hasGlobalRights: boolean;
+    /** Whether patterns of the same rank give it different rights. The server may use any of them, so `rights` has what all give. */
+    readonly hasTiedGrants: boolean;
     /** Its roles that stay behind. `rights` has their rights too. */
     readonly lostRoles: string[];
 }
@@ -77,16 +85,25 @@ export interface Account {
 /** By `user`@`host`. */
 export type Accounts = ReadonlyMap<string, Account>;
 
+/** When a password expires by age; NULL for never. */
+const EXPIRY = `IF(plugin IN ('caching_sha2_password', 'sha256_password', 'mysql_native_password'),
+    password_last_changed + INTERVAL NULLIF(IFNULL(password_lifetime, @@default_password_lifetime), 0) DAY, NULL)`;
+
 const LOGINS = `SELECT user, host, plugin, HEX(authentication_string), HEX(user_attributes ->> '$.additional_password'),
     ${HELD}, user_attributes ->> '$.Restrictions',
     'Y' IN (process_priv, super_priv, reload_priv, file_priv, create_user_priv, repl_slave_priv, repl_client_priv)
         OR (user, host) IN (SELECT user, host FROM mysql.global_grants UNION SELECT user, host FROM mysql.proxies_priv),
-    account_locked, password_expired, ssl_type, ssl_cipher, x509_issuer, x509_subject,
+    CASE WHEN password_expired = 'Y' OR ${EXPIRY} <= NOW() THEN 'expired' WHEN ${EXPIRY} > NOW() THEN 'aging' END,
+    JSON_LENGTH(user_attributes, '$.multi_factor_authentication') > 0,
+    account_locked, password_require_current, ssl_type, ssl_cipher, x509_issuer, x509_subject,
     max_questions, max_updates, max_connections, max_user_connections, password_lifetime, password_reuse_history, password_reuse_time,
     user_attributes ->> '$.Password_locking.failed_login_attempts', user_attributes ->> '$.Password_locking.password_lock_time_days'
 FROM mysql.user`;
 
-function optionsOf([isLocked, isExpired, tls, cipher, issuer, subject, ...numbers]: string[]) {
+function optionsOf(
+    [isLocked, needsCurrent, tls, cipher, issuer, subject, ...numbers]: string[],
+    hasFactors: boolean,
+) {
     const demands = Object.entries({ CIPHER: cipher, ISSUER: issuer, SUBJECT: subject })
         .filter(([, value]) => value !== "")
         .map(([name, value]) => `${name} ${quoted(value!)}`);
@@ -96,18 +113,24 @@ function optionsOf([isLocked, isExpired, tls, cipher, issuer, subject, ...number
         `REQUIRE ${demands.join(" AND ") || (tls === "X509" ? "X509" : tls ? "SSL" : "NONE")}`,
         `WITH MAX_QUERIES_PER_HOUR ${queries} MAX_UPDATES_PER_HOUR ${updates}`,
         `MAX_CONNECTIONS_PER_HOUR ${logins} MAX_USER_CONNECTIONS ${sessions}`,
-        isExpired === "Y"
-            ? "PASSWORD EXPIRE"
-            : lifetime !== undefined &&
-              `PASSWORD EXPIRE ${lifetime === 0 ? "NEVER" : `INTERVAL ${lifetime} DAY`}`,
+        needsCurrent && `PASSWORD REQUIRE CURRENT${needsCurrent === "Y" ? "" : " OPTIONAL"}`,
+        lifetime !== undefined &&
+            `PASSWORD EXPIRE ${lifetime === 0 ? "NEVER" : `INTERVAL ${lifetime} DAY`}`,
         history !== undefined && `PASSWORD HISTORY ${history}`,
         reuse !== undefined && `PASSWORD REUSE INTERVAL ${reuse} DAY`,
         attempts && `FAILED_LOGIN_ATTEMPTS ${attempts}`,
         days && `PASSWORD_LOCK_TIME ${days < 0 ? "UNBOUNDED" : days}`,
-        isLocked === "Y" && "ACCOUNT LOCK",
+        (isLocked === "Y" || hasFactors) && "ACCOUNT LOCK",
     ]
         .filter(Boolean)
         .join(" ");
+}
+
+/** Of the grants that match a database, the server uses one: the exact name, or else the pattern whose first wildcard comes last. */
+function rankOf(pattern: string): number {
+    const start = /^(?:\\.|[^\\%_])*(?=[%_])/s.exec(pattern)?.[0];
+    if (start === undefined) return Infinity;
+    return pattern === "%" ? -1 : Buffer.byteLength(start);
 }
 
 /** The accounts that come along. The application's user is not among them: Quorum gives it its password and its rights. */
@@ -119,14 +142,12 @@ export async function accountsOf(session: Session, application: string): Promise
 /** Also those that stay behind. */
 export async function allAccountsOf(session: Session, application: string): Promise<Accounts> {
     const database = quoted(session.database);
-    // Of the rows that match a database, the server uses the one whose first wildcard comes last.
     const onDatabases = await session.rows(`SELECT user, host, ${HELD},
-            IF(@@partial_revokes, db = ${database}, ${database} LIKE db) AS fits FROM mysql.db
-        ORDER BY LENGTH(REGEXP_REPLACE(CONVERT(db USING utf8mb4), '(?<!\\\\\\\\)[%_].*', '')) DESC`);
+            IF(@@partial_revokes, db = ${database}, ${database} LIKE db) AS fits, db FROM mysql.db`);
     const accounts = new Map<string, Account>();
     for (const row of await session.rows(LOGINS)) {
-        const [user, host, plugin, secret, retained, global, restrictions, isAdmin, ...options] =
-            row;
+        const [user, host, plugin, secret, retained, global, restrictions, isAdmin, ...rest] = row;
+        const [age, factors, ...options] = rest;
         const own = onDatabases.filter((each) => each[0] === user && each[1] === host);
         const revoked = (
             JSON.parse(restrictions || "[]") as { Database: string; Privileges: string[] }[]
@@ -134,16 +155,30 @@ export async function allAccountsOf(session: Session, application: string): Prom
             each.Database === session.database ? known(each.Privileges.join()) : [],
         );
         const inherited = known(global!).filter((name) => !revoked.includes(name));
-        const held = known([...inherited, own.find((each) => each[3] === "1")?.[2]].join());
+        const fitting = own.filter((each) => each[3] === "1");
+        const first = Math.max(...fitting.map((each) => rankOf(each[4]!)));
+        const lists = fitting
+            .filter((each) => rankOf(each[4]!) === first)
+            .map((each) => known(each[2]!));
+        const common = (lists[0] ?? []).filter((name) =>
+            lists.every((list) => list.includes(name)),
+        );
+        const held = known([...inherited, ...common].join());
         accounts.set(accountOf(user!, host!), {
             user: user!,
             // A role has the old server's default plugin, and never uses it.
             plugin: secret === "" && options[0] === "Y" ? "caching_sha2_password" : plugin!,
             secret: secret!.replaceAll(/\W/g, ""),
             retained: retained!.replaceAll(/\W/g, ""),
-            options: optionsOf(options),
+            options: optionsOf(options, factors === "1"),
+            ...{
+                isExpired: age === "expired",
+                isAging: age === "aging",
+                hasFactors: factors === "1",
+            },
             rights: [{ object: "*", column: "", privileges: held }],
             ...{ roles: [], defaultRoles: [], lostRoles: [] },
+            hasTiedGrants: lists.some((list) => list.length > common.length),
             hasGlobalRights: inherited.length > 0,
             hasOtherRights: isAdmin === "1" || global !== "" || own.some((each) => each[3] === "0"),
         });
@@ -238,7 +273,7 @@ export function hasAll(account: Account): boolean {
 /** The properties of an account. They appear in messages, so the password's hash is hashed again. */
 export const propertiesOf = (account: Account): Record<string, string> => ({
     password: `${account.plugin} ${hash("sha256", account.secret + account.retained).slice(0, 12)}`,
-    options: account.options,
+    options: account.options + (account.isExpired ? " PASSWORD EXPIRE" : ""),
     rights: grantsOf(account).toSorted().join("; "),
     roles: account.roles
         .map(({ role, isAdmin }) => role + (isAdmin ? " (admin)" : ""))
@@ -249,7 +284,7 @@ export const propertiesOf = (account: Account): Record<string, string> => ({
 
 /** Creates accounts without rights, in place of those with the same names. */
 export async function createAccounts(target: Session, accounts: Accounts): Promise<void> {
-    for (const [name, { plugin, secret, retained, options }] of accounts) {
+    for (const [name, { plugin, secret, retained, options, isExpired }] of accounts) {
         const login = (hex: string) =>
             `${name} IDENTIFIED WITH ${quoted(plugin)} ${hex && `AS 0x${hex}`}`;
         await target.run(`DROP USER IF EXISTS ${name}`);
@@ -259,6 +294,8 @@ export async function createAccounts(target: Session, accounts: Accounts): Promi
                 ? `ALTER USER ${login(secret)} RETAIN CURRENT PASSWORD ${options}`
                 : `CREATE USER ${login(secret)} ${options}`,
         );
+        // One statement cannot both set a lifetime and end it.
+        if (isExpired) await target.run(`ALTER USER ${name} PASSWORD EXPIRE`);
     }
 }
 

@@ -116,6 +116,11 @@ async function serverObstacles({ old, new: own }: Both<Session>, source: Source)
             (names) =>
                 `${names} log in by a plugin that quorum:image lacks: ALTER USER ... IDENTIFIED WITH caching_sha2_password BY ...`,
         ),
+        about(
+            accounts.filter(([, { hasFactors }]) => hasFactors).map(([name]) => name),
+            (names) =>
+                `${names} log in with several factors, and only the first can come along: DROP USER, or ALTER USER ... DROP 2 FACTOR`,
+        ),
     ];
 }
 
@@ -296,6 +301,16 @@ async function accountNotes(old: Session, application: string): Promise<Found> {
             kept,
             ({ lostRoles }) => lostRoles.length > 0,
             "have roles that stay behind, and get those roles' rights on the database as their own",
+        ),
+        note(
+            kept,
+            ({ hasTiedGrants }) => hasTiedGrants,
+            "have several patterns that match the database equally well, and get only the rights that all of them give: GRANT on its exact name",
+        ),
+        note(
+            kept,
+            ({ isAging }) => isAging,
+            "have passwords with a lifetime, which begins anew, and by default is this cluster's default_password_lifetime: ALTER USER ... PASSWORD EXPIRE ends it",
         ),
         note(
             kept,
