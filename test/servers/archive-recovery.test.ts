@@ -177,3 +177,28 @@ test.runIf(IS_LONG)(
     },
     600_000,
 );
+
+test.runIf(IS_LONG)(
+    "a receiver continues in PostgreSQL's first WAL file after the server has left it",
+    async () => {
+        const own = new Bench();
+        const ownStore = await startStore(own);
+        try {
+            const archived = await Archived.start(own, ownStore, engineOf("postgresql"));
+            await eventually("the log to begin", 60, () =>
+                Promise.resolve(archived.objects().some((path) => path.startsWith("index/log"))),
+            );
+            await archived.receiver!.kill();
+            const left = await archived.member.run(
+                "INSERT INTO numbered VALUES (1); SELECT pg_walfile_name(pg_switch_wal()); INSERT INTO numbered VALUES (2)",
+                "app",
+            );
+            expect(left).toBe("000000010000000000000001");
+            await archived.startReceiver();
+            await archived.takeBase();
+        } finally {
+            ownStore.stop();
+            await own.close();
+        }
+    },
+);

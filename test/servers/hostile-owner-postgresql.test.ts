@@ -230,10 +230,14 @@ test("a database whose name is a connection string is checked, and leads to no o
     expect(output).not.toContain("elsewhere");
 });
 
+test("a library that the owner preloads does not lock the check out", async () => {
+    await owner("ALTER DATABASE app SET local_preload_libraries = absent");
+    expect((await scripts.upgradeCheck()).output).toContain("done: the members may be restarted");
+});
+
 test.each([
     "REVOKE CONNECT ON DATABASE app FROM PUBLIC, app",
     "ALTER DATABASE app CONNECTION LIMIT 0",
-    "ALTER DATABASE app SET local_preload_libraries = absent",
 ])("a database that locks the check out is named, and not skipped: %s", async (statement) => {
     await owner(statement);
     const { output } = await scripts.upgradeCheck();

@@ -56,8 +56,10 @@ export class Runner {
 
     /** Writes a file that only the pod's user may read, and returns its path. It stays in memory. */
     public file(name: string, content: string): string {
-        writeShared(`${this.folder}/${name}`, content);
-        return `${this.folder}/${name}`;
+        const path = `${this.folder}/${name}`;
+        // A command that has just started may be reading the file, and would find it empty.
+        if (content === "" || readTextIfAny(path) !== content) writeShared(path, content);
+        return path;
     }
 
     /** Runs a command to its end, and resolves to its output. */

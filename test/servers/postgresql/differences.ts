@@ -178,7 +178,7 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "old",
         ...(["0.19", "19"].map(
             (rate) =>
-                `CREATE OR REPLACE VIEW taxes AS SELECT weight * ${rate}::float8 AS tax FROM products`,
+                `CREATE OR REPLACE VIEW taxes AS SELECT id * ${rate}::float8 AS tax FROM products`,
         ) as [string, string]),
         /view public.taxes: definition/,
     ],

@@ -61,6 +61,22 @@ test("the replication takes a new password from the Secret", async () => {
     );
 });
 
+test.runIf(IS_LONG)(
+    "a stopped subscription is started again without a statement that has the password",
+    async () => {
+        await move.member!.run("ALTER ROLE quorum SET log_statement = ddl");
+        await move.run("new", "ALTER SUBSCRIPTION quorum_origin DISABLE");
+        await eventually(
+            "the subscription",
+            60,
+            async () => (await move.run("new", "SELECT subenabled FROM pg_subscription")) === "t",
+        );
+        expect(move.member!.container.output()).toContain("quorum_origin ENABLE");
+        expect(move.member!.container.output()).not.toContain("password=");
+        await move.member!.run("ALTER ROLE quorum RESET log_statement");
+    },
+);
+
 test("a table that is created on both sides gets its rows", async () => {
     const creation = "SET ROLE store; CREATE TABLE later (id int PRIMARY KEY)";
     await move.run("old", `${creation}; INSERT INTO later VALUES (7)`);

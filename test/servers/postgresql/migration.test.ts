@@ -97,6 +97,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
         const deployment =
             "CREATE EXTENSION ltree; SET ROLE deployer; CREATE VIEW cheap AS SELECT id, gross(price) FROM products WHERE price < 5";
         for (const side of ["old", "new"] as const) await move.run(side, deployment);
+        await move.run("old", "ALTER ROLE analyst PASSWORD 'rotated'");
         result = succeeded(await move.cutOver());
         await writers!.stop();
         const pause = Number(/Writes were not possible for ([\d.]+) s/.exec(result)![1]);
@@ -151,7 +152,10 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
             ["migrated_postgres", OLD_PASSWORD],
             "CREATE TABLE later AS SELECT 7 AS n",
         );
-        const analyst = ["analyst", "analyst"] as const;
+        expect(result).toContain(
+            'row-level security is not forced on "Back Office".ledger before the cutover',
+        );
+        const analyst = ["analyst", "rotated"] as const;
         expect(await move.ask("new", analyst, "SELECT n FROM later")).toBe(7);
         const settings =
             "SELECT concat_ws(' ', current_setting('TimeZone'), current_setting('work_mem'), current_setting('transaction_read_only'))";

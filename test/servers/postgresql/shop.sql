@@ -64,7 +64,7 @@ CREATE TABLE lines (order_id bigint, day date, product int REFERENCES products, 
 ALTER TABLE lines REPLICA IDENTITY FULL;
 INSERT INTO lines SELECT id, day, 1 + id % 100 FROM orders, generate_series(1, 2) WHERE day >= '2026-01-01';
 CREATE VIEW totals WITH (security_barrier) AS SELECT c.id, c.email, sum(total) FROM customers c JOIN orders ON customer = c.id GROUP BY c.id;
-CREATE VIEW taxes AS SELECT weight * 19::float8 AS tax FROM products;
+CREATE VIEW taxes AS SELECT id * 19::float8 AS tax FROM products;
 CREATE SEQUENCE tickets;
 CREATE TABLE written (id bigint PRIMARY KEY);
 CREATE TABLE counters (id int PRIMARY KEY, n bigint);
@@ -80,6 +80,9 @@ BEGIN
 END $$;
 CREATE TRIGGER noting AFTER INSERT ON written FOR EACH ROW EXECUTE FUNCTION note();
 CREATE TRIGGER noting AFTER UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION note();
+CREATE SCHEMA closed;
+CREATE FUNCTION closed.watch() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER watching BEFORE UPDATE ON products FOR EACH ROW EXECUTE FUNCTION closed.watch();
 CREATE FUNCTION gross(price numeric, rate numeric DEFAULT 0.19) RETURNS numeric IMMUTABLE BEGIN ATOMIC SELECT price * (1 + rate); END;
 CREATE AGGREGATE product(numeric) (sfunc = numeric_mul, stype = numeric, initcond = 1);
 CREATE STATISTICS customers_statistics ON state, name FROM customers;

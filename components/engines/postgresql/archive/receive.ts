@@ -34,7 +34,10 @@ export async function receive(
     // pg_receivewal begins after the last complete file in its folder.
     const first = wal.segmentOf(from.byte);
     const received = `${folder}/received`;
-    const before = `${received}/${wal.segmentName(wal.timelineOf(history, first), first - 1)}`;
+    const fileOf = (segment: number) =>
+        `${received}/${wal.segmentName(wal.timelineOf(history, first), segment)}`;
+    // It ignores a file with the number 0, and would begin at the server's newest file. An incomplete first file has the same meaning.
+    const before = first === 1 ? `${fileOf(1)}.partial` : fileOf(first - 1);
     mkdirSync(received);
     writeShared(before, "");
     truncateShared(before, wal.SEGMENT);

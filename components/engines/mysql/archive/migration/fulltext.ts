@@ -6,10 +6,13 @@ import { quoted } from "../servers";
 import { qualified } from "./rows";
 import type { Session } from "./session";
 
+export const fulltextTablesOf = (session: Session): Promise<string[]> =>
+    session.list(`SELECT DISTINCT table_name FROM information_schema.statistics
+        WHERE table_schema = ${quoted(session.database)} AND index_type = 'FULLTEXT'`);
+
 /** Why the new cluster's FULLTEXT indexes would have other words than the old server's. */
 export async function fulltextObstacles({ old, new: own }: Both<Session>): Promise<string[]> {
-    const hasIndex = `SELECT 1 FROM information_schema.statistics WHERE table_schema = ${quoted(old.database)} AND index_type = 'FULLTEXT'`;
-    if ((await old.value(hasIndex)) === "") return [];
+    if ((await fulltextTablesOf(old)).length === 0) return [];
     const obstacles = [];
     for (const name of Object.keys(FULLTEXT)) {
         const query = `SELECT IFNULL(@@global.${name}, '')`;
@@ -38,8 +41,7 @@ const unquoted = (name: string): string => name.slice(1, -1).replaceAll("``", "`
 
 /** The FULLTEXT indexes that have a parser. Only SHOW CREATE TABLE shows it. */
 export async function parsersOf(session: Session) {
-    const tables = await session.list(`SELECT DISTINCT table_name FROM information_schema.statistics
-        WHERE table_schema = ${quoted(session.database)} AND index_type = 'FULLTEXT'`);
+    const tables = await fulltextTablesOf(session);
     const parsers = [];
     for (const table of tables) {
         const [row] = await session.rows(`SHOW CREATE TABLE ${qualified(session, table)}`);

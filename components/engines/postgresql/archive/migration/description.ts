@@ -86,10 +86,7 @@ export async function describe(
             (pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other)));
         return [key, isEqual ? other : value] as const;
     });
-    const notes = [
-        ...notesOnRoles(roles.old, roles.new, application),
-        ...(await notesOnData(sessions.old)),
-    ];
+    const notes = [...notesOnRoles(roles.old, application), ...(await notesOnData(sessions.old))];
     return {
         old: new Map([
             ...translated,
@@ -106,12 +103,26 @@ const COMPUTED = `relkind = 'r' AND EXISTS (SELECT FROM pg_attrdef JOIN pg_attri
     WHERE adrelid = c.oid AND attgenerated = 's' AND EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND refobjid >= 16384
         AND (objid = pg_attrdef.oid OR (objid, objsubid) = (c.oid, attnum::int))))`;
 
+const RESTRICTS_LOGINS = `SELECT EXISTS (SELECT FROM pg_hba_file_rules WHERE type <> 'local' AND database <> '{replication}'
+    AND (auth_method = 'reject' OR NOT 'all' = ANY (database) OR NOT 'all' = ANY (user_name)))`;
+
 async function notesOnData(old: Session) {
     const parameters =
         (await majorOfServer(old)) < 15
             ? []
             : await old.column("SELECT parname FROM pg_parameter_acl");
+    const readsRules = await old.value<boolean>(
+        "SELECT has_function_privilege('pg_hba_file_rules()', 'EXECUTE') AND has_table_privilege('pg_hba_file_rules', 'SELECT')",
+    );
     return [
+        readsRules &&
+            (await old.value<boolean>(RESTRICTS_LOGINS)) &&
+            "the rules of pg_hba.conf do not come along, so every copied user can log in: REVOKE CONNECT on the old database from those that must not",
+        about(
+            await relations(old, "relforcerowsecurity"),
+            (names) =>
+                `row-level security is not forced on ${names} before the cutover: until then their owners, and the owners' views, show all rows`,
+        ),
         about(
             parameters,
             (names) =>

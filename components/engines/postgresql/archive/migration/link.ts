@@ -68,9 +68,8 @@ export class PostgresqlLink implements Link {
             return slot.active && slot;
         };
         if (!(await look())) {
-            // The Secret may have a new login.
-            await sessions.new.run(`SET log_min_error_statement = panic;
-                ALTER SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${replication.subscriptionLogin(source)}; ALTER SUBSCRIPTION ${SUBSCRIPTION} ENABLE`);
+            await replication.renewLogin(sessions.new, source);
+            await sessions.new.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} ENABLE`);
         }
         const [primary, outside] = [await this.primary(), await this.session("outsideNew")];
         const locker = () => this.session("locker");
@@ -256,7 +255,7 @@ export class PostgresqlLink implements Link {
         ];
         await replication.dropSlot(outsideOld, this.source);
         await dropGuest(outsideNew, this.workshop.kind.database);
-        await endState(outsideNew, await rolesOf(outsideOld));
+        await endState(outsideNew, await rolesOf(outsideOld), this.workshop.kind.database);
         // Another link cannot enter the closed database. A publication without a slot does no harm.
         if (this.fences.old)
             await replication.dropPublication(await this.session("old"), this.source);

@@ -12,20 +12,34 @@ export const SUBSCRIPTION = FOLLOWER;
 /** The old server's CA. It is in the data directory, so every replica has it. */
 export const AUTHORITY_FILE = "quorum-origin-ca.crt";
 
-export const subscriptionLogin = (source: Source): string =>
-    literal(
-        connectionString(source, {
-            password: source.password,
-            sslrootcert: source.authority && AUTHORITY_FILE,
-        }),
+const loginOf = (source: Source): string =>
+    connectionString(source, {
+        password: source.password,
+        sslrootcert: source.authority && AUTHORITY_FILE,
+    });
+
+/** The settings by which members of pg_monitor see the statements of others. */
+export const TRACKING = ["track_activities", "pg_stat_statements.track_utility"];
+
+/** Gives the subscription the login that the Secret has now. */
+export async function renewLogin(primary: Session, source: Source): Promise<void> {
+    const current = await primary.value(
+        "SELECT subconninfo FROM pg_subscription WHERE subname = $1",
+        SUBSCRIPTION,
     );
+    if (current === loginOf(source)) return;
+    await primary.run(
+        `SET log_min_error_statement = panic; ${TRACKING.map((name) => `SET ${name} = off`).join("; ")}`,
+    );
+    await primary.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${literal(loginOf(source))}`);
+}
 
 /**
  * With synchronous_commit, the old server forgets a write only when a failover here cannot lose it. The subscription's owner is no
  * superuser. It writes each table as that table's owner, who cannot become another role meanwhile.
  */
 export const subscribing = (source: Source): string => `
-    CREATE SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${subscriptionLogin(source)} PUBLICATION ${source.label}
+    CREATE SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${literal(loginOf(source))} PUBLICATION ${source.label}
         WITH (create_slot = false, slot_name = '${source.label}', copy_data = false, synchronous_commit = 'on', streaming = off);
     ALTER SUBSCRIPTION ${SUBSCRIPTION} OWNER TO ${FOLLOWER}; ALTER ROLE ${FOLLOWER} LOGIN`;
 

@@ -31,10 +31,13 @@ const NEEDED = {
         UNION SELECT 'USAGE ON SCHEMA ' || quote_ident(nspname) FROM pg_namespace
             WHERE nspname !~ '^(pg_|information_schema$)' AND has_schema_privilege($1::regrole::oid, oid, 'USAGE')`,
     "post-data": `${OWNED} SELECT 'REFERENCES ON ' || confrelid::regclass FROM pg_constraint WHERE contype = 'f' AND ${ownsTable("conrelid")}
-        UNION SELECT 'EXECUTE ON FUNCTION ' || tgfoid::regprocedure FROM pg_trigger WHERE NOT tgisinternal AND ${ownsTable("tgrelid")}`,
+        UNION SELECT 'EXECUTE ON FUNCTION ' || tgfoid::regprocedure FROM pg_trigger WHERE NOT tgisinternal AND ${ownsTable("tgrelid")}
+        UNION SELECT 'USAGE ON SCHEMA ' || pronamespace::regnamespace FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
+            WHERE NOT tgisinternal AND ${ownsTable("tgrelid")}
+        UNION SELECT 'USAGE ON SCHEMA ' || relnamespace::regnamespace FROM pg_constraint JOIN pg_class t ON t.oid = confrelid WHERE ${ownsTable("conrelid")}`,
 };
 
-/** A superuser may have created an owner's objects. So each owner gets a temporary role, with the rights that these objects need. It gets no other schema than those that it may use, or has objects in. */
+/** A superuser may have created an owner's objects. So each owner gets a temporary role, with the rights that these objects need. Before the rows are there, it gets only the schemas that it may use or has objects in. */
 export class Loan {
     private readonly owners: readonly (readonly [owner: Role, role: string])[];
 

@@ -152,13 +152,10 @@ export const describeRoles = (
     ]);
 
 /** What people must know about their users. */
-export function notesOnRoles(old: readonly Role[], current: readonly Role[], application: string) {
+export function notesOnRoles(old: readonly Role[], application: string) {
     const users = old.filter(({ attributes }) => attributes.includes("LOGIN"));
     const names = (roles: readonly Role[]) => roles.map(({ name }) => newName(name));
-    const hasPassword = ({ name, verifier }: Role) =>
-        name === application ||
-        (verifier !== null &&
-            current.some((role) => role.name === newName(name) && role.verifier === verifier));
+    const hasPassword = ({ name, verifier }: Role) => name === application || verifier !== null;
     const isPrivileged = (role: Role) =>
         isSuperuser(role) ||
         role.attributes.includes("REPLICATION") ||
@@ -179,7 +176,7 @@ export function notesOnRoles(old: readonly Role[], current: readonly Role[], app
         about(
             names(users.filter((role) => !hasPassword(role))),
             (list) =>
-                `${list} lack the old server's password, because it has changed, cannot be read, or is not SCRAM: set it by ALTER ROLE`,
+                `${list} lack the old server's password, because it cannot be read, or is not SCRAM; an earlier one may still work: set it by ALTER ROLE`,
         ),
         !old.some(({ name }) => name === application) &&
             `the user ${application} is new, and has the rights of the database's owner ${owner}; row-level security does not restrict ` +

@@ -1,6 +1,7 @@
 // What a migration keeps in the new cluster until it has ended: the follower's role and two tables, in the database `postgres`.
 
 import { GUEST } from "./guest";
+import { TRACKING } from "./replication";
 import { FOLLOWER, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
 
@@ -8,6 +9,9 @@ import { named, type Session } from "./session";
 export const PAIRS = `public.${FOLLOWER}_pairs`;
 /** The tables whose rows must be copied (tables.ts). */
 export const PENDING = `public.${FOLLOWER}_pending`;
+
+/** What the account `quorum` may set until the end: for guests, and to hide a password. */
+const PARAMETERS = ["session_replication_role", ...TRACKING].join();
 
 const END = `public.${FOLLOWER}_end`;
 
@@ -26,7 +30,7 @@ const SETTINGS = [
 ];
 
 /** Only a superuser can take back what it has granted. An owner can grant something to the follower's role, which then stays without rights. */
-const ENDING = `CREATE FUNCTION ${END}(readers jsonb) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+const ENDING = `CREATE FUNCTION ${END}(readers jsonb, passwords jsonb) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     DECLARE
         statement text;
     BEGIN
@@ -34,11 +38,12 @@ const ENDING = `CREATE FUNCTION ${END}(readers jsonb) RETURNS void LANGUAGE plpg
         FOR statement IN
             SELECT format('GRANT ${READ_ALL} TO %I WITH ADMIN %s, INHERIT %s, SET %s', name, admin::text, inherit::text, set::text)
                 FROM jsonb_to_recordset(readers) AS given (name text, admin bool, inherit bool, set bool) JOIN pg_roles ON rolname = name
+            UNION ALL SELECT format('ALTER ROLE %I PASSWORD %L', key, value) FROM jsonb_each_text(passwords) JOIN pg_roles ON rolname = key WHERE NOT rolsuper
             UNION ALL SELECT format('REVOKE %s FROM ${FOLLOWER} CASCADE', roleid::regrole) FROM pg_auth_members WHERE member = '${FOLLOWER}'::regrole
         LOOP
             EXECUTE statement;
         END LOOP;
-        REVOKE SET ON PARAMETER session_replication_role FROM quorum;
+        REVOKE SET ON PARAMETER ${PARAMETERS} FROM quorum;
         DROP TABLE ${PAIRS}, ${PENDING};
         DROP FUNCTION ${END};
         BEGIN
@@ -59,7 +64,8 @@ export const GUARDING_DEFINITIONS = `CREATE FUNCTION ${GUARD}() RETURNS event_tr
         callers text;
     BEGIN
         GET DIAGNOSTICS callers = PG_CONTEXT;
-        IF (callers ~ '\\n' OR session_user NOT IN ('quorum', '${GUEST}')) AND EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
+        IF (callers ~ '\\n' OR session_user NOT IN ('quorum', '${GUEST}') AND tg_tag <> 'REFRESH MATERIALIZED VIEW')
+            AND EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
             AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper) THEN
             RAISE 'until the cutover, only a superuser may change definitions in this database (docs/migrate.md)';
         END IF;
@@ -81,7 +87,7 @@ export async function createState(
     await superuser.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE ${READ_ALL}, pg_signal_backend;
         ${SETTINGS.map((setting) => `ALTER ROLE ${FOLLOWER} SET ${setting};`).join(" ")}
         GRANT ${owners.map(named).join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum;
-        GRANT CONNECT ON DATABASE ${named(database)} TO quorum; GRANT SET ON PARAMETER session_replication_role TO quorum;
+        GRANT CONNECT ON DATABASE ${named(database)} TO quorum; GRANT SET ON PARAMETER ${PARAMETERS} TO quorum;
         CREATE TABLE ${PAIRS} (name text PRIMARY KEY); CREATE TABLE ${PENDING} (name text PRIMARY KEY);
         ${ENDING}; REVOKE ALL ON FUNCTION ${END} FROM PUBLIC;
         GRANT ALL ON ${PAIRS}, ${PENDING} TO quorum; GRANT ALL ON FUNCTION ${END} TO quorum`);
@@ -101,11 +107,19 @@ export async function addEntries(
     );
 }
 
-/** Removes all of this, and gives the old server's readers of all data their role. It may be repeated. */
-export async function endState(outside: Session, old: readonly Role[]): Promise<void> {
+/** Removes all of this, gives the old server's readers of all data their role, and its users their newest passwords. It may be repeated. */
+export async function endState(
+    outside: Session,
+    old: readonly Role[],
+    application: string,
+): Promise<void> {
     if (await outside.value<boolean>(`SELECT to_regproc('${END}') IS NULL`)) return;
     const readers = old.flatMap(({ name, memberOf }) =>
         memberOf[READ_ALL] ? { name: newName(name), ...memberOf[READ_ALL] } : [],
     );
-    await outside.rows(`SELECT ${END}($1)`, JSON.stringify(readers));
+    const users = old.filter(({ name, verifier }) => verifier !== null && name !== application);
+    const passwords = Object.fromEntries(
+        users.map(({ name, verifier }) => [newName(name), verifier]),
+    );
+    await outside.rows(`SELECT ${END}($1, $2)`, JSON.stringify(readers), JSON.stringify(passwords));
 }
