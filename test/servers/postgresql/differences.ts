@@ -271,7 +271,7 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "old",
         "GRANT CREATE ON DATABASE shop TO shop",
         "REVOKE CREATE ON DATABASE shop FROM shop",
-        /database: rights of shop exists only on the old/,
+        /database: rights of shop is "CONNECT, CREATE" on the old/,
     ],
     "default privileges": alter(
         "old",
