@@ -4,7 +4,7 @@ import { randomInt, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ARCHIVE_FILE, runnerScript } from "../../components/engines/archive/bundle.js";
+import { ARCHIVE_FILE } from "../../components/engines/archive/bundle.js";
 import {
     FOLDERS,
     NODE_FLAGS,
@@ -18,6 +18,7 @@ import { backup } from "../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../sandbox/images/debian.js";
 import { recipeFor } from "../../sandbox/images/index.js";
 import { node } from "../../sandbox/images/node.js";
+import { programDirectory } from "../../sandbox/places.js";
 import { ensureRoot } from "../../sandbox/roots.js";
 import { Authority } from "../../sandbox/test/authority.js";
 import { given } from "../unit/given.js";
@@ -113,7 +114,13 @@ export class LocalCluster {
         this.address = bench.address(...hosts);
         this.disk = bench.newFolder();
         this.certificates = bench.certificates(...hosts);
-        const program = { [ARCHIVE_FILE]: engine.backup!.program(), "runner.sh": runnerScript() };
+        const program = {
+            [ARCHIVE_FILE]: engine.backup!.program(),
+            "runner.sh": fs.readFileSync(
+                join(programDirectory, "components/engines/archive/runner.sh"),
+                "utf8",
+            ),
+        };
         this.files = {
             [PATHS.scripts]: bench.newFolder(scriptsOf(engine, this.spec)),
             [PATHS.configuration]: bench.newFolder(engine.configuration(this.facts)),

@@ -10,7 +10,7 @@ import type { Sql } from "../../../components/engines/mysql/agent/connection.js"
 import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
 import { layOriginAuthority } from "../../../components/engines/mysql/agent/origin.js";
 import { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
-import { mysql } from "../../../components/engines/mysql/mysql.js";
+import { engineOf } from "../../../components/engines/index.js";
 import { type Container, succeeded } from "../container.js";
 import { type Bench, LocalCluster } from "../pods.js";
 import { OLD_PASSWORD, Server } from "../servers.js";
@@ -35,7 +35,11 @@ export class Move {
         spec: object = {},
     ) {
         const name = `moved-${randomUUID().slice(0, 6)}`;
-        this.cluster = new LocalCluster(bench, mysql, { name, database: "shop", ...spec });
+        this.cluster = new LocalCluster(bench, engineOf("mysql"), {
+            name,
+            database: "shop",
+            ...spec,
+        });
         this.run = bench.newFolder();
         Object.assign(this.cluster.files, { "/run/mysqld": this.run });
         this.origin = {

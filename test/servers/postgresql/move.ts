@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
 import type { ServerOrigin } from "../../../components/engines/archive/task.js";
-import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
+import { engineOf } from "../../../components/engines/index.js";
 import { type Container, succeeded } from "../container.js";
 import { type Bench, LocalCluster } from "../pods.js";
 import { Server } from "../servers.js";
@@ -23,7 +23,7 @@ export class Move {
         origin: Partial<ServerOrigin> = {},
     ) {
         const name = `moved-${randomUUID().slice(0, 6)}`;
-        this.cluster = new LocalCluster(bench, postgresql, { name, database: "shop" });
+        this.cluster = new LocalCluster(bench, engineOf("postgresql"), { name, database: "shop" });
         this.origin = {
             ...{ from: "server", host: old.host, port: 5432, database: "shop", tls: "verify" },
             ...{ secret: old.secret, cutover: false, memberIds: [], ...origin },
