@@ -188,6 +188,11 @@ async function main(selected: string[]): Promise<void> {
         );
     }
     if (failures.length > 0) console.log(`\nFailed:\n\n${failures.join("\n\n")}`);
+    if (total.skipped > 0) {
+        console.log(
+            "\nSkipped tests are long ones that `backup` runs, or need micromamba, a sample database or another engine.",
+        );
+    }
     const skipped = total.skipped > 0 ? `, ${total.skipped} skipped` : "";
     console.log(`\n${total.passed} passed, ${total.failed} failed${skipped}`);
     process.exitCode = total.failed === 0 ? 0 : 1;
