@@ -74,7 +74,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
 
 /** A migration may run the vendor's programs for dumps from any file of its folder. Its sessions come from one file. */
 const MIGRATION = /^(postgresql|mysql)\/archive\/migration\//;
-const DUMPS = ["pg_dump", "pg_restore", "mysqldump"];
+const DUMPS = ["pg_dump", "pg_restore"];
 
 const found = readdirSync(COMPONENTS, { recursive: true, encoding: "utf8" })
     .filter((file) => path.extname(file) in OPENS)

@@ -5,8 +5,6 @@ import { now, SECOND, type Time } from "../time";
 import { type Difference, differencesIn, rowDifferences } from "./differences";
 import type { Link, Table } from "./link";
 
-export { refuseDifferences } from "./differences";
-
 /** How long the new cluster may take to catch up: before a table is read, and before a difference of definitions counts. In seconds. */
 const PATIENCE = { table: 120, definitions: 5 };
 /** How often the writers of a table are asked to pause. */

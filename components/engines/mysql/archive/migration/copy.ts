@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { statfsSync } from "node:fs";
 import type { Opened } from "../../../archive/database";
 import { log, messageOf, Refused } from "../../../archive/log";
-import { refuseDifferences } from "../../../archive/migration/comparison";
+import { refuseDifferences } from "../../../archive/migration/differences";
 import type { Description } from "../../../archive/migration/link";
 import { refuseObstacles, type Source } from "../../../archive/migration/source";
 import { FOLDERS } from "../../../archive/task";

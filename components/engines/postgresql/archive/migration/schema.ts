@@ -1,5 +1,6 @@
 // A database's objects with their definitions, owners and rights, from its catalog.
 
+import { GUEST } from "./guest";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
 
@@ -123,7 +124,7 @@ const EXACT = [
     `SELECT key || ': owner', ${role("owner")} FROM objects WHERE owner IS NOT NULL`,
     `SELECT key || ': rights of ' || name, string_agg(DISTINCT privilege_type || CASE WHEN is_grantable THEN '*' ELSE '' END, ', ')
         FROM rights, aclexplode(rights) JOIN roles ON oid = grantee
-        WHERE name NOT IN ('quorum', '${FOLLOWER}_guest') AND (privilege_type <> 'MAINTAIN' OR $2) GROUP BY key, name`,
+        WHERE name NOT IN ('quorum', '${GUEST}') AND (privilege_type <> 'MAINTAIN' OR $2) GROUP BY key, name`,
     `SELECT 'database', concat_ws(' ', pg_encoding_to_char(encoding), 'CONNECTION LIMIT', datconnlimit) FROM database`,
     `SELECT 'database: owner', ${role("datdba")} FROM database`,
     `SELECT key || ': options', concat_ws(' ', CASE relpersistence WHEN 'u' THEN 'UNLOGGED' END,
