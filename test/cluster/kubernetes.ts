@@ -424,5 +424,7 @@ export async function eventually(
         }
         await sleep(500);
     } while (Date.now() < deadline);
-    throw new Error(`waited ${seconds} s for ${what}, without success`, { cause: last });
+    // The summary of `make test` has messages, and no causes.
+    const reason = last instanceof Error ? `: ${last.message}` : "";
+    throw new Error(`waited ${seconds} s for ${what}, without success${reason}`, { cause: last });
 }

@@ -38,9 +38,8 @@ test(
                     if (FAULT !== "" && step.fault !== FAULT) continue;
                     if (Date.now() > end) break;
                     const said = await victim.suffer(step).catch((error: unknown) => {
-                        throw new Error(`seed ${SEED}, run ${index + 1}: ${JSON.stringify(step)}`, {
-                            cause: error,
-                        });
+                        const run = `seed ${SEED}, run ${index + 1}: ${JSON.stringify(step)}`;
+                        throw new Error(`${run}: ${String(error)}`, { cause: error });
                     });
                     console.log(`${++runs}. run ${index + 1} of ${said}`);
                 }
