@@ -294,7 +294,7 @@ program
         const tools = await requireStack();
         console.log(
             'Here "pulumi" and "kubectl" reach the sandbox. "exit" leaves this shell. A further stack like that of "make up":\n' +
-                '  cp "$SANDBOX_CONFIG" Pulumi.NAME.yaml && pulumi stack init NAME',
+                "  pulumi stack init NAME --copy-config-from sandbox",
         );
         await runShell(tools);
     });

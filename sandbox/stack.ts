@@ -8,6 +8,8 @@ import {
     mkdirSync,
     readFileSync,
     readdirSync,
+    rmSync,
+    symlinkSync,
     writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -335,22 +337,35 @@ export async function runPulumi(tools: Toolbox, args: readonly string[]): Promis
     );
 }
 
+function link(target: string, name: string): void {
+    const path = join(projectDirectory(), name);
+    mkdirSync(dirname(path), { recursive: true });
+    rmSync(path, { force: true });
+    symlinkSync(target, path);
+}
+
+/** Links the entries of a folder of the checkout into the project directory. */
+function linkEntries(folder: string, except: RegExp): void {
+    for (const name of readdirSync(join(programDirectory, folder))) {
+        if (!except.test(name)) link(join(programDirectory, folder, name), join(folder, name));
+    }
+}
+
 /**
- * Runs a shell in which `pulumi` and `kubectl` reach the sandbox, for further stacks. SANDBOX_CONFIG is the file with this stack's
- * configuration, from which they can start.
+ * Runs a shell in which `pulumi` and `kubectl` reach the sandbox, for further stacks. It starts beside this machine's configuration of the
+ * stack, with links to the rest of the checkout. So `--copy-config-from` finds that configuration, and no command changes the checkout.
  */
 export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
+    linkEntries(".", /^(Pulumi\.|\.|node_modules$)/);
+    linkEntries("node_modules", /^\./);
+    // `npx pulumi` and `npm run` would download a CLI.
+    link(pulumi, "node_modules/.bin/pulumi");
     const ignore = () => undefined;
     process.on("SIGINT", ignore);
     try {
         await execa(process.env["SHELL"] ?? "sh", {
-            cwd: programDirectory,
-            env: {
-                ...env,
-                PATH: `${dirname(pulumi)}:${env["PATH"]!}`,
-                PULUMI_STACK: undefined,
-                SANDBOX_CONFIG: configFile(),
-            },
+            cwd: projectDirectory(),
+            env: { ...env, PATH: `${dirname(pulumi)}:${env["PATH"]!}`, PULUMI_STACK: undefined },
             stdio: "inherit",
             reject: false,
         });
