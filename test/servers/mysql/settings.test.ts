@@ -2,6 +2,7 @@
 import { afterAll, expect, test } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { STORED } from "../../../components/engines/mysql/stored.js";
+import { eventually } from "../../cluster/kubernetes.js";
 import { accountsOf, Archived, startStore } from "../archives.js";
 import { succeeded } from "../container.js";
 import { Bench, IS_LONG, LocalCluster } from "../pods.js";
@@ -138,3 +139,36 @@ test.runIf(IS_LONG)(
         await old.container.kill();
     },
 );
+
+test("an index keeps the stopwords of the session that has built it, or the migration is refused", async () => {
+    const old = await Server.old(bench, "mysql");
+    const table = (name: string, setting: string) =>
+        `SET innodb_ft_${setting}; CREATE TABLE ${name} (id INT PRIMARY KEY, t TEXT, FULLTEXT (t)); INSERT INTO ${name} VALUES (1, 'about cats');`;
+    await old.run(`CREATE DATABASE shop; USE shop; ${table("`all-wörds`", "enable_stopword = OFF")} ${table("usual", "enable_stopword = ON")}
+        CREATE TABLE stop (value VARCHAR(30) PRIMARY KEY); INSERT INTO stop VALUES ('cats'); ${table("own", "user_stopword_table = 'shop/stop'")}`);
+    const move = new Move(bench, old);
+    expect((await move.copy()).output).toContain(
+        "the FULLTEXT indexes of own use a stopword table",
+    );
+    await old.run("DROP TABLE own", "shop");
+    await move.start();
+    await move.follow();
+    await old.run(table("later", "enable_stopword = OFF"), "shop");
+    await eventually(
+        "the table",
+        30,
+        async () => (await move.ask("new", "TABLE later")).length === 1,
+    );
+    expect((await move.cutOver()).output).toContain(
+        "the FULLTEXT indexes of later have other stopwords in the new cluster",
+    );
+    await old.run("ALTER TABLE later DROP INDEX t", "shop");
+    expect(succeeded(await move.cutOver())).not.toContain("stopwords");
+    const searches = `SELECT ${found("`all-wörds`", "about")}, ${found("usual", "about")}`;
+    expect([await old.run(searches, "shop"), await move.member.run(searches, "shop")]).toEqual([
+        "1\t0",
+        "1\t0",
+    ]);
+    expect(await old.run("SELECT @@global.innodb_ft_aux_table IS NULL")).toBe("1");
+    await Promise.all([move.stop(), old.container.kill()]);
+});

@@ -14,6 +14,7 @@ import { accountsOf, createAccounts, grantRights, onlyDatabase } from "./account
 import { asApplier, createApplier } from "./applier";
 import { exactDefaultsOf } from "./columns";
 import { describeSchema } from "./description";
+import { stopwordsOf } from "./fulltext";
 import { hasHashes, obstaclesOf, spaceObstacle } from "./obstacles";
 import { broughtAlong, createPrograms, isTrigger, programsOf } from "./programs";
 import { copyRows, onlyTable, qualified, tablesOf } from "./rows";
@@ -75,13 +76,17 @@ async function installHashes(admin: Session): Promise<void> {
 
 async function definitionsOf(old: Session, application: string) {
     const tables = await tablesOf(old);
-    const creations = [];
+    const creations = new Map<string, Buffer>();
     for (const table of tables.keys()) {
-        creations.push((await old.bytes(`SHOW CREATE TABLE ${qualified(old, table)}`))[0]![1]!);
+        creations.set(
+            table,
+            (await old.bytes(`SHOW CREATE TABLE ${qualified(old, table)}`))[0]![1]!,
+        );
     }
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
         defaults: await exactDefaultsOf(old),
+        stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
             WHERE schema_name = ${quoted(old.database)}`),
@@ -123,14 +128,18 @@ async function load(
     admin: Session,
     applier: Session,
 ): Promise<void> {
-    const { tables, creations, defaults, accounts, programs, collation } = snapshot;
+    const { tables, creations, defaults, stopwords, accounts, programs, collation } = snapshot;
     const { database } = admin;
     await applier.run(`CREATE DATABASE ${named(database)} COLLATE ${quoted(collation)}`);
     await applier.run(`USE ${named(database)}`);
     await applier.run("SET foreign_key_checks=OFF");
-    for (const creation of creations) await applier.run(creation);
-    for (const [table, clauses] of defaults)
-        await applier.run(`ALTER TABLE ${named(table)} ${clauses.join()}`);
+    for (const [table, creation] of creations) {
+        const isEnabled = stopwords.get(table)?.isEnabled ?? "DEFAULT";
+        await applier.run(`SET innodb_ft_enable_stopword=${isEnabled}`);
+        await applier.run(creation);
+        const clauses = defaults.get(table);
+        if (clauses) await applier.run(`ALTER TABLE ${named(table)} ${clauses.join()}`);
+    }
     // The application's user gets its password when the data is renewed.
     await admin.run(
         `CREATE USER ${named(database)}@'%' IDENTIFIED BY RANDOM PASSWORD PASSWORD EXPIRE NEVER`,

@@ -15,7 +15,7 @@ import {
     staysBehind,
 } from "./accounts";
 import { emojiColumnsOf } from "./columns";
-import { fulltextObstacles, fulltextTablesOf } from "./fulltext";
+import { fulltextObstacles, fulltextNote } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
@@ -330,11 +330,7 @@ export async function notesOf(
         .map(({ definer }) => accountOf(...splitAccount(definer)));
     const limit = Number(await own.value("SELECT @@global.max_allowed_packet"));
     return present([
-        about(
-            await fulltextTablesOf(old),
-            (names) =>
-                `the FULLTEXT indexes of ${names} are built with the server's stopwords, and their words are not compared: rebuild those that a session with other stopwords has built`,
-        ),
+        await fulltextNote({ old, new: own }),
         ...(await accountNotes(old, own.database)),
         about(
             [...new Set(definers)],
