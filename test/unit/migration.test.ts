@@ -88,11 +88,10 @@ describe("a cutover", () => {
             onTable: () => Promise.resolve(),
             enter: ({ name }: { name: string }) => Promise.resolve(void calls.push(name)),
         };
-        const refusal = await cutOver(new Proxy({}, { get: verb }) as Link, journal).then(
-            () => undefined,
-            String,
+        return cutOver(new Proxy({}, { get: verb }) as Link, journal).then(
+            (proof) => ({ calls, proof, refusal: undefined }),
+            (error: unknown) => ({ calls, proof: undefined, refusal: String(error) }),
         );
-        return { calls, refusal };
     }
 
     test("records each stage before it closes or ends anything", async () => {
@@ -105,6 +104,11 @@ describe("a cutover", () => {
             "finishing",
             "finish",
         ]);
+    });
+
+    test("counts the rows of a table as it has read them last", async () => {
+        const more = { old: checksumOf(["a", "b"]), new: checksumOf(["a", "b"]) };
+        expect((await run({}, { checksums: more })).proof!.rows).toBe(2);
     });
 
     test("does not close the old database if rows differ", async () => {

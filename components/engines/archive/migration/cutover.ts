@@ -71,11 +71,10 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
     await catchUp(link, PATIENCE.closed);
     const definitions = await link.describe();
     refuse([...asObstacles(await link.obstacles()), ...differencesIn(definitions)]);
-    const { tables, again } = await compareAgain(link, readings);
+    const { tables, rows, again } = await compareAgain(link, readings);
     refuse(differencesIn(await link.carrySequences()));
     refuse(asObstacles(await link.laterWrites()));
 
-    const rows = readings.reduce((sum, reading) => sum + reading.rows, 0);
     const proof = { began, ended, tables, rows, closedAt, again, notes: definitions.notes };
     await journal.enter({ name: "finishing", at: now(), proof });
     await link.finish();
@@ -86,8 +85,8 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
 async function compareAgain(link: Link, readings: readonly Reading[]) {
     const earlier = new Map(readings.map((reading) => [reading.name, reading]));
     const tables = (await link.tables()).map((table) => {
-        const { isSettled, stamp, seconds = 0 } = earlier.get(table.name) ?? {};
-        return { table, seconds, isNeeded: !isSettled || stamp !== table.stamp };
+        const { isSettled, stamp, seconds = 0, rows = 0 } = earlier.get(table.name) ?? {};
+        return { table, seconds, rows, isNeeded: !isSettled || stamp !== table.stamp };
     });
     const needed = tables.filter(({ isNeeded }) => isNeeded);
     if (needed.reduce((sum, { seconds }) => sum + seconds, 0) > BUDGET.needed) {
@@ -101,11 +100,14 @@ async function compareAgain(link: Link, readings: readonly Reading[]) {
     const end = now() + BUDGET.spare * SECOND;
     const differences: Difference[] = [];
     let again = 0;
-    for (const { table, seconds, isNeeded } of [...needed, ...spare]) {
+    let rows = tables.reduce((sum, reading) => sum + reading.rows, 0);
+    for (const { table, seconds, isNeeded, rows: before } of [...needed, ...spare]) {
         if (!isNeeded && now() + seconds * SECOND > end) break;
-        differences.push(...rowDifferences(table.name, (await link.checksums(table, false))!));
+        const both = (await link.checksums(table, false))!;
+        differences.push(...rowDifferences(table.name, both));
+        rows += both.old.rows - before;
         again++;
     }
     refuse(differences);
-    return { tables: tables.length, again };
+    return { tables: tables.length, rows, again };
 }
