@@ -2,7 +2,7 @@
 // say what the store has. By default PostgreSQL's encrypted archive gets one object of each kind; the long list has every object of both
 // engines, plain and encrypted.
 import { createHmac } from "node:crypto";
-import { utimesSync } from "node:fs";
+import { cpSync, rmSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Manifest, piecesIn, stemOf } from "../../components/engines/archive/catalogue.js";
@@ -58,6 +58,19 @@ describe.each(CASES)("$title", ({ engine, key }) => {
         expect(answer, output).toBe(ALL);
         const [, time] = /every write that was acknowledged until (\S+)$/.exec(lastLine(output))!;
         expect(Date.parse(time!)).toBeGreaterThan(Date.parse(early));
+        expect(archived.status.receiver!.isEncrypted).toBe(key !== undefined);
+    });
+
+    test("of two archives with one name, none is chosen, and the refusal names the namespace", async () => {
+        const other = join(archived.folder, "../other");
+        cpSync(archived.folder, other, { recursive: true });
+        const { output } = await archived
+            .restore()
+            .finally(() => rmSync(other, { recursive: true }));
+        expect(lastLine(output)).toMatch(/REFUSED: .* has several archives/);
+        expect(output).toContain(
+            `${archived.id} (of namespace ${archived.cluster.spec.namespace}, 20`,
+        );
     });
 
     test("for each object in turn, the restore is exact or refused", async () => {

@@ -60,7 +60,7 @@ export class Auditor {
         // Damage that the report does not list must be found again after a restart.
         const until = (this.report?.count ?? 0) > LISTED_DAMAGE ? 0 : this.until;
         const checked = this.checkedAt === undefined ? undefined : { at: this.checkedAt, until };
-        return { checked, damage: this.report };
+        return { checked, damage: this.report, isEncrypted: this.archive.store.isEncrypted };
     }
 
     /** A verification reads objects whose listing has not changed. What it has found is read again here. */

@@ -32,6 +32,8 @@ export interface Status {
         readonly at: Time;
         /** When the archive began. */
         readonly began: Time;
+        /** Left out until the store has answered. */
+        readonly isEncrypted?: boolean | undefined;
         readonly ranges: readonly Range[];
         readonly isAnchored: boolean;
         readonly bases: number;
@@ -197,6 +199,17 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
 export const whenOf = (time: Time, now: Time): string =>
     `${secondBefore(time)}, ${formatDuration(now - time)} ago`;
 
+/** The first rows of every report. */
+export function archiveRows({ receiver }: Status): (readonly [string, string | undefined])[] {
+    const encryption = receiver?.isEncrypted
+        ? "with ENCRYPTION_KEY of the store's Secret"
+        : "none by Quorum";
+    return [
+        ["Archive", receiver?.archive],
+        ["Encryption", receiver?.isEncrypted === undefined ? undefined : encryption],
+    ];
+}
+
 /** The rows that have a value as a table, followed by the alarms. */
 export const tableOf = (
     rows: readonly (readonly [string, string | undefined])[],
@@ -219,7 +232,7 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
             ? `restored to ${secondBefore(verification.restoredTo!)} and checked in ${verification.seconds} s`
             : "FAILED");
     const rows: (readonly [string, string | undefined])[] = [
-        ["Archive", receiver?.archive],
+        ...archiveRows(status),
         ["Restorable until", ranges.length > 0 ? when(ranges.at(-1)!.to) : "nothing"],
         ...ranges.map(
             (range, at) => [at ? "  gap, then" : "Recovery window", formatRange(range)] as const,

@@ -83,6 +83,9 @@ export class Store {
         this.url = urlOf(settings, folder);
     }
 
+    /** Whether the archive is encrypted; `undefined` until the store has confirmed that the Secret fits it. */
+    public isEncrypted: boolean | undefined;
+
     /** All objects below a folder. */
     public async list(folder: string): Promise<Stored[]> {
         const access = await this.access();
@@ -249,7 +252,9 @@ export class Store {
             this.admitted = { key, env: this.admit(accessBy(env)).then(() => env) };
             this.admitted.env.catch(() => (this.admitted = undefined));
         }
-        return accessBy(await this.admitted.env);
+        const access = accessBy(await this.admitted.env);
+        this.isEncrypted = access.isEncrypted;
+        return access;
     }
 
     /** The archive's own name is the salt. So an object of another archive is refused, although both have one key. */

@@ -2,6 +2,7 @@
 
 import { formatBytes } from "../catalogue";
 import {
+    archiveRows,
     type Circumstances,
     damageIn,
     lastFailure,
@@ -43,7 +44,7 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
             ? `the dump of ${secondBefore(verification.restoredTo!)} was ${verification.how!}, in ${verification.seconds} s`
             : "FAILED");
     const rows = [
-        ["Archive", receiver?.archive],
+        ...archiveRows(status),
         ["Last dump", last ? `${when(last.time)}, ${formatBytes(last.bytes)}` : "none"],
         ["Later writes", "cannot be restored: this engine's log is not archived"],
         ["Oldest dump", oldest && when(oldest.from)],
