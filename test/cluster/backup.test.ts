@@ -37,7 +37,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             1,
         );
         expect(await original.command("backup")).toMatch(
-            /^Recovery window +20.*\nLast base backup +20.*iB\n/m,
+            /^Encryption +none by Quorum\n.*\nRecovery window +20.*\nLast base backup +20.*iB\n/m,
         );
         await original.ask(NUMBERED);
         oldPassword = await original.password();
@@ -133,6 +133,8 @@ describe.each(BACKED_UP)("$title", (subject) => {
         await eventually("all members to take part", 60, () =>
             subject.allIn(restored.namespace, 3),
         );
+        // A member must not keep the limits of the private server that has restored its data.
+        expect(await restored.command("status")).not.toMatch(/pending restart/i);
     });
 
     test("a verification restores a random time, and the status shows it", async () => {

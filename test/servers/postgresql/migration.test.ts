@@ -76,6 +76,12 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
         );
     });
 
+    test("while a forced policy is not in effect, no user logs in", async () => {
+        await expect(move.ask("new", shop(), "SELECT")).rejects.toThrow(
+            /only a superuser may log in, because FORCE ROW LEVEL SECURITY is not in effect/,
+        );
+    });
+
     test("partitions come and go, and a forced policy and a large transaction do not stop the replication", async () => {
         await move.run(
             "old",
@@ -120,6 +126,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
 
     test("nothing of the migration is left on either side", async () => {
         const left = `SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication) + (SELECT count(*) FROM pg_subscription)
+            + (SELECT count(*) FROM pg_policy WHERE polname ~ 'quorum_') + (SELECT count(*) FROM pg_event_trigger)
             + (SELECT count(*) FROM pg_roles WHERE rolname ~ 'quorum_') + (SELECT count(*) FROM pg_auth_members WHERE member = to_regrole('quorum') AND admin_option)`;
         expect([await move.run("old", left), await move.run("new", left)]).toEqual(["0", "0"]);
     });
@@ -153,7 +160,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
             "CREATE TABLE later AS SELECT 7 AS n",
         );
         expect(result).toContain(
-            'row-level security is not forced on "Back Office".ledger before the cutover',
+            'row-level security is forced on "Back Office".ledger from the cutover on',
         );
         const analyst = ["analyst", "rotated"] as const;
         expect(await move.ask("new", analyst, "SELECT n FROM later")).toBe(7);

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Authority } from "../../../sandbox/test/authority.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../container.js";
-import { Bench, IS_LONG } from "../pods.js";
+import { Bench, IS_LONG, LocalCluster } from "../pods.js";
 import { OLD_PASSWORD, Server } from "../servers.js";
 import { DIFFERENCES } from "./differences.js";
 import { Move } from "./move.js";
@@ -115,6 +115,24 @@ describe("during the follow", () => {
         expect(await move.run("old", "SELECT count(*) FROM pg_replication_slots")).toBe("1");
     });
 
+    test("a copy of the cluster is open, and has its forced policies", async () => {
+        const copy = new LocalCluster(bench, move.cluster.engine, {
+            name: "copy",
+            database: "shop",
+        });
+        const { name, namespace } = move.cluster.spec;
+        const origin = { from: "cluster", cluster: { name, namespace } } as const;
+        await move.member!.run("ALTER DATABASE shop ALLOW_CONNECTIONS false");
+        const job = await copy.runPod("origin", { origin });
+        await move.member!.run("ALTER DATABASE shop ALLOW_CONNECTIONS true");
+        succeeded(job);
+        const member = await Server.member(copy);
+        const asOwner = `SET SESSION AUTHORIZATION billing; SELECT count(*) FROM ONLY "Back Office".ledger`;
+        expect(await member.run(asOwner, "shop")).toBe(await move.run("old", asOwner));
+        expect(await move.run("new", asOwner)).not.toBe(await move.run("old", asOwner));
+        await member.container.kill();
+    });
+
     test("another cluster of the same name has a slot of its own", async () => {
         const twin = new Move(bench, move.old);
         Object.assign(twin.cluster.spec, {
@@ -154,6 +172,17 @@ describe("during the cutover", () => {
         await holder.query("ALTER TABLE products ALTER weight TYPE real USING weight * 2; COMMIT");
         expect(await refusalOf(update)).toMatch(/table public.products has other values/);
         await move.run("old", "ALTER TABLE products ALTER weight TYPE real USING weight / 2");
+    });
+
+    test("a table whose enum labels are swapped after its comparison is compared again", async () => {
+        const swap = `ALTER TYPE mood RENAME VALUE 'sad' TO 'x'; ALTER TYPE mood RENAME VALUE 'happy' TO 'sad';
+            ALTER TYPE mood RENAME VALUE 'x' TO 'happy'`;
+        const { holder, update } = await heldCutover();
+        // The definition is as before, and the replication has carried the other label.
+        await move.run("old", `${swap}; UPDATE other_types SET e = 'sad'; ${swap}`);
+        await holder.end();
+        expect(await refusalOf(update)).toMatch(/table public.other_types has other values/);
+        await move.run("old", "UPDATE other_types SET e = e");
     });
 
     test("a transaction that is prepared after the first checks refuses it", async () => {

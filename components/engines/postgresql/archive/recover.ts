@@ -18,6 +18,7 @@ import { waitFor } from "../../archive/wait";
 import { SESSION_OPTIONS } from "../session-options";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
+import { FORCING_MARKED } from "./migration/forced";
 import { FOLLOWER } from "./migration/roles";
 import * as wal from "./wal";
 
@@ -239,6 +240,7 @@ export function opened(
     server: Process,
 ): Opened {
     const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
+    let isRenewed = false;
     return {
         check: async () => {
             await rollBackPrepared(runner);
@@ -272,6 +274,11 @@ export function opened(
             );
             await sql(`SELECT format('ALTER ROLE %I PASSWORD %L', rolname, verifier)
                 FROM (VALUES ${values.join()}) AS given (name, verifier) JOIN pg_roles ON rolname = name \\gexec`);
+            if (await sql(`SELECT 1 FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin`)) {
+                // A backup may be from the minutes in which a cutover has closed the database.
+                await sql(`ALTER DATABASE "${database}" ALLOW_CONNECTIONS true`);
+                await psql(runner, socketOf(database), FORCING_MARKED);
+            }
             const disabled = await sql(
                 // A cluster that was being migrated refuses changes of definitions while that role can log in (migration/state.ts).
                 `UPDATE pg_authid SET rolcanlogin = false WHERE rolname = '${FOLLOWER}';
@@ -286,10 +293,26 @@ export function opened(
                 bootstrap: { dcs: object };
             };
             writeShared(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
+            isRenewed = true;
         },
-        stop: () => server.stop("INT"),
+        stop: async () => {
+            // Prepared transactions need the higher limits.
+            const isLowered =
+                isRenewed && (await sql("SELECT count(*) FROM pg_prepared_xacts")) === "0";
+            await server.stop("INT");
+            if (!isLowered) return;
+            const last = await startServer(runner, data, LEAST);
+            if (last.hasEnded()) throw last.failure();
+            await last.stop("INT");
+        },
     };
 }
+
+/**
+ * The control file keeps the limits of the last server. Patroni starts a member with those where they are higher than the cluster's, and
+ * shows "pending restart" then. So the last private server has limits that no cluster is below.
+ */
+const LEAST: Settings = { max_connections: 25, max_locks_per_transaction: 32, max_wal_senders: 0 };
 
 /** What PostgreSQL stores of a password (RFC 5803), as scripts/verifier.py. Statements contain it in place of the password. */
 export function verifierOf(password: string): string {

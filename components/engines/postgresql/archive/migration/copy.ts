@@ -12,9 +12,10 @@ import { type DataKind, FOLDERS } from "../../../archive/task";
 import { FORM, opened, socketOf, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
+import { lifting } from "./forced";
 import { firstObstacles } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
-import { forcing, relations, storedTables } from "./relations";
+import { relations, storedTables } from "./relations";
 import { AUTHORITY_FILE, createSlot, dropPublication, dropSlot, subscribing } from "./replication";
 import {
     completionOf,
@@ -28,7 +29,7 @@ import {
 import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored } from "./settings";
-import { addEntries, createState, GUARDING_DEFINITIONS, PAIRS } from "./state";
+import { addEntries, createState, GUARDING, PAIRS } from "./state";
 
 export interface Workshop {
     readonly runner: Runner;
@@ -72,12 +73,13 @@ export async function copy(
     const { renew, ...rest } = opened(runner, kind, data, server);
     return {
         ...rest,
-        // `renew` disables all subscriptions.
+        // `renew` disables all subscriptions, and forces all marked tables.
         renew: async (passwords) => {
             await renew(passwords);
-            await Session.with(local("postgres", kind.database), (target) =>
-                target.run(subscribing(source)),
-            );
+            await Session.with(local("postgres", kind.database), async (target) => {
+                await target.run(await lifting(target));
+                await target.run(subscribing(source));
+            });
         },
     };
 }
@@ -265,7 +267,7 @@ function complete(
                 source,
                 await describe(sessions, database, new Set(found), definitions),
             );
-            await target.run(`${await forcing(target, "NO FORCE")} ${GUARDING_DEFINITIONS}`);
+            await target.run(GUARDING);
             return found;
         });
         const owners = (await rolesOf(old)).filter(({ isOwner }) => isOwner);

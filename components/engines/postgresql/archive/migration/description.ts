@@ -121,7 +121,7 @@ async function notesOnData(old: Session) {
         about(
             await relations(old, "relforcerowsecurity"),
             (names) =>
-                `row-level security is not forced on ${names} before the cutover: until then their owners, and the owners' views, show all rows`,
+                `row-level security is forced on ${names} from the cutover on: until then only superusers can log in`,
         ),
         about(
             parameters,

@@ -7,17 +7,17 @@ import { waitFor } from "../../../archive/wait";
 import type { Workshop } from "./copy";
 import { describe } from "./description";
 import { Fence, open, preparedIn } from "./fence";
+import { forcingAsOld } from "./forced";
 import { dropGuest } from "./guest";
 import { obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
-
-import { forcing, type StoredTable, storedTables } from "./relations";
+import { type StoredTable, storedTables } from "./relations";
 import * as replication from "./replication";
 import { rolesOf } from "./roles";
 import { carrySequences, checksumOf, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
 import { storedSettings } from "./settings";
-import { endState, entriesOf, PAIRS, UNGUARDING_DEFINITIONS } from "./state";
+import { endState, entriesOf, PAIRS, UNGUARDING } from "./state";
 import { followTables, replicatedTables } from "./tables";
 
 const { SUBSCRIPTION, awaitConfirmation } = replication;
@@ -241,9 +241,8 @@ export class PostgresqlLink implements Link {
     public async finish(): Promise<void> {
         if (await this.isFollowing()) {
             const sessions = await this.both();
-            await sessions.new
-                .run(`BEGIN; ${await forcing(sessions.new, "NO FORCE")} ${await forcing(sessions.old, "FORCE")}
-                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING_DEFINITIONS}; COMMIT`);
+            await sessions.new.run(`BEGIN; ${await forcingAsOld(sessions.old, sessions.new)}
+                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING}; COMMIT`);
         }
         await open(await this.session("outsideNew"), this.workshop.kind.database);
     }

@@ -11,15 +11,6 @@ export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 export const relations = (session: Session, condition: string): Promise<string[]> =>
     session.column(`SELECT ${NAME} FROM ${OWN_RELATIONS} AND (${condition}) ORDER BY 1`);
 
-/**
- * The statements that force row-level security, or stop that, on the tables on which it is forced in `session`. The replication writes as
- * a table's owner, so it cannot write while the policies apply to that owner.
- */
-export const forcing = async (session: Session, word: "FORCE" | "NO FORCE"): Promise<string> =>
-    (await relations(session, "relforcerowsecurity"))
-        .map((name) => `ALTER TABLE ${name} ${word} ROW LEVEL SECURITY;`)
-        .join("");
-
 /** A table that has this in a publication refuses updates. */
 export const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid
     AND (relreplident = 'd' AND indisprimary AND indimmediate OR relreplident = 'i' AND indisreplident))`;

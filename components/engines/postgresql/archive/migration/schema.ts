@@ -1,5 +1,6 @@
 // A database's objects with their definitions, owners and rights, from its catalog.
 
+import { IS_MARK } from "./forced";
 import { GUEST } from "./guest";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
@@ -73,7 +74,7 @@ const CATALOGS: Record<
         rights: rights("srvacl", "'S'", "srvowner"),
         definition: "srvoptions::text",
     },
-    pg_event_trigger: { where: `evtname <> '${FOLLOWER}'` },
+    pg_event_trigger: { where: `evtname NOT IN ('${FOLLOWER}', '${FOLLOWER}_login')` },
     pg_largeobject_metadata: { where: "true" },
 };
 
@@ -143,7 +144,7 @@ const EXACT = [
     `SELECT key || ': owning column', (pg_identify_object(refclassid, refobjid, refobjsubid)).identity FROM relations r
         JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = r.oid AND refobjsubid > 0 WHERE relkind = 'S'`,
     `SELECT key || ': policy ' || quote_ident(polname), concat_ws(' ', polcmd, CASE WHEN NOT polpermissive THEN 'RESTRICTIVE' END, 'TO',
-        (SELECT string_agg(name, ', ' ORDER BY name COLLATE "C") FROM roles WHERE oid = ANY (polroles))) FROM relations r JOIN pg_policy ON polrelid = r.oid`,
+        (SELECT string_agg(name, ', ' ORDER BY name COLLATE "C") FROM roles WHERE oid = ANY (polroles))) FROM relations r JOIN pg_policy ON polrelid = r.oid AND NOT ${IS_MARK}`,
     `SELECT key || ': comment', description FROM objects o JOIN pg_description ON (classoid, objoid, objsubid) = (catalog::oid, o.oid, 0)
         WHERE catalog <> 'pg_extension'::regclass`,
     `SELECT ${COLUMN} || ': comment', description FROM ${COLUMNS}
@@ -182,7 +183,7 @@ const PRINTED = [
         JOIN pg_rewrite w ON ev_class = r.oid WHERE rulename <> '_RETURN'`,
     `SELECT key || ': policy ' || quote_ident(polname) || ': conditions',
         format('USING %s WITH CHECK %s', pg_get_expr(polqual, polrelid), pg_get_expr(polwithcheck, polrelid))
-        FROM relations r JOIN pg_policy ON polrelid = r.oid`,
+        FROM relations r JOIN pg_policy ON polrelid = r.oid AND NOT ${IS_MARK}`,
 ];
 
 const union = (queries: readonly string[], isPrinted: boolean) =>

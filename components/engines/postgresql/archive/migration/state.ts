@@ -1,5 +1,6 @@
 // What a migration keeps in the new cluster until it has ended: the follower's role and two tables, in the database `postgres`.
 
+import { MARK } from "./forced";
 import { GUEST } from "./guest";
 import { TRACKING } from "./replication";
 import { FOLLOWER, newName, READ_ALL, type Role } from "./roles";
@@ -53,30 +54,43 @@ const ENDING = `CREATE FUNCTION ${END}(readers jsonb, passwords jsonb) RETURNS v
         END;
     END $$`;
 
-const [GUARD, UNGUARD] = [`pg_catalog.${FOLLOWER}_guard`, `pg_catalog.${FOLLOWER}_unguard`];
+const [GUARD, LOGIN, UNGUARD] = ["guard", "login", "unguard"].map(
+    (name) => `pg_catalog.${FOLLOWER}_${name}`,
+) as [string, string, string];
+
+/** A restore turns the follower's login off, and with it the guards. */
+const IS_GUARDED = `EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
+    AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper)`;
+const IS_FOREIGN = `session_user NOT IN ('quorum', '${GUEST}')`;
 
 /**
  * For the application's database: until the cutover, only superusers and Quorum change definitions there. Otherwise an owner could put
- * a table with its own code in the place of another owner's, for the follower to fill. A restore turns the follower's login off.
+ * a table with its own code in the place of another owner's, for the follower to fill. And only they log in while a table's row-level
+ * security is not forced as on the old server (forced.ts).
  */
-export const GUARDING_DEFINITIONS = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+export const GUARDING = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
     DECLARE
         callers text;
     BEGIN
         GET DIAGNOSTICS callers = PG_CONTEXT;
-        IF (callers ~ '\\n' OR session_user NOT IN ('quorum', '${GUEST}') AND tg_tag <> 'REFRESH MATERIALIZED VIEW')
-            AND EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
-            AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper) THEN
+        IF (callers ~ '\\n' OR ${IS_FOREIGN} AND tg_tag <> 'REFRESH MATERIALIZED VIEW') AND ${IS_GUARDED} THEN
             RAISE 'until the cutover, only a superuser may change definitions in this database (docs/migrate.md)';
+        END IF;
+    END $$;
+    CREATE FUNCTION ${LOGIN}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    BEGIN
+        IF EXISTS (SELECT FROM pg_policy WHERE polname = '${MARK}') AND ${IS_FOREIGN} AND ${IS_GUARDED} THEN
+            RAISE 'until the cutover, only a superuser may log in, because FORCE ROW LEVEL SECURITY is not in effect (docs/migrate.md)';
         END IF;
     END $$;
     CREATE FUNCTION ${UNGUARD}() RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET event_triggers = off AS $$
     BEGIN
         IF EXISTS (SELECT FROM pg_subscription WHERE subname = '${FOLLOWER}') THEN RAISE 'the cluster still follows its origin'; END IF;
-        DROP FUNCTION ${GUARD}, ${UNGUARD} CASCADE;
+        DROP FUNCTION ${GUARD}, ${LOGIN}, ${UNGUARD} CASCADE;
     END $$;
-    CREATE EVENT TRIGGER ${FOLLOWER} ON ddl_command_start EXECUTE FUNCTION ${GUARD}(); ALTER EVENT TRIGGER ${FOLLOWER} ENABLE ALWAYS`;
-export const UNGUARDING_DEFINITIONS = `SELECT ${UNGUARD}()`;
+    CREATE EVENT TRIGGER ${FOLLOWER} ON ddl_command_start EXECUTE FUNCTION ${GUARD}(); ALTER EVENT TRIGGER ${FOLLOWER} ENABLE ALWAYS;
+    CREATE EVENT TRIGGER ${FOLLOWER}_login ON login EXECUTE FUNCTION ${LOGIN}(); ALTER EVENT TRIGGER ${FOLLOWER}_login ENABLE ALWAYS`;
+export const UNGUARDING = `SELECT ${UNGUARD}()`;
 
 /** `superuser` is a session of the private server in the database `postgres`. `owners` has their new names. */
 export async function createState(

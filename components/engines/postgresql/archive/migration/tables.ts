@@ -5,9 +5,10 @@ import { log, messageOf } from "../../../archive/log";
 import type { Both } from "../../../archive/migration/link";
 import type { Source } from "../../../archive/migration/source";
 import type { Workshop } from "./copy";
+import { lifting } from "./forced";
 import { asGuest } from "./guest";
 import { followPartitions } from "./partitions";
-import { forcing, NAME, type StoredTable, storedTables, withColumns } from "./relations";
+import { NAME, type StoredTable, storedTables, withColumns } from "./relations";
 import { awaitConfirmation, awaitRelease, SUBSCRIPTION } from "./replication";
 import { newName } from "./roles";
 import { withoutWriters } from "./rows";
@@ -52,9 +53,7 @@ export async function followTables(ends: Ends): Promise<string[]> {
         await publish("DROP", table);
     const replicated = await replicatedTables(ends);
     const { failures, ours } = await followPartitions(ends, old, replicated);
-    await sessions.new.run(
-        `SET LOCAL lock_timeout = '2s'; ${await forcing(sessions.new, "NO FORCE")}`,
-    );
+    await sessions.new.run(`SET LOCAL lock_timeout = '2s'; ${await lifting(sessions.new)}`);
     const owners = new Map(
         (await storedTables(sessions.new, source.label)).map(({ name, owner }) => [name, owner]),
     );
