@@ -144,13 +144,13 @@ test("an index keeps the stopwords of the session that has built it, or the migr
     const old = await Server.old(bench, "mysql");
     const table = (name: string, setting: string) =>
         `SET innodb_ft_${setting}; CREATE TABLE ${name} (id INT PRIMARY KEY, t TEXT, FULLTEXT (t)); INSERT INTO ${name} VALUES (1, 'about cats');`;
-    await old.run(`CREATE DATABASE shop; USE shop; ${table("`all-wörds`", "enable_stopword = OFF")} ${table("usual", "enable_stopword = ON")}
+    await old.run(`CREATE DATABASE shop; USE shop; ${table("`статьи-1`", "enable_stopword = OFF")} ${table("`товары-1`", "enable_stopword = ON")}
         CREATE TABLE stop (value VARCHAR(30) PRIMARY KEY); INSERT INTO stop VALUES ('cats'); ${table("own", "user_stopword_table = 'shop/stop'")}`);
     const move = new Move(bench, old);
     expect((await move.copy()).output).toContain(
         "the FULLTEXT indexes of own use a stopword table",
     );
-    await old.run("DROP TABLE own", "shop");
+    await old.run("SET GLOBAL innodb_ft_aux_table = 'shop/own'; DROP TABLE own", "shop");
     await move.start();
     await move.follow();
     await old.run(table("later", "enable_stopword = OFF"), "shop");
@@ -164,7 +164,7 @@ test("an index keeps the stopwords of the session that has built it, or the migr
     );
     await old.run("ALTER TABLE later DROP INDEX t", "shop");
     expect(succeeded(await move.cutOver())).not.toContain("stopwords");
-    const searches = `SELECT ${found("`all-wörds`", "about")}, ${found("usual", "about")}`;
+    const searches = `SELECT ${found("`статьи-1`", "about")}, ${found("`товары-1`", "about")}`;
     expect([await old.run(searches, "shop"), await move.member.run(searches, "shop")]).toEqual([
         "1\t0",
         "1\t0",

@@ -19,7 +19,8 @@ export interface Stopwords {
     readonly table: string;
 }
 
-const ACCESS_DENIED = 1227;
+/** Access denied, and a table that does not exist any more. */
+const REFUSED = [1227, 1231];
 
 /** Leaves out the tables that cannot be asked. InnoDB shows one table at a time, which a global variable names. */
 export async function stopwordsOf(session: Session): Promise<Map<string, Stopwords>> {
@@ -29,13 +30,16 @@ export async function stopwordsOf(session: Session): Promise<Map<string, Stopwor
     const show = (path: string) =>
         session
             .run(`SET GLOBAL innodb_ft_aux_table = ${path === "" ? "NULL" : quoted(path)}`)
-            .then(() => true, tolerating(ACCESS_DENIED));
+            .then(() => true, tolerating(...REFUSED));
     const previous = await session.value("SELECT IFNULL(@@global.innodb_ft_aux_table, '')");
-    const paths = await session.list("SELECT name FROM information_schema.innodb_tables");
+    // InnoDB encodes the name of a table, and not that of the table's own tablespace.
+    const stored =
+        await session.rows(`SELECT t.name, IFNULL(s.name, '') FROM information_schema.innodb_tables t
+        LEFT JOIN information_schema.innodb_tablespaces_brief s USING (space)`);
     for (const table of tables) {
-        const pattern = new RegExp(`^${asStored(session.database)}/${asStored(table)}$`);
-        const [path, another] = paths.filter((each) => pattern.test(each));
-        if (path === undefined || another !== undefined || !(await show(path))) continue;
+        const name = `${session.database}/${table}`;
+        const path = stored.find((names) => names.includes(name))?.[0];
+        if (path === undefined || !(await show(path))) continue;
         const rows =
             await session.rows(`SELECT \`key\`, value FROM information_schema.innodb_ft_config
             WHERE @@global.innodb_ft_aux_table = ${quoted(path)}`);
@@ -47,16 +51,9 @@ export async function stopwordsOf(session: Session): Promise<Map<string, Stopwor
             table: isEnabled ? (values.get("stopword_table_name") ?? "") : "",
         });
     }
-    await show(previous);
+    if (!(await show(previous))) await show("");
     return found;
 }
-
-/** A pattern for a name as InnoDB stores it: "@" and a character's code, or for many letters beyond ASCII two characters of a table. */
-const asStored = (name: string): string =>
-    name.replaceAll(/\W/g, (character) => {
-        const code = character.charCodeAt(0).toString(16).padStart(4, "0");
-        return character < "\x80" ? `@${code}` : `@(?:${code}|..)`;
-    });
 
 async function stopwordObstacles(sessions: Both<Session>) {
     const [theirs, ours] = [await stopwordsOf(sessions.old), await stopwordsOf(sessions.new)];
@@ -89,7 +86,7 @@ export async function fulltextNote(sessions: Both<Session>): Promise<string | un
             (name) => !theirs.has(name) || !ours.has(name),
         ),
         (names) =>
-            `the stopwords of the FULLTEXT indexes of ${names} are not compared (that needs SYSTEM_VARIABLES_ADMIN): ` +
+            `the stopwords of the FULLTEXT indexes of ${names} are not compared (that needs SYSTEM_VARIABLES_ADMIN, and in a shared tablespace a plain name): ` +
             "after the cutover, create again those that a session has built with its own stopword settings",
     );
 }
