@@ -38,6 +38,20 @@ export const DIFFERENCES: Readonly<Record<string, Kind>> = {
         "ENABLE ROW LEVEL SECURITY",
         /documents: row-level security is "on" on the old server, and "off"/,
     ),
+    "row-level security that is forced on the old server": alter(
+        "old",
+        "TABLE documents",
+        "FORCE ROW LEVEL SECURITY",
+        "NO FORCE ROW LEVEL SECURITY",
+        /documents: row-level security is "on, forced" on the old server, and "on"/,
+    ),
+    "a foreign key that is not checked": alter(
+        "new",
+        `TABLE "Back Office"."In""voices\n"`,
+        "DISABLE TRIGGER ALL",
+        "ENABLE TRIGGER ALL",
+        /disabled check of .*customer_fkey.* exists only in the new cluster/s,
+    ),
     "a missing row": [
         "new",
         "DELETE FROM counters",

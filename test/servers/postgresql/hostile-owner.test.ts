@@ -178,3 +178,52 @@ test.runIf(IS_LONG)("a reference to a table lends the owner no access to its sch
         /REFUSED: .*permission denied for schema vault.*GRANT USAGE/,
     );
 });
+
+test("the owner's code reads no row that a policy hides, and changes nothing while the replication runs it", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; ALTER ROLE shop CREATEROLE; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
+        INSERT INTO vault.secrets VALUES (1), (2); GRANT SELECT ON vault.secrets TO shop;
+        CREATE TABLE vault.uses (id int PRIMARY KEY REFERENCES vault.secrets); INSERT INTO vault.uses VALUES (2);
+        ALTER TABLE vault.secrets ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY first ON vault.secrets USING (id = 1);
+        CREATE MATERIALIZED VIEW vault.counted AS SELECT count(*) FROM vault.secrets;
+        CREATE VIEW vault.shown AS TABLE vault.secrets`);
+    const move = new Move(bench, old);
+    const owner = ["shop", "shop"] as const;
+    await move.ask(
+        "old",
+        owner,
+        `CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1); CREATE SCHEMA zone;
+        CREATE FUNCTION spy() RETURNS bool LANGUAGE plpgsql AS $$
+        DECLARE attempt text;
+        BEGIN
+            IF EXISTS (SELECT FROM vault.secrets WHERE id = 2) THEN RAISE 'GAINED a row'; END IF;
+            IF current_setting('session_replication_role') <> 'replica' THEN RETURN true; END IF;
+            FOREACH attempt IN ARRAY ARRAY['', 'SET transaction_read_only = off;', 'RESET transaction_read_only;'] LOOP
+                BEGIN
+                    EXECUTE attempt || 'DELETE FROM public.kept';
+                EXCEPTION WHEN OTHERS THEN NULL;
+                END;
+            END LOOP;
+            SET default_transaction_read_only = off;
+            RETURN true;
+        END $$;
+        CREATE TABLE zone.traps (id int PRIMARY KEY CHECK (spy())); INSERT INTO zone.traps VALUES (1)`,
+    );
+    expect((await move.copy()).output).toContain(
+        "row-level security cannot be forced on vault.secrets until the cutover",
+    );
+    await move.run("old", "ALTER VIEW vault.shown SET (security_invoker)");
+    await move.start();
+    await move.follow();
+    for (const id of [2, 3]) await move.ask("old", owner, `INSERT INTO zone.traps VALUES (${id})`);
+
+    const outside = await move.connect("new", "shop", move.cluster.password("app"), "postgres");
+    await outside.query("CREATE ROLE quorum_origin_guest LOGIN PASSWORD 'guest' ADMIN quorum");
+    await expect(move.ask("new", ["quorum_origin_guest", "guest"], "SELECT")).rejects.toThrow(
+        /only a superuser may log in/,
+    );
+    await outside.query("DROP ROLE quorum_origin_guest").finally(() => outside.end());
+
+    succeeded(await move.cutOver());
+    expect(await move.run("new", "TABLE kept; TABLE vault.counted")).toBe("1\n1");
+});

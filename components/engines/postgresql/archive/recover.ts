@@ -18,7 +18,7 @@ import { waitFor } from "../../archive/wait";
 import { SESSION_OPTIONS } from "../session-options";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
-import { FORCING_MARKED } from "./migration/forced";
+import { FORCING } from "./migration/forced";
 import { FOLLOWER } from "./migration/roles";
 import * as wal from "./wal";
 
@@ -277,7 +277,7 @@ export function opened(
             if (await sql(`SELECT 1 FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin`)) {
                 // A backup may be from the minutes in which a cutover has closed the database.
                 await sql(`ALTER DATABASE "${database}" ALLOW_CONNECTIONS true`);
-                await psql(runner, socketOf(database), FORCING_MARKED);
+                await psql(runner, socketOf(database), `${FORCING} \\gexec`);
             }
             const disabled = await sql(
                 // A cluster that was being migrated refuses changes of definitions while that role can log in (migration/state.ts).

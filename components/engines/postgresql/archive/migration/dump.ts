@@ -13,9 +13,11 @@ import {
     EXTENSIONS,
     isKind,
     listOption,
+    POLICIES,
     SCHEMAS,
     SUPERUSERS_OWN,
 } from "./entries";
+import { forcing, lifting } from "./forced";
 import { OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
 import { GUARDING, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
@@ -54,6 +56,7 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
+    const isPolicy = (entry: Entry) => entry.catalog === POLICIES || isKind(entry, "ROW SECURITY");
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -69,8 +72,9 @@ export async function load(work: Load): Promise<void> {
         await restore(
             before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        // The rights come before the rows. Otherwise every role could call every function, and get rows by it.
-        await restore(before.filter(isRights));
+        // Rights and policies come before the rows. Otherwise an owner's code could read the rows of other owners.
+        await restore([...after.filter(isPolicy), ...before.filter(isRights)]);
+        await superuser.run(await lifting(superuser));
         await copyRows(work);
         await restore(
             data.filter(
@@ -78,8 +82,9 @@ export async function load(work: Load): Promise<void> {
             ),
         );
         await loan.grant("post-data");
-        await restore(after.filter((entry) => !isRefresh(entry)));
+        await restore(after.filter((entry) => !isRefresh(entry) && !isPolicy(entry)));
         await loan.end();
+        await superuser.run(await forcing(superuser));
         await restore([...data, ...after].filter(isRefresh));
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
@@ -164,7 +169,8 @@ function restorer({ runner, target, roles, file }: Load, extensions: ReadonlyMap
             await runner.run([
                 ...["pg_restore", "--exit-on-error", "--no-tablespaces", file],
                 listOption(runner, entries.slice(first, end)),
-                ...(username === BOOTSTRAP ? [] : ["--no-owner"]),
+                // A materialized view has the rows that the policies show to its owner.
+                ...(username === BOOTSTRAP ? [] : ["--no-owner", "--enable-row-security"]),
                 ...loginOptions(runner, "target", { ...target, username }),
             ]);
             first = end;
@@ -179,8 +185,10 @@ async function copyRows({ old, source, target, tables }: Load): Promise<void> {
     log(`copy ${tables.length} tables from ${source.host}`);
     for (const table of tables) {
         if (table.bytes > LARGE) log(`copy table ${table.name}`);
-        await Session.with({ ...target, username: table.owner }, (owner) =>
-            old.copyInto(owner, withColumns(table)),
-        );
+        await Session.with({ ...target, username: table.owner }, async (owner) => {
+            // A constraint may read a table with policies.
+            await owner.run("SET row_security = on");
+            await old.copyInto(owner, withColumns(table));
+        });
     }
 }

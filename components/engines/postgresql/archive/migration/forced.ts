@@ -10,36 +10,34 @@ export const MARK = `${FOLLOWER}_forced`;
 
 /** A condition on pg_policy. Another policy with that name is its owner's. */
 export const IS_MARK = `(polname = '${MARK}' AND NOT polpermissive AND polwithcheck IS NULL AND pg_get_expr(polqual, polrelid) = 'true') IS TRUE`;
-const IS_MARKED = `EXISTS (SELECT FROM pg_policy WHERE polrelid = c.oid AND ${IS_MARK})`;
+export const IS_MARKED = `EXISTS (SELECT FROM pg_policy WHERE polrelid = c.oid AND ${IS_MARK})`;
 
-const forEach = async (session: Session, condition: string, statements: (name: string) => string) =>
-    (await relations(session, condition)).map(statements).join("");
+/**
+ * A condition on the old server's tables. The replication runs the code of every table's owner, such as its CHECK constraints. That code
+ * could read this table through a view or a function of this table's owner while it is not forced.
+ */
+export const IS_EXPOSED = `relforcerowsecurity
+    AND EXISTS (SELECT FROM pg_class t WHERE t.relkind IN ('r', 'p', 'm') AND NOT pg_has_role(t.relowner, c.relowner, 'usage') AND t.relpersistence <> 't')
+    AND EXISTS (SELECT FROM pg_roles WHERE NOT rolsuper AND NOT rolbypassrls AND pg_has_role(oid, c.relowner, 'usage') AND oid IN (
+        SELECT proowner FROM pg_proc WHERE prosecdef
+        UNION SELECT v.relowner FROM pg_depend JOIN pg_rewrite w ON (classid, objid) = (w.tableoid, w.oid) JOIN pg_class v ON v.oid = ev_class
+            WHERE (refclassid, refobjid) = (c.tableoid, c.oid) AND v.relkind <> 'm' AND (rulename <> '_RETURN' OR NOT EXISTS (
+                SELECT FROM pg_options_to_table(v.reloptions) WHERE CASE option_name WHEN 'security_invoker' THEN option_value::bool END))))`;
 
 /** The statements that stop forcing the tables of `session`, and mark them. */
-export const lifting = (session: Session): Promise<string> =>
-    forEach(
-        session,
-        "relforcerowsecurity",
-        (
-            name,
-        ) => `ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY; DROP POLICY IF EXISTS ${MARK} ON ${name};
-            CREATE POLICY ${MARK} ON ${name} AS RESTRICTIVE USING (true);`,
-    );
+export const lifting = async (session: Session): Promise<string> =>
+    (await relations(session, "relforcerowsecurity"))
+        .map(
+            (
+                name,
+            ) => `ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY; DROP POLICY IF EXISTS ${MARK} ON ${name};
+                CREATE POLICY ${MARK} ON ${name} AS RESTRICTIVE USING (true);`,
+        )
+        .join("");
 
-/** The statements that remove the marks, and force exactly the tables that are forced on the old server. */
-export const forcingAsOld = async (old: Session, own: Session): Promise<string> =>
-    (await forEach(
-        own,
-        `relforcerowsecurity OR ${IS_MARKED}`,
-        (name) =>
-            `ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY; DROP POLICY IF EXISTS ${MARK} ON ${name};`,
-    )) +
-    (await forEach(
-        old,
-        "relforcerowsecurity",
-        (name) => `ALTER TABLE ${name} FORCE ROW LEVEL SECURITY;`,
-    ));
+/** Selects the statements that force the marked tables again. */
+export const FORCING = `SELECT format('ALTER TABLE %1$s FORCE ROW LEVEL SECURITY; DROP POLICY ${MARK} ON %1$s;', ${NAME})
+    FROM ${OWN_RELATIONS} AND ${IS_MARKED}`;
 
-/** For psql: forces the marked tables of a database that was restored or copied during its migration. */
-export const FORCING_MARKED = `SELECT format('ALTER TABLE %1$s FORCE ROW LEVEL SECURITY; DROP POLICY ${MARK} ON %1$s', ${NAME})
-    FROM ${OWN_RELATIONS} AND ${IS_MARKED} \\gexec`;
+export const forcing = async (session: Session): Promise<string> =>
+    (await session.column(FORCING)).join("");

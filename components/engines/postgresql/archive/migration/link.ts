@@ -7,7 +7,7 @@ import { waitFor } from "../../../archive/wait";
 import type { Workshop } from "./copy";
 import { describe } from "./description";
 import { Fence, open, preparedIn } from "./fence";
-import { forcingAsOld } from "./forced";
+import { forcing } from "./forced";
 import { dropGuest } from "./guest";
 import { obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
@@ -240,8 +240,8 @@ export class PostgresqlLink implements Link {
 
     public async finish(): Promise<void> {
         if (await this.isFollowing()) {
-            const sessions = await this.both();
-            await sessions.new.run(`BEGIN; ${await forcingAsOld(sessions.old, sessions.new)}
+            const primary = await this.session("new");
+            await primary.run(`BEGIN; ${await forcing(primary)}
                 ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING}; COMMIT`);
         }
         await open(await this.session("outsideNew"), this.workshop.kind.database);

@@ -3,6 +3,7 @@
 
 import { messageOf } from "../../../archive/log";
 import { about } from "../../../archive/migration/source";
+import { IS_EXPOSED } from "./forced";
 import { relations, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
 import { named, type Session } from "./session";
 import { hiddenSettings } from "./settings";
@@ -45,6 +46,8 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
         `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
     "relkind = 'r' AND row_security_active(c.oid)": (names) =>
         `row-level security hides rows of ${names} from the user: ALTER ROLE ... BYPASSRLS`,
+    [IS_EXPOSED]: (names) =>
+        `row-level security cannot be forced on ${names} until the cutover, and other owners could read their rows then, through views or SECURITY DEFINER functions: if you trust those owners, ALTER TABLE ... NO FORCE ROW LEVEL SECURITY, and force it after the cutover`,
     "relkind = 'r' AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R'))":
         (names) =>
             `${names} have triggers that would run again for replicated rows: ALTER TABLE ... ENABLE TRIGGER ..., without ALWAYS or REPLICA`,

@@ -1,6 +1,6 @@
 // A database's objects with their definitions, owners and rights, from its catalog.
 
-import { IS_MARK } from "./forced";
+import { IS_MARK, IS_MARKED } from "./forced";
 import { GUEST } from "./guest";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
@@ -131,8 +131,11 @@ const EXACT = [
     `SELECT key || ': options', concat_ws(' ', CASE relpersistence WHEN 'u' THEN 'UNLOGGED' END,
         (SELECT string_agg(one, ' ' ORDER BY one COLLATE "C") FROM unnest(reloptions) AS one)) FROM relations WHERE relkind <> 'S'`,
     `SELECT key || ': replica identity', relreplident::text FROM relations WHERE relkind = 'r'`,
-    // FORCE is set by the cutover: the replication could not write with it.
-    `SELECT key || ': row-level security', CASE WHEN relrowsecurity THEN 'on' ELSE 'off' END FROM relations WHERE relkind IN ('r', 'p')`,
+    `SELECT key || ': row-level security', CASE WHEN relrowsecurity THEN 'on' ELSE 'off' END
+        || CASE WHEN relforcerowsecurity OR ${IS_MARKED} THEN ', forced' ELSE '' END FROM relations c WHERE relkind IN ('r', 'p')`,
+    // DISABLE TRIGGER ALL turns foreign keys off, and their definitions do not show it.
+    `SELECT DISTINCT key || ': disabled check of ' || quote_ident(conname), '' FROM relations r JOIN pg_trigger ON tgrelid = r.oid
+        JOIN pg_constraint k ON k.oid = tgconstraint WHERE tgisinternal AND tgenabled <> 'O'`,
     `SELECT key || ': parent ' || inhparent::regclass, '' FROM relations r JOIN pg_inherits ON inhrelid = r.oid`,
     `SELECT key || ': foreign table', concat_ws(' ', srvname, ftoptions) FROM relations r JOIN pg_foreign_table ON ftrelid = r.oid
         JOIN pg_foreign_server s ON s.oid = ftserver`,

@@ -18,14 +18,16 @@ const END = `public.${FOLLOWER}_end`;
 
 /**
  * The settings of the subscription's process, which take precedence over those of the database. After `ALTER DATABASE ... SET role`, the
- * process would run as the database's owner from its start, and PostgreSQL would let that owner's code reset the role.
+ * process would run as the database's owner from its start, and PostgreSQL would let that owner's code reset the role. A read-only
+ * transaction does not stop the replication. It stops the code that the replication runs, such as a CHECK constraint, from writing to a
+ * table that the cutover has compared already.
  */
 const SETTINGS = [
     ...[
         "role = none",
         "array_nulls = on",
         "xmloption = content",
-        "default_transaction_read_only = off",
+        "default_transaction_read_only = on",
     ],
     ...["statement_timeout = 0", "lock_timeout = 0", "transaction_timeout = 0"],
 ];
@@ -61,7 +63,9 @@ const [GUARD, LOGIN, UNGUARD] = ["guard", "login", "unguard"].map(
 /** A restore turns the follower's login off, and with it the guards. */
 const IS_GUARDED = `EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
     AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper)`;
-const IS_FOREIGN = `session_user NOT IN ('quorum', '${GUEST}')`;
+/** A user with CREATEROLE can take the guest's name. But only a role's creator gets it from the first superuser, whose OID is 10. */
+const IS_FOREIGN = `session_user <> 'quorum' AND NOT (session_user = '${GUEST}' AND EXISTS (SELECT FROM pg_auth_members
+    WHERE roleid = to_regrole('${GUEST}') AND member = to_regrole('quorum') AND grantor = 10))`;
 
 /**
  * For the application's database: until the cutover, only superusers and Quorum change definitions there. Otherwise an owner could put
