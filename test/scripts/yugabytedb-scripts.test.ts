@@ -8,11 +8,12 @@ import {
     mkdtempSync,
     readdirSync,
     readFileSync,
+    rmSync,
     writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { transcript } from "../../sandbox/simulators/transcripts.js";
 
 const engines = path.resolve(import.meta.dirname, "../../components/engines");
@@ -116,6 +117,7 @@ interface Result {
 
 async function run(script: string, given: Run = {}): Promise<Result> {
     const home = mkdtempSync(path.join(tmpdir(), "yugabytedb-"));
+    onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const here = (text: string) =>
         text
             .replaceAll("/quorum/credentials", `${home}/credentials`)
