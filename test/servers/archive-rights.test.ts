@@ -7,8 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Manifest } from "../../components/engines/archive/catalogue.js";
 import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
 import { engineOf } from "../../components/engines/index.js";
-import { Archived, type ObjectStore, startStore } from "./archives.js";
-import { Bench, IS_LONG } from "./pods.js";
+import { accountsOf, Archived, type ObjectStore, startStore } from "./archives.js";
+import { Bench, IS_LONG, LocalCluster } from "./pods.js";
+import { Server } from "./servers.js";
 
 const bench = new Bench();
 let store: ObjectStore;
@@ -153,5 +154,30 @@ describe.each(IS_LONG ? (["postgresql", "mysql"] as const) : (["postgresql"] as 
                 expect(output).toContain('the library "./own.so" is not loaded');
             },
         );
+    },
+);
+
+test.runIf(IS_LONG)(
+    "a tablespace is named as the cause of a failed base backup and restore",
+    async () => {
+        const cluster = new LocalCluster(bench, engineOf("postgresql"), {
+            name: "spaces",
+            namespace: "spaces",
+        });
+        const archived = new Archived(cluster, store);
+        archived.member = await Server.empty(cluster, accountsOf(cluster));
+        await archived.startReceiver();
+        await archived.takeBase();
+        await archived.member.execute(["mkdir", "/quorum/data/space"]);
+        await archived.member.run(
+            "CREATE TABLESPACE space LOCATION '/quorum/data/space'; CREATE TABLE numbered (id int)",
+            "app",
+        );
+        await archived.write(1);
+        expect((await archived.restore()).output).toMatch(
+            /FAILED: .*directory "\/quorum\/data\/space" does not exist.*an earlier quorum:origin.time/,
+        );
+        expect((await archived.run("base")).output).toContain("the server has a tablespace");
+        await Promise.all([archived.receiver!.kill(), archived.member.container.kill()]);
     },
 );

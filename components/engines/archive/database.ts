@@ -98,3 +98,11 @@ export interface Database {
 
 /** Makes an engine's {@link Database}. `folder` is on a disk, for its own files. */
 export type OpenDatabase = (runner: Runner, kind: DataKind, folder: string) => Database;
+
+/** What an engine's part of the program works with. */
+export interface Workshop {
+    readonly runner: Runner;
+    readonly kind: DataKind;
+    /** A folder on a disk. */
+    readonly folder: string;
+}

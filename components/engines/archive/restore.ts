@@ -35,7 +35,14 @@ export async function restore(
     log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
     await archive.fetchData(base, restoredIn(pod));
     if (replay) log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
-    return pod.database.open(restoredIn(pod), replay && { ...replay, until });
+    return pod.database
+        .open(restoredIn(pod), replay && { ...replay, until })
+        .catch((error: unknown) => {
+            if (!replay || error instanceof Refused || error instanceof Damaged) throw error;
+            const remedy =
+                "If a write in the log is the cause, an earlier quorum:origin.time works, and so does a time after the next base backup";
+            throw new Error(`${messageOf(error).replace(/\.$/, "")}. ${remedy}`, { cause: error });
+        });
 }
 
 /** Refuses a folder whose disk has fewer free bytes. */

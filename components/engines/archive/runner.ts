@@ -122,7 +122,10 @@ export class Runner {
                 const said = read("err").trim() || read("out").trim();
                 const lines = said.split("\n");
                 // PostgreSQL's programs print the statement after the error, and it may be long.
-                const error = lines.findLastIndex((line) => /^pg_\w+: error: /.test(line));
+                // Its server reports the end of its processes after the cause.
+                const error = lines.findLastIndex((line) =>
+                    /^pg_\w+: error: |^\S+ \S+ \w+ \[\d+\] (FATAL|PANIC): /.test(line),
+                );
                 const words = lines
                     .slice(error === -1 ? -LAST_LINES : error)
                     .slice(0, LAST_LINES)

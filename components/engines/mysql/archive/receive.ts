@@ -1,5 +1,6 @@
 // Receives the binary log with an empty server that runs only its receiving thread. That thread finds its position by GTIDs, on any member.
 
+import type { Workshop } from "../../archive/database";
 import type { Cluster } from "../../archive/cluster";
 import { Gap, type LogStream, type Position } from "../../archive/database";
 import { sleep, waitFor } from "../../archive/wait";
@@ -13,7 +14,6 @@ import {
     quoted,
     replicaStatus,
     startServer,
-    type Workshop,
 } from "./servers";
 
 export const hasAll = (all: Position, part: Position): boolean =>

@@ -2,11 +2,12 @@
 
 import { randomBytes } from "node:crypto";
 import { renameSync, rmSync } from "node:fs";
-import type { Opened, Replay } from "../../archive/database";
+import type { Opened, Replay, Workshop } from "../../archive/database";
 import { truncateShared, writeShared } from "../../archive/files";
+import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
-import { waitFor } from "../../archive/wait";
 import { eventsOf, Gtids, transactionOf } from "./binlog";
+import { applyingLeniently, lacksDeletedRow, STRICTLY } from "./deleted-twice";
 import { APPLIER } from "./migration/applier";
 import { relayName } from "./relay";
 import {
@@ -19,7 +20,6 @@ import {
     type Sql,
     startServer,
     VISITOR,
-    type Workshop,
 } from "./servers";
 import { unionOf } from "./receive";
 
@@ -32,21 +32,45 @@ export async function open(workshop: Workshop, data: string, replay?: Replay): P
     if (wanted !== "") {
         await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4;
             START REPLICA SQL_THREAD`);
-        await waitFor({ seconds: Infinity, every: 0 }, async () => {
-            const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', 2)`);
-            if (row![0] === "0") return true;
-            const status = await replicaStatus(workshop, server);
-            if (status["Replica_SQL_Running"] === "Yes") return false;
-            const said = server.process
-                .errors()
-                .split("\n")
-                .find((line) => line.includes("Worker"));
-            throw new Error(`the log cannot be replayed: ${said ?? status["Last_SQL_Error"]!}`);
-        });
+        await awaitReplay(workshop, server, wanted);
         await server.sql("STOP REPLICA; RESET REPLICA ALL");
     }
     await forgetOrigin(workshop, server);
     return opened(workshop, server);
+}
+
+/** Resolves when the server has these transactions, or to the error at which its applier has stopped before. */
+async function failureBefore(workshop: Workshop, server: PrivateServer, gtids: string) {
+    for (;;) {
+        const status = await replicaStatus(workshop, server);
+        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 1)`);
+        if (row![0] === "0") return undefined;
+        if (status["Replica_SQL_Running"] === "Yes") continue;
+        const lines = server.process.errors().split("\n");
+        return (
+            lines.findLast((line) => /Worker \d+ failed.*Error_code/.test(line)) ??
+            status["Last_SQL_Error"]!
+        );
+    }
+}
+
+async function awaitReplay(
+    workshop: Workshop,
+    server: PrivateServer,
+    gtids: string,
+): Promise<void> {
+    for (;;) {
+        let failure = await failureBefore(workshop, server, gtids);
+        if (failure === undefined) return;
+        const gtid = /transaction '([\w:-]+)'/.exec(failure)?.[1];
+        if (gtid !== undefined && lacksDeletedRow(failure)) {
+            log(`transaction ${gtid} deletes a row twice, and is applied again`);
+            await server.sql(applyingLeniently(gtid).join(";"));
+            failure = await failureBefore(workshop, server, gtid);
+        }
+        if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
+        await server.sql(`STOP REPLICA; ${STRICTLY}; START REPLICA SQL_THREAD`);
+    }
 }
 
 /** Data from the time of a migration has a read-only database, and its events wait for a cutover that never comes (migration/state.ts). */

@@ -2,9 +2,10 @@
 
 import { randomBytes } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
+import type { Workshop } from "../../archive/database";
 import type { Cluster } from "../../archive/cluster";
 import type { Process, Runner } from "../../archive/runner";
-import { type DataKind, FOLDERS } from "../../archive/task";
+import { FOLDERS } from "../../archive/task";
 import { waitFor } from "../../archive/wait";
 import { PRIVATE_ID } from "./relay";
 
@@ -124,13 +125,6 @@ export interface PrivateServer {
     /** The same login for a driver. */
     readonly visitor: { socketPath: string; user: string; password: string };
     readonly process: Process;
-}
-
-export interface Workshop {
-    readonly runner: Runner;
-    readonly kind: DataKind;
-    /** A folder on a disk. */
-    readonly folder: string;
 }
 
 /** Starts a private server. A data directory that does not exist is initialised. */

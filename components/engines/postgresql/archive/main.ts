@@ -1,5 +1,6 @@
 // Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. ../../archive has the rest.
 
+import { readdirSync } from "node:fs";
 import { majorOf } from "../../../specification/series";
 import { readText } from "../../archive/files";
 import { main } from "../../archive/main";
@@ -30,6 +31,15 @@ main((runner, kind, folder) => ({
             ...["pg_basebackup", `--pgdata=${data}`, `--dbname=${server.replication}`],
             ...["--wal-method=stream", "--checkpoint=fast", "--no-sync", "--no-password"],
         ]);
+        if (
+            readdirSync(`${data}/pg_tblspc`, { withFileTypes: true }).some((each) =>
+                each.isSymbolicLink(),
+            )
+        ) {
+            throw new Error(
+                "the server has a tablespace, which no backup or copy includes: move its objects to pg_default, and DROP TABLESPACE",
+            );
+        }
         const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
         const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
         const history = parseHistory(end.Timeline, await server.historyOf(end.Timeline));

@@ -4,6 +4,7 @@ import { log, messageOf } from "../../../archive/log";
 import type { Source } from "../../../archive/migration/source";
 import { waitFor } from "../../../archive/wait";
 import { ORIGIN_AUTHORITY } from "../../agent/origin";
+import { applyingLeniently, lacksDeletedRow, STRICTLY } from "../deleted-twice";
 import { named, quoted } from "../servers";
 import { onlyDatabase } from "./accounts";
 import { APPLIER } from "./applier";
@@ -39,6 +40,7 @@ export async function removeChannel(session: Session): Promise<void> {
     await stopChannel(session);
     await ifExists(session, "RESET REPLICA ALL");
     await setLimit(session, 1);
+    await session.run(STRICTLY);
 }
 
 /** A member that is away cannot start its channel again, because it does not have the password. */
@@ -72,6 +74,7 @@ interface ChannelState {
     /** Whether both of its threads run, or try to connect. */
     readonly isStarted: boolean;
     readonly isConnected: boolean;
+    readonly isApplying: boolean;
     /** Why it cannot connect or receive; "" for no error. */
     readonly receiverError: string;
     /** The transaction at which the applier has stopped. */
@@ -113,6 +116,7 @@ async function stateOf(primary: Session): Promise<ChannelState> {
     return {
         isStarted: receiver !== "OFF" && applier === "ON",
         isConnected: receiver === "ON",
+        isApplying: applier === "ON",
         receiverError,
         failure: number ? { number: Number(number), message: message!, gtid: gtid! } : undefined,
     };
@@ -185,12 +189,30 @@ async function reword(sessions: Sessions, stop: Stop, applying: Applying) {
     return left;
 }
 
+/** How long the transaction may take, in seconds. */
+const DELETION_SECONDS = 600;
+
+/** If the row is missing for another reason, both sides lack it afterwards. The comparison finds whatever else differs. */
+async function passDeletion(primary: Session, gtid: string): Promise<boolean> {
+    log(`transaction ${gtid} deletes a row that is not here, and is applied again`);
+    for (const statement of applyingLeniently(gtid, CHANNEL)) await primary.run(statement);
+    await waitFor(
+        { seconds: DELETION_SECONDS, every: 0.05 },
+        async () => !(await stateOf(primary)).isApplying,
+    );
+    await primary.run(STRICTLY);
+    const isApplied = await hasReached(primary, gtid, 0);
+    if (isApplied) await retry(primary);
+    return isApplied;
+}
+
 /** Lets the applier go on after a failure. */
 async function overcome(sessions: Sessions, failure: Failure, applying: Applying): Promise<void> {
     const primary = await sessions.primary();
     const { gtid } = failure;
     // Somebody may have followed the remedy.
     if (gtid !== "" && (await hasReached(primary, gtid, 0))) return retry(primary);
+    if (lacksDeletedRow(failure.message) && (await passDeletion(primary, gtid))) return;
     const statement = gtid === "" ? undefined : await statementOf(primary, gtid);
     const stop = await reword(sessions, { ...failure, statement }, applying);
     if (!stop) return retry(primary);

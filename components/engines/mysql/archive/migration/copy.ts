@@ -2,14 +2,14 @@
 
 import { randomUUID } from "node:crypto";
 import { statfsSync } from "node:fs";
-import type { Opened } from "../../../archive/database";
+import type { Opened, Workshop } from "../../../archive/database";
 import { log, messageOf, Refused } from "../../../archive/log";
 import { refuseDifferences } from "../../../archive/migration/differences";
 import type { Description } from "../../../archive/migration/link";
 import { refuseObstacles, type Source } from "../../../archive/migration/source";
 import { FOLDERS } from "../../../archive/task";
 import { opened } from "../recover";
-import { named, quoted, startServer, type Workshop } from "../servers";
+import { named, quoted, startServer } from "../servers";
 import { accountsOf, createAccounts, grantRights, onlyDatabase } from "./accounts";
 import { asApplier, createApplier } from "./applier";
 import { exactDefaultsOf } from "./columns";
@@ -136,7 +136,11 @@ async function load(
     for (const [table, creation] of creations) {
         const isEnabled = stopwords.get(table)?.isEnabled ?? "DEFAULT";
         await applier.run(`SET innodb_ft_enable_stopword=${isEnabled}`);
-        await applier.run(creation);
+        await applier.run(creation).catch((error: unknown) => {
+            throw new Error(
+                `table ${table} cannot be created in this release (${messageOf(error)}): change it on the old server. Tablespaces do not come along`,
+            );
+        });
         const clauses = defaults.get(table);
         if (clauses) await applier.run(`ALTER TABLE ${named(table)} ${clauses.join()}`);
     }

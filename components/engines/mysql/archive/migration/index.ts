@@ -1,7 +1,7 @@
 // Brings a database along from any MySQL server: a copy of exact values (copy.ts), and then a replication channel on the primary (link.ts).
 
+import type { Workshop } from "../../../archive/database";
 import type { Migration } from "../../../archive/migration/link";
-import type { Workshop } from "../servers";
 import { copy } from "./copy";
 import { alteration } from "./fence";
 import { MysqlLink } from "./link";

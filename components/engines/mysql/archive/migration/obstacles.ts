@@ -179,6 +179,13 @@ async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> 
             (names) => `${names} have no primary key: add one`,
         ),
         about(
+            (await own.value("SELECT @@global.restrict_fk_on_non_standard_key")) === "1"
+                ? await looseKeysOf(old)
+                : [],
+            (names) =>
+                `the foreign keys ${names} refer to columns that are no unique key, so this release would refuse to alter their parents: set quorum:settings.restrict_fk_on_non_standard_key OFF`,
+        ),
+        about(
             await emojiColumnsOf(old),
             (names) =>
                 `${names} have an emoji in an ENUM or SET, which MySQL shows as "?": make them VARCHAR. If it is a question mark, GRANT CREATE TEMPORARY TABLES, so that Quorum can tell`,
@@ -199,6 +206,20 @@ async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> 
                 `the foreign keys ${names} refer to another database, which stays there: drop them`,
         ),
     ];
+}
+
+/** The foreign keys whose columns in the parent are not those of a unique index. */
+async function looseKeysOf(old: Session): Promise<string[]> {
+    const database = quoted(old.database);
+    const unique =
+        await old.list(`SELECT LOWER(CONCAT(table_name, '/', GROUP_CONCAT(column_name ORDER BY seq_in_index)))
+        FROM information_schema.statistics WHERE table_schema = ${database} AND non_unique = 0 GROUP BY table_name, index_name`);
+    const keys = await old.rows(`SELECT constraint_name,
+            LOWER(CONCAT(referenced_table_name, '/', GROUP_CONCAT(referenced_column_name ORDER BY ordinal_position)))
+        FROM information_schema.key_column_usage WHERE table_schema = ${database} AND referenced_table_name IN
+            (SELECT table_name FROM information_schema.tables WHERE table_schema = ${database})
+        GROUP BY constraint_name, referenced_table_name`);
+    return keys.filter(([, columns]) => !unique.includes(columns!)).map(([name]) => name!);
 }
 
 async function programObstacles({ old, new: own }: Both<Session>): Promise<Found> {

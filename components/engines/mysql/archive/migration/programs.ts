@@ -3,7 +3,7 @@
 import { messageOf } from "../../../archive/log";
 import { named, quoted } from "../servers";
 import { accountOf, splitAccount, staysBehind } from "./accounts";
-import { SESSION, type Session } from "./session";
+import { numberOf, SESSION, type Session } from "./session";
 
 export interface Program {
     readonly kind: "FUNCTION" | "PROCEDURE" | "VIEW" | "TRIGGER" | "EVENT";
@@ -69,7 +69,14 @@ export async function programsOf(
     const programs: Program[] = [];
     for (const program of (await namesOf(session)).filter(wanted)) {
         const { kind, name } = program;
-        const [row] = await session.bytes(`SHOW CREATE ${kind} ${named(name)}`);
+        const [row] = await session
+            .bytes(`SHOW CREATE ${kind} ${named(name)}`)
+            .catch((error: unknown) => {
+                if (numberOf(error) === 0) throw error;
+                throw new Error(
+                    `${titleOf(program)} cannot be read (${messageOf(error)}): GRANT EXECUTE on the database, or correct it`,
+                );
+            });
         const values = COLUMNS[kind].map((key, at) => [
             key,
             row![at + 1]?.toString("latin1") ?? "",
@@ -107,8 +114,26 @@ export const needsDefiner = ({ definer }: Pick<Program, "definer">, application:
 export const broughtAlong = (program: Program, application: string): Program =>
     needsDefiner(program, application) ? { ...program, definer: `${application}@%` } : program;
 
+const TOKEN = /`[^`]*`|'(?:\\.|[^'\\])*'|\(not exists\(|./gs;
+
+/** A view's text as 8.0 prints it: `exists(...) is false` in place of `(not exists(...))`. */
+function asOlder(text: string): string {
+    // For each open bracket, what closes it.
+    const closers: string[] = [];
+    return text.replaceAll(TOKEN, (token) => {
+        if (token === ")") return closers.pop() ?? token;
+        if (token === "(") closers.push(")");
+        if (token !== "(not exists(") return token;
+        closers.push(" is false", ")");
+        return "exists(";
+    });
+}
+
 export const propertiesOf = (program: Program): Record<string, string> => ({
-    definition: Buffer.from(program.algorithm + program.text, "latin1").toString(),
+    definition: Buffer.from(
+        program.algorithm + (program.kind === "VIEW" ? asOlder(program.text) : program.text),
+        "latin1",
+    ).toString(),
     definer: program.definer,
     ...program.variables,
     ...(program.order && { order: program.order }),

@@ -2,13 +2,13 @@
 
 import { readFileSync, statfsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import type { Opened } from "../../../archive/database";
+import type { Opened, Workshop } from "../../../archive/database";
 import { writeShared } from "../../../archive/files";
 import { log, messageOf, Refused } from "../../../archive/log";
 import { refuseDifferences } from "../../../archive/migration/differences";
 import { refuseObstacles, type Source } from "../../../archive/migration/source";
 import type { Runner } from "../../../archive/runner";
-import { type DataKind, FOLDERS } from "../../../archive/task";
+import { FOLDERS } from "../../../archive/task";
 import { FORM, opened, socketOf, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
@@ -30,13 +30,6 @@ import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored } from "./settings";
 import { addEntries, createState, GUARDING, PAIRS } from "./state";
-
-export interface Workshop {
-    readonly runner: Runner;
-    readonly kind: DataKind;
-    /** A folder on a disk. */
-    readonly folder: string;
-}
 
 const local = (username: string, database = "postgres"): Address => ({
     host: FOLDERS.run,

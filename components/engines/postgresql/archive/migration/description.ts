@@ -103,6 +103,12 @@ const COMPUTED = `relkind = 'r' AND EXISTS (SELECT FROM pg_attrdef JOIN pg_attri
     WHERE adrelid = c.oid AND attgenerated = 's' AND EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND refobjid >= 16384
         AND (objid = pg_attrdef.oid OR (objid, objsubid) = (c.oid, attnum::int))))`;
 
+/** The functions of indexes and materialized views that look names up when they run, and have no search_path of their own. */
+const WITHOUT_PATH = `SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+    JOIN pg_depend ON (refclassid, refobjid) = (p.tableoid, p.oid) LEFT JOIN pg_rewrite w ON (classid, objid) = (w.tableoid, w.oid)
+    JOIN pg_class c ON c.oid = coalesce(ev_class, CASE classid WHEN 'pg_class'::regclass THEN objid END)
+    WHERE relkind IN ('i', 'm') AND lanpltrusted AND prosqlbody IS NULL AND coalesce(proconfig::text, '') !~ 'search_path=' ORDER BY 1`;
+
 const RESTRICTS_LOGINS = `SELECT EXISTS (SELECT FROM pg_hba_file_rules WHERE type <> 'local' AND database <> '{replication}'
     AND (auth_method = 'reject' OR NOT 'all' = ANY (database) OR NOT 'all' = ANY (user_name)))`;
 
@@ -132,6 +138,11 @@ async function notesOnData(old: Session) {
             await relations(old, "relkind = 'm' AND relispopulated"),
             (names) =>
                 `the materialized views ${names} have the rows of the copy, and are not compared: refresh them`,
+        ),
+        about(
+            (await majorOfServer(old)) < 17 ? await old.column(WITHOUT_PATH) : [],
+            (names) =>
+                `from PostgreSQL 17 on, REFRESH, REINDEX and ANALYZE run the functions ${names} without a search_path: if they name objects without a schema, ALTER FUNCTION ... SET search_path`,
         ),
         about(
             await relations(old, COMPUTED),

@@ -21,7 +21,7 @@ import { forcing, lifting } from "./forced";
 import { OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
 import { GUARDING, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
-import { type Address, loginOptions, named, Session } from "./session";
+import { type Address, codeOf, loginOptions, named, Session } from "./session";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
 export const BOOTSTRAP = `${FOLLOWER}_bootstrap`;
@@ -89,17 +89,32 @@ export async function load(work: Load): Promise<void> {
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
     }).catch((error: unknown) => {
-        if (/permission denied for schema/.test(messageOf(error))) {
-            throw new Refused(
-                `${messageOf(error)}. On the old server, GRANT USAGE on that schema to the owner of this object`,
-            );
-        }
-        if (!/does not exist/.test(messageOf(error))) throw error;
-        throw new Refused(
-            `${messageOf(error)}. If a function names objects without their schema, give it one on the old server: ALTER FUNCTION ... SET search_path = public`,
-        );
+        const said = messageOf(error);
+        const remedy = REMEDIES.find(([pattern]) => pattern.test(said))?.[1];
+        throw remedy === undefined ? error : new Refused(`${said}. ${remedy}`);
     });
 }
+
+/** The first pattern that matches an error gives its remedy. */
+const REMEDIES = [
+    [
+        /permission denied for schema/,
+        "On the old server, GRANT USAGE on that schema to the owner of this object",
+    ],
+    [
+        /does not exist.* Command was: (GRANT|REVOKE)/s,
+        "The new version of an extension may lack this object. Take the right back on the old server, and give it again after the cutover",
+    ],
+    [
+        /violates foreign key/,
+        "The old server has rows that violate this key: correct them, or create the key again as NOT VALID",
+    ],
+    [
+        /could not execute query|cannot be copied/,
+        "If a function names objects without their schema, give it one on the old server: ALTER FUNCTION ... SET search_path = public. " +
+            "Otherwise drop the view, constraint or other object that fails, and create it again after the cutover",
+    ],
+] as const;
 
 /** Dumps everything but the rows of the tables. Resolves to a function that lists a section of that dump. */
 async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
@@ -117,6 +132,8 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
             `--file=${file}`,
             `--snapshot=${snapshot}`,
             "--encoding=UTF8",
+            // The old server prints definitions, and does not know the new keywords.
+            "--quote-all-identifiers",
         ],
         ...["--no-publications", "--no-subscriptions", "--no-tablespaces", "--no-security-labels"],
         `--filter=${runner.file("tables", filter.join(""))}`,
@@ -189,6 +206,10 @@ async function copyRows({ old, source, target, tables }: Load): Promise<void> {
             // A constraint may read a table with policies.
             await owner.run("SET row_security = on");
             await old.copyInto(owner, withColumns(table));
+        }).catch((error: unknown) => {
+            // Classes 22, 23 and 42 are errors of data, constraints and names. Others may pass at the next attempt.
+            if (!/^(22|23|42)/.test(codeOf(error) ?? "")) throw error;
+            throw new Error(`table ${table.name} cannot be copied: ${messageOf(error)}`);
         });
     }
 }

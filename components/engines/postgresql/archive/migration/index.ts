@@ -1,7 +1,8 @@
 // Brings a database along from any PostgreSQL server: a copy of a snapshot, and logical replication from that snapshot on.
 
+import type { Workshop } from "../../../archive/database";
 import type { Migration } from "../../../archive/migration/link";
-import { copy, type Workshop } from "./copy";
+import { copy } from "./copy";
 import { opening } from "./fence";
 import { PostgresqlLink } from "./link";
 import { outsideOf } from "./old-server";

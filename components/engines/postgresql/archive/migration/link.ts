@@ -1,10 +1,10 @@
 // The follower's verbs for PostgreSQL.
 
+import type { Workshop } from "../../../archive/database";
 import type { Cluster } from "../../../archive/cluster";
 import type { Both, Link, Table } from "../../../archive/migration/link";
 import { about, type Source } from "../../../archive/migration/source";
 import { waitFor } from "../../../archive/wait";
-import type { Workshop } from "./copy";
 import { describe } from "./description";
 import { Fence, open, preparedIn } from "./fence";
 import { forcing } from "./forced";

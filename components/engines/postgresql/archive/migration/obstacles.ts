@@ -39,9 +39,9 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
     "relkind IN ('r', 'p', 'S', 'm') AND NOT pg_has_role(relowner, 'usage')": (names) =>
         `the user does not own ${names}: grant it the role of their owner`,
     [WITHOUT_IDENTITY]: (names) =>
-        `${names} have no primary key, so the old server would refuse their updates: add one, or set REPLICA IDENTITY FULL`,
+        `${names} have no primary key, or a DEFERRABLE one, so the old server would refuse their updates: add one, or set REPLICA IDENTITY FULL`,
     [WITHOUT_COMPARISON]: (names) =>
-        `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key instead`,
+        `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key that is not DEFERRABLE instead`,
     "relkind = 'r' AND relpersistence = 'u'": (names) =>
         `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
     "relkind = 'r' AND row_security_active(c.oid)": (names) =>
@@ -61,6 +61,10 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
     [`SELECT quote_ident(evtname) FROM pg_event_trigger o WHERE ${notOfExtension("pg_event_trigger")}`]:
         (names) =>
             `the event triggers ${names} would run in the sessions of superusers: drop them, and create them again after the cutover`,
+    "SELECT contypid::regtype::text FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated": (
+        names,
+    ) =>
+        `the domains ${names} have constraints that are NOT VALID, and the replication would stop at an older value: validate or drop them`,
     [`SELECT o.oid::regprocedure::text FROM pg_proc o JOIN pg_language l ON l.oid = prolang WHERE o.oid >= 16384 AND prokind <> 'a'
         AND (proleakproof OR NOT lanpltrusted) AND ${notOfExtension("pg_proc")}
         AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = o.oid AND deptype = 'i')`]:

@@ -4,6 +4,7 @@ import { log, messageOf } from "../../../archive/log";
 import { pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { type Entry, entriesIn, isKind, listOption, TRIGGERS } from "./entries";
 import { asGuest } from "./guest";
+import { unquoted } from "./keywords";
 import { type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation } from "./replication";
 import { newName } from "./roles";
@@ -46,7 +47,7 @@ export async function followPartitions(
             );
     }
     const own = before.filter(({ key }) =>
-        missing.some(({ name }) => key.startsWith(`table ${name}: `)),
+        missing.some(({ name }) => key.startsWith(`table ${unquoted(name)}: `)),
     );
     await addEntries(ends.outside, PAIRS, pairsOf(own, await propertiesOfNew(sessions)));
     return { failures, ours };
@@ -63,6 +64,7 @@ async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
         "--schema-only",
         "--no-publications",
         "--encoding=UTF8",
+        "--quote-all-identifiers",
     ];
     await run([...dump, `--file=${file}`, `--table=${table.name}`], "source", ends.source);
     // A dump expects a parent without indexes. So the partition gets its own first, and attaching it attaches them too.

@@ -1,5 +1,6 @@
 // The tables and sequences of a database, from its catalog.
 
+import { respelled, unquoted } from "./keywords";
 import type { Session } from "./session";
 
 /** The relations of the database, without those of the system and of extensions. */
@@ -8,17 +9,24 @@ export const OWN_RELATIONS = `pg_class c WHERE c.relnamespace NOT IN (SELECT oid
 export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 
 /** The quoted names of the relations with a condition. */
-export const relations = (session: Session, condition: string): Promise<string[]> =>
-    session.column(`SELECT ${NAME} FROM ${OWN_RELATIONS} AND (${condition}) ORDER BY 1`);
+export const relations = async (session: Session, condition: string): Promise<string[]> =>
+    (
+        await session.column(`SELECT ${NAME} FROM ${OWN_RELATIONS} AND (${condition}) ORDER BY 1`)
+    ).map(respelled);
 
 /** A table that has this in a publication refuses updates. */
 export const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid
     AND (relreplident = 'd' AND indisprimary AND indimmediate OR relreplident = 'i' AND indisreplident))`;
 
+/** The types of a table's columns, and those that they consist of. */
+const TYPES = `WITH RECURSIVE used (oid) AS (SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid
+    UNION SELECT part FROM used JOIN pg_type USING (oid),
+        unnest(ARRAY[typbasetype, typelem] || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid)) AS part)`;
+
 /** With such a table in a publication, the old server refuses its updates (generated columns), or no update can be applied here. */
 export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '')
-    OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary) AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid
-        AND format_type((SELECT coalesce(nullif(typbasetype, 0), oid) FROM pg_type WHERE oid = atttypid), NULL) ~ '^(json|xml|point|lseg|line|box|path|polygon|circle)(\\[|$)'))`;
+    OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
+        AND EXISTS (${TYPES} SELECT FROM used WHERE oid = ANY ('{json,xml,point,lseg,line,box,path,polygon,circle}'::regtype[])))`;
 
 export interface StoredTable {
     readonly oid: number;
@@ -47,8 +55,8 @@ const IN_PUBLICATION =
     "pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $1";
 
 /** All tables, each after its parent. */
-export const storedTables = (session: Session, publication: string): Promise<StoredTable[]> =>
-    session.rows(
+export async function storedTables(session: Session, publication: string): Promise<StoredTable[]> {
+    const tables = await session.rows<StoredTable>(
         `SELECT c.oid, ${NAME} AS name, pg_get_userbyid(relowner) AS owner, coalesce(pg_table_size(c.oid), 0)::float8 AS bytes,
             ${ofColumns("quote_ident(attname)")} AS columns, ${ofColumns("format_type(atttypid, NULL)")} AS types,
             concat_ws(' ', c.oid, c.xmin, relfilenode, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
@@ -60,6 +68,12 @@ export const storedTables = (session: Session, publication: string): Promise<Sto
         FROM ${OWN_RELATIONS} AND relkind IN ('r', 'p') ORDER BY (SELECT count(*) FROM pg_partition_ancestors(c.oid)), 2`,
         publication,
     );
+    return tables.map((table) => ({
+        ...table,
+        ...{ name: respelled(table.name), parent: table.parent && respelled(table.parent) },
+        ...{ columns: table.columns.map(respelled), types: table.types.map(unquoted) },
+    }));
+}
 
 /** The table as COPY names it. */
 export const withColumns = ({ name, columns }: StoredTable): string =>

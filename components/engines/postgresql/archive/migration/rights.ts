@@ -1,5 +1,6 @@
 // The rights of the owners while their objects are created (dump.ts).
 
+import { respelled } from "./keywords";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { codeOf, named, type Session } from "./session";
 
@@ -70,7 +71,9 @@ export class Loan {
             );
             // Only an extension creates its own schema.
             for (const right of rights)
-                await this.superuser.run(`GRANT ${right} TO ${role}`).catch(ignoreMissing);
+                await this.superuser
+                    .run(`GRANT ${respelled(right)} TO ${role}`)
+                    .catch(ignoreMissing);
         }
     }
 

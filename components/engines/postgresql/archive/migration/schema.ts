@@ -2,6 +2,7 @@
 
 import { IS_MARK, IS_MARKED } from "./forced";
 import { GUEST } from "./guest";
+import { unquoted } from "./keywords";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
 
@@ -139,13 +140,13 @@ const EXACT = [
     `SELECT key || ': parent ' || inhparent::regclass, '' FROM relations r JOIN pg_inherits ON inhrelid = r.oid`,
     `SELECT key || ': foreign table', concat_ws(' ', srvname, ftoptions) FROM relations r JOIN pg_foreign_table ON ftrelid = r.oid
         JOIN pg_foreign_server s ON s.oid = ftserver`,
+    // From 17 on, a partition shows the identity of its parent.
     `SELECT ${COLUMN}, concat_ws(' ', format_type(atttypid, atttypmod), CASE WHEN attnotnull THEN 'NOT NULL' END,
-        'COLLATE ' || nullif(nullif(attcollation, 0), 100)::regcollation, 'IDENTITY ' || nullif(attidentity::text, ''),
+        'COLLATE ' || nullif(nullif(attcollation, 0), 100)::regcollation, 
+        CASE WHEN NOT relispartition THEN 'IDENTITY ' || nullif(attidentity::text, '') END,
         'GENERATED ' || nullif(attgenerated::text, '')) FROM ${COLUMNS}`,
     `SELECT key || ': limits', concat_ws(' ', seqtypid::regtype, 'START', seqstart, 'INCREMENT', seqincrement, 'MINVALUE', seqmin, 'MAXVALUE', seqmax,
         'CACHE', seqcache, CASE WHEN seqcycle THEN 'CYCLE' END) FROM relations r JOIN pg_sequence ON seqrelid = r.oid`,
-    `SELECT key || ': owning column', (pg_identify_object(refclassid, refobjid, refobjsubid)).identity FROM relations r
-        JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = r.oid AND refobjsubid > 0 WHERE relkind = 'S'`,
     `SELECT key || ': policy ' || quote_ident(polname), concat_ws(' ', polcmd, CASE WHEN NOT polpermissive THEN 'RESTRICTIVE' END, 'TO',
         (SELECT string_agg(name, ', ' ORDER BY name COLLATE "C") FROM roles WHERE oid = ANY (polroles))) FROM relations r JOIN pg_policy ON polrelid = r.oid AND NOT ${IS_MARK}`,
     `SELECT key || ': comment', description FROM objects o JOIN pg_description ON (classoid, objoid, objsubid) = (catalog::oid, o.oid, 0)
@@ -169,6 +170,8 @@ const EXACT = [
 ];
 
 const PRINTED = [
+    `SELECT key || ': owning column', (pg_identify_object(refclassid, refobjid, refobjsubid)).identity FROM relations r
+        JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = r.oid AND refobjsubid > 0 WHERE relkind = 'S'`,
     "SELECT key || ': definition', definition FROM objects WHERE definition <> ''",
     `SELECT 'database: locale', concat_ws(' ', datcollate, datctype, d->>'datlocprovider', d->>'datlocale', d->>'daticulocale', d->>'daticurules')
         FROM database, to_jsonb(database) AS d`,
@@ -230,9 +233,14 @@ export async function propertiesOf(
     const readsMappings = await session.value<boolean>(
         "SELECT has_table_privilege('pg_user_mapping', 'SELECT')",
     );
-    return session.rows(
+    const properties = await session.rows<Property>(
         `${propertiesQuery(readsMappings)} ORDER BY 1, 2`,
         JSON.stringify(names),
         hasMaintain,
     );
+    return properties.map(({ key, value, isPrinted }) => ({
+        key: unquoted(key),
+        value: isPrinted ? unquoted(value) : value,
+        isPrinted,
+    }));
 }

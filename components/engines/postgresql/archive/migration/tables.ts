@@ -1,10 +1,10 @@
 // Keeps the set of replicated tables current. Logical replication carries no definitions. A partition follows by itself (partitions.ts).
 // Another new table is replicated once a person has created it on both sides.
 
+import type { Workshop } from "../../../archive/database";
 import { log, messageOf } from "../../../archive/log";
 import type { Both } from "../../../archive/migration/link";
 import type { Source } from "../../../archive/migration/source";
-import type { Workshop } from "./copy";
 import { lifting } from "./forced";
 import { asGuest } from "./guest";
 import { followPartitions } from "./partitions";
