@@ -26,6 +26,13 @@ test.each(["nodes that cannot reach each other", "a frozen leader"] as const)(
     },
 );
 
+test.runIf(CLUSTERS > 1)(
+    "PostgreSQL's replicas take over by themselves from a leader that was lost after them",
+    async () => {
+        await victims[1]!.survivesLeaderLostLast();
+    },
+);
+
 test(
     `an update continues after any failure in the middle of the previous one, and no write is lost (seed ${SEED}, ${MINUTES} min)`,
     async () => {

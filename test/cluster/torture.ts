@@ -127,6 +127,22 @@ export class Victim {
         await this.check();
     }
 
+    /** The leader notices that all other members are away, and then loses its disk. No update runs. */
+    public async survivesLeaderLostLast(): Promise<void> {
+        const leader = await this.subject.leader(this.namespace);
+        const load = Workload.start(this.client, this.hosts);
+        try {
+            await withoutPower(
+                ZONES.filter((zone) => leader !== `${this.cluster}-${zone}-0`),
+                () => sleep(NOTICE_SECONDS * 1000).then(() => this.namespace.loseDisk(leader)),
+            );
+            await this.check();
+        } finally {
+            this.acknowledged.push(...(await load.stop()).ids);
+        }
+        await this.check();
+    }
+
     /** One run. Throws the number of the condition that does not hold. */
     public async suffer(step: Step): Promise<string> {
         const started = Date.now();
@@ -287,6 +303,8 @@ export class Victim {
     }
 }
 
+/** Two rounds of Patroni's loop. */
+const NOTICE_SECONDS = 6;
 const JOBS = "app.kubernetes.io/component=membership";
 /**
  * Limit for the updates after a fault. Two are enough, one that continues and one without a change, unless faults of other databases

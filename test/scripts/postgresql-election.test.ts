@@ -211,3 +211,32 @@ test.concurrent(
         expect(await ask([], "remembers", "00000001")).toBeUndefined();
     },
 );
+
+const replica = (name: string, more: object = {}) => ({
+    ...{ patroni: { name: `${name}-0` }, role: "replica", state: "running" },
+    ...{ cluster_unlocked: true, timeline: 2, ...more },
+});
+const ALONE = { leader: "a-0", quorum: "0" };
+
+test.concurrent.each<[string, object, object[], boolean]>([
+    ["both replicas are back", ALONE, [replica("b"), replica("c")], true],
+    ["one replica is away", ALONE, [replica("a"), replica("b")], false],
+    ["one replica is starting", ALONE, [replica("b"), replica("c", { state: "starting" })], false],
+    ["the timelines differ", ALONE, [replica("b"), replica("c", { timeline: 1 })], false],
+    ["the lock is held", ALONE, [replica("b"), replica("c", { cluster_unlocked: false })], false],
+    ["there are voters", { ...ALONE, sync_standby: "b-0" }, [replica("b"), replica("c")], false],
+    ["Patroni has no note", {}, [replica("a"), replica("b"), replica("c")], false],
+])(
+    "after the loss of a leader, the replicas may become voters: %s",
+    async (_, annotations, said, isSafe) => {
+        const { stdout } = await execa(
+            "python3",
+            [path.join(SCRIPTS, "patroni.py"), "with_voters", "a,b,c,", JSON.stringify(said)],
+            { input: JSON.stringify({ metadata: { resourceVersion: "7", annotations } }) },
+        );
+        const voters = { sync_standby: "b-0,c-0", quorum: "1" };
+        expect(stdout && JSON.parse(stdout)).toEqual(
+            isSafe ? { metadata: { resourceVersion: "7", annotations: voters } } : "",
+        );
+    },
+);

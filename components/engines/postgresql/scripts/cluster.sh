@@ -11,7 +11,9 @@ identity_of() { ask "$1" patroni 2>/dev/null | json identity; } # MEMBER
 # Each member is asked about itself. GET /cluster on one member would return all of this, but must not be used: it makes that member's
 # Patroni read the lock again. If this happens after Patroni decided to take the lock and before it writes, the write replaces a lock that
 # another member has just taken (dcs/kubernetes.py, attempt_to_acquire_leader). [Seen with Patroni 4.1.5: two members were promoted, to one timeline.]
-members_now() {
+members_now() { answers_now | json members; }
+# Prints the answers to GET /patroni as a JSON list.
+answers_now() {
   local member all='' preferred said states=''
   preferred=$(annotation preferred)
   for member in ${MEMBERS//,/ } ${record_members//,/ } ${record_leaving//,/ }; do all=$(list_add "$all" "$member"); done
@@ -21,7 +23,7 @@ members_now() {
     said=$(ask "$member" patroni 2>/dev/null) || true
     if [[ $said == '{'* ]]; then states+="${states:+,}$said"; fi
   done
-  json members <<<"[$states]"
+  echo "[$states]"
 }
 leader() { members_now | awk '$2 == "leader" && $3 == "running" { print $1 }'; }
 has_leader() { [[ -n $(leader) ]]; }

@@ -1,4 +1,5 @@
-# Repair of a replica that cannot follow the leader: it copies all data again. Sourced by lead.sh, after history.sh and cluster.sh.
+# Repairs by a replica: it copies all data again if it cannot follow the leader, and it helps Patroni to replace a lost leader. Sourced by
+# lead.sh, after history.sh and cluster.sh.
 # shellcheck shell=bash disable=SC2154 # record_* variables come from record.sh
 
 # How long a replica may be without a stream although the leader accepts its connection. After that it never gets one: the leader no longer
@@ -22,6 +23,7 @@ look_at_history() {
   view=$(members_now) || return 0
   leader=$(awk '$2 == "leader" && $3 == "running" { print $1 }' <<<"$view")
   state=$(awk -v me="$QUORUM_MEMBER" '$1 == me { print $3 }' <<<"$view")
+  [[ -n $leader ]] || name_voters
   if [[ -n $leader && $state == streaming ]]; then
     # This replica streams the leader's history. So the leader's births also hold for timelines that are no longer in the replica's own WAL.
     if [[ -n $timelines ]]; then printf %s "$timelines" >"$BIRTHS"; fi
@@ -34,6 +36,14 @@ look_at_history() {
   fi
   ((SECONDS >= streams_since + STUCK_SECONDS)) && takes_replicas "$leader" || return 0
   copy_again "has not followed $leader for $((SECONDS - streams_since)) s"
+}
+
+# See with_voters in patroni.py.
+name_voters() {
+  local change
+  change=$(patronis sync | json with_voters "$record_members,$record_leaving" "$(answers_now)") && [[ -n $change ]] || return 0
+  ask "$QUORUM_MEMBER" config | json is_strict && kube PATCH "$(configmap_url sync)" "$change" >/dev/null || return 0
+  log "the last leader is lost, and all other members are there: the one with the newest data may lead"
 }
 
 # Succeeds when the server waits for WAL from the leader (https://www.postgresql.org/docs/18/monitoring-stats.html, wait events).

@@ -114,7 +114,8 @@ find_last_leader() {
 
 # Succeeds when all members but LOST are back with their data. Then one of them has each acknowledged write, because with
 # synchronous_mode_strict a leader alone acknowledges nothing. So the member with the newest data can lead. Patroni by itself lets no member
-# lead after the loss of a leader whose followers were all away. When another member is missing, too, a person must decide.
+# lead after the loss of a leader whose followers were all away. The replicas repair that themselves if they are on one timeline
+# (follow.sh). When another member is missing, too, a person must decide.
 all_others_are_there() { # LOST
   local member others
   others=$(words "$(list_drop "$record_members" "$1")")

@@ -97,6 +97,27 @@ def is_strict(settings):
     return settings.get("synchronous_mode_strict") is True
 
 
+def with_voters(sync, members, answers):
+    """The patch that lets replicas replace a leader which was lost after they were away. None while that is not needed, or not safe.
+
+    Patroni's note names no voter then, so no replica may lead. But a leader alone acknowledges nothing: each acknowledged write is on one
+    of the other members. So all of them become voters, and Patroni promotes the one that is not behind any other. It compares positions,
+    which is right only within one timeline.
+    """
+    lost = last_leader(sync)
+    others = set(members.split(",")) - {"", lost}
+    said = {member_of(each["patroni"]["name"]): each for each in json.loads(answers)}
+    if not lost or notes_of(sync).get("sync_standby") or not others or not others <= set(said):
+        return None
+    replicas = [said[member] for member in others]
+    if not all(each.get("role") == "replica" and each["state"] == "running" and each.get("cluster_unlocked") for each in replicas):
+        return None
+    if len({(identity(each), each.get("timeline")) for each in replicas}) > 1:
+        return None
+    annotations = {"sync_standby": ",".join(sorted(f"{member}-0" for member in others)), "quorum": str(len(others) - 1)}
+    return json.dumps({"metadata": {"resourceVersion": sync["metadata"]["resourceVersion"], "annotations": annotations}})
+
+
 def merged(old, new):
     """Settings after a change, as Patroni merges them (patroni/utils.py, patch_config): null removes a value."""
     if not isinstance(new, dict):
@@ -144,7 +165,7 @@ def prepared_transactions(settings):
 
 QUESTIONS = (
     *(identity, state, waits_for_restart, followers, members),
-    *(lock_owner, lock, last_leader, is_strict, change_of),
+    *(lock_owner, lock, last_leader, is_strict, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
 
