@@ -20,20 +20,32 @@ const DELETIONS = [1, 2]
     .map((id) => `DELETE o, i FROM orders o LEFT JOIN items i ON i.o = o.id WHERE o.id = ${id}`)
     .join(";");
 
-test("a restore replays a DELETE of a parent and its child", async ({ onTestFinished }) => {
+test("a restore replays a DELETE of a parent and its child, and no update of a missing row", async ({
+    onTestFinished,
+}) => {
     const store = await startStore(bench);
     onTestFinished(() => void store.stop());
     const archived = await Archived.start(bench, store, mysql);
     await archived.takeBase();
     await archived.member.run(`${ORDERS}; ${DELETIONS}`, "app");
     await archived.write(7);
+    const time = new Date().toISOString();
+    await archived.member.run(
+        `SET sql_log_bin = 0; INSERT INTO numbered VALUES (1), (2); SET sql_log_bin = 1;
+        BEGIN; DELETE FROM numbered WHERE id = 1; UPDATE numbered SET id = 3 WHERE id = 2; COMMIT`,
+        "app",
+    );
+    await archived.write(8);
     await Promise.all([archived.receiver!.kill(), archived.member.container.kill()]);
     const { output, answer } = await archived.restore(
-        {},
+        { time },
         "SELECT id FROM items; TABLE orders; TABLE numbered",
     );
     expect(answer, output).toBe("4,3,7");
-    expect(output.match(/deletes a row twice/g)).toHaveLength(2);
+
+    expect((await archived.restore()).output).toMatch(
+        /FAILED: the log cannot be replayed: .*Update_rows/,
+    );
 });
 
 testWithOlderServers(

@@ -4,10 +4,11 @@ import { randomBytes } from "node:crypto";
 import { renameSync, rmSync } from "node:fs";
 import type { Opened, Replay, Workshop } from "../../archive/database";
 import { truncateShared, writeShared } from "../../archive/files";
-import { log } from "../../archive/log";
+
 import { FOLDERS } from "../../archive/task";
+import { waitFor } from "../../archive/wait";
 import { eventsOf, Gtids, transactionOf } from "./binlog";
-import { applyingLeniently, lacksDeletedRow, STRICTLY } from "./deleted-twice";
+import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
 import { APPLIER } from "./migration/applier";
 import { relayName } from "./relay";
 import {
@@ -29,48 +30,38 @@ export async function open(workshop: Workshop, data: string, replay?: Replay): P
     // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(workshop, data, [relay, plugin]);
-    if (wanted !== "") {
-        await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4;
-            START REPLICA SQL_THREAD`);
-        await awaitReplay(workshop, server, wanted);
-        await server.sql("STOP REPLICA; RESET REPLICA ALL");
-    }
+    if (wanted !== "") await replayUntil(workshop, server, wanted);
     await forgetOrigin(workshop, server);
     return opened(workshop, server);
 }
 
-/** Resolves when the server has these transactions, or to the error at which its applier has stopped before. */
-async function failureBefore(workshop: Workshop, server: PrivateServer, gtids: string) {
-    for (;;) {
-        const status = await replicaStatus(workshop, server);
-        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 1)`);
-        if (row![0] === "0") return undefined;
-        if (status["Replica_SQL_Running"] === "Yes") continue;
-        const lines = server.process.errors().split("\n");
-        return (
-            lines.findLast((line) => /Worker \d+ failed.*Error_code/.test(line)) ??
-            status["Last_SQL_Error"]!
-        );
-    }
-}
+/** The error of a worker that has waited for the one that failed. */
+const STOPPED_BY_ANOTHER = /Error_code: (MY-00)?3030/;
 
-async function awaitReplay(
+/**
+ * Applies the relay logs. A row that is deleted twice must not stop the applier (deleted-twice.ts), and it cannot always be started again
+ * in the middle of such logs. So it only warns of missing rows, and every other warning is an error here.
+ */
+async function replayUntil(
     workshop: Workshop,
     server: PrivateServer,
     gtids: string,
 ): Promise<void> {
-    for (;;) {
-        let failure = await failureBefore(workshop, server, gtids);
-        if (failure === undefined) return;
-        const gtid = /transaction '([\w:-]+)'/.exec(failure)?.[1];
-        if (gtid !== undefined && lacksDeletedRow(failure)) {
-            log(`transaction ${gtid} deletes a row twice, and is applied again`);
-            await server.sql(applyingLeniently(gtid).join(";"));
-            failure = await failureBefore(workshop, server, gtid);
-        }
-        if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
-        await server.sql(`STOP REPLICA; ${STRICTLY}; START REPLICA SQL_THREAD`);
-    }
+    await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2;
+        CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4; START REPLICA SQL_THREAD`);
+    let stop: string | undefined;
+    await waitFor({ seconds: Infinity, every: 0 }, async () => {
+        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 2)`);
+        if (row![0] === "0") return true;
+        const status = await replicaStatus(workshop, server);
+        if (status["Replica_SQL_Running"] !== "Yes") stop = status["Last_SQL_Error"];
+        return stop !== undefined;
+    });
+    const isFailure = (line: string) =>
+        /Worker \d+ failed/.test(line) && !lacksDeletedRow(line) && !STOPPED_BY_ANOTHER.test(line);
+    const failure = server.process.errors().split("\n").find(isFailure) ?? stop;
+    if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
+    await server.sql("STOP REPLICA; RESET REPLICA ALL");
 }
 
 /** Data from the time of a migration has a read-only database, and its events wait for a cutover that never comes (migration/state.ts). */

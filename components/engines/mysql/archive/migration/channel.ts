@@ -4,7 +4,7 @@ import { log, messageOf } from "../../../archive/log";
 import type { Source } from "../../../archive/migration/source";
 import { waitFor } from "../../../archive/wait";
 import { ORIGIN_AUTHORITY } from "../../agent/origin";
-import { applyingLeniently, lacksDeletedRow, STRICTLY } from "../deleted-twice";
+import { lacksDeletedRow, LENIENTLY, STRICTLY } from "../deleted-twice";
 import { named, quoted } from "../servers";
 import { onlyDatabase } from "./accounts";
 import { APPLIER } from "./applier";
@@ -195,7 +195,10 @@ const DELETION_SECONDS = 600;
 /** If the row is missing for another reason, both sides lack it afterwards. The comparison finds whatever else differs. */
 async function passDeletion(primary: Session, gtid: string): Promise<boolean> {
     log(`transaction ${gtid} deletes a row that is not here, and is applied again`);
-    for (const statement of applyingLeniently(gtid, CHANNEL)) await primary.run(statement);
+    await primary.run(LENIENTLY);
+    await primary.run(
+        `START REPLICA SQL_THREAD UNTIL SQL_AFTER_GTIDS = ${quoted(gtid)} ${CHANNEL}`,
+    );
     await waitFor(
         { seconds: DELETION_SECONDS, every: 0.05 },
         async () => !(await stateOf(primary)).isApplying,
