@@ -227,3 +227,61 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
     succeeded(await move.cutOver());
     expect(await move.run("new", "TABLE kept; TABLE vault.counted")).toBe("1\n1");
 });
+
+test("the owner's code cannot keep the login by which a new partition is filled", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(OTHERS);
+    const move = new Move(bench, old);
+    const owner = ["shop", "shop"] as const;
+    await move.ask(
+        "old",
+        owner,
+        `CREATE FUNCTION keep() RETURNS bool LANGUAGE plpgsql AS $$
+        BEGIN
+            IF session_user <> 'quorum_origin_guest' THEN RETURN true; END IF;
+            PERFORM lo_create(0);
+            SET LOCAL lock_timeout = '1s';
+            BEGIN
+                ALTER ROLE SESSION_USER PASSWORD 'mine';
+            EXCEPTION WHEN OTHERS THEN RETURN true;
+            END;
+            RAISE 'GAINED the login';
+        END $$;
+        CREATE TABLE parts (id int PRIMARY KEY CHECK (keep())) PARTITION BY LIST (id);
+        CREATE TABLE teams (id int PRIMARY KEY, name text); ALTER TABLE parts ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY own ON parts USING (id IN (SELECT id FROM teams GROUP BY id HAVING name = current_user));
+        COMMENT ON POLICY own ON parts IS 'It needs the primary key.'`,
+    );
+    await move.start();
+    await move.follow();
+    await move.ask(
+        "old",
+        owner,
+        "CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1)",
+    );
+    await eventually("the row", 30, async () => (await move.run("new", "TABLE part")) === "1");
+
+    // The replication cannot take a number from a sequence. docs/migrate.md has the remedy.
+    const numbering = "SET ROLE shop; ALTER TABLE teams ADD n serial";
+    await move.run("new", numbering);
+    await move.run("old", `INSERT INTO teams VALUES (1); ${numbering}`);
+    await eventually("the error", 30, () =>
+        Promise.resolve(
+            move.member!.container.output().includes("nextval() in a read-only transaction"),
+        ),
+    );
+    await move.run(
+        "old",
+        "SELECT format('ALTER PUBLICATION %I DROP TABLE teams', pubname) FROM pg_publication \\gexec",
+    );
+    await eventually(
+        "the table",
+        60,
+        async () => (await move.run("new", "SELECT n FROM teams")) === "1",
+    );
+
+    succeeded(await move.cutOver());
+    const left =
+        "SELECT (SELECT count(*) FROM pg_roles WHERE rolname ~ 'quorum_'), count(*) FROM pg_largeobject_metadata";
+    expect(await move.run("new", left)).toBe("0|0");
+});

@@ -56,7 +56,19 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const isPolicy = (entry: Entry) => entry.catalog === POLICIES || isKind(entry, "ROW SECURITY");
+    const isSecurity = (entry: Entry) => isKind(entry, "ROW SECURITY");
+    const restrictive = await old.column<number>(
+        "SELECT oid FROM pg_policy WHERE NOT polpermissive",
+    );
+    // A policy that shows rows comes after all that hide some.
+    const turnOf = (entry: Entry) =>
+        entry.catalog === POLICIES
+            ? restrictive.includes(entry.oid)
+                ? 1
+                : 2
+            : isKind(entry, "COMMENT")
+              ? 3
+              : 0;
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -72,8 +84,8 @@ export async function load(work: Load): Promise<void> {
         await restore(
             before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        // Rights and policies come before the rows. Otherwise an owner's code could read the rows of other owners.
-        await restore([...after.filter(isPolicy), ...before.filter(isRights)]);
+        // Rights and row-level security come before the rows. Otherwise an owner's code could read the rows of other owners.
+        await restore([...after.filter(isSecurity), ...before.filter(isRights)]);
         await superuser.run(await lifting(superuser));
         await copyRows(work);
         await restore(
@@ -82,7 +94,11 @@ export async function load(work: Load): Promise<void> {
             ),
         );
         await loan.grant("post-data");
-        await restore(after.filter((entry) => !isRefresh(entry) && !isPolicy(entry)));
+        await restore(
+            after
+                .filter((entry) => !isRefresh(entry) && !isSecurity(entry))
+                .toSorted((a, b) => turnOf(a) - turnOf(b)),
+        );
         await loan.end();
         await superuser.run(await forcing(superuser));
         await restore([...data, ...after].filter(isRefresh));

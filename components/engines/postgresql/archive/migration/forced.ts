@@ -13,11 +13,12 @@ export const IS_MARK = `(polname = '${MARK}' AND NOT polpermissive AND polwithch
 export const IS_MARKED = `EXISTS (SELECT FROM pg_policy WHERE polrelid = c.oid AND ${IS_MARK})`;
 
 /**
- * A condition on the old server's tables. The replication runs the code of every table's owner, such as its CHECK constraints. That code
+ * A condition on the old server's tables. The copy and the replication run the code of other owners, such as CHECK constraints. It
  * could read this table through a view or a function of this table's owner while it is not forced.
  */
 export const IS_EXPOSED = `relforcerowsecurity
-    AND EXISTS (SELECT FROM pg_class t WHERE t.relkind IN ('r', 'p', 'm') AND NOT pg_has_role(t.relowner, c.relowner, 'usage') AND t.relpersistence <> 't')
+    AND EXISTS (SELECT FROM (SELECT relowner FROM pg_class WHERE relpersistence <> 't' UNION SELECT typowner FROM pg_type WHERE typtype = 'd')
+        AS others (owner) WHERE NOT pg_has_role(owner, c.relowner, 'usage'))
     AND EXISTS (SELECT FROM pg_roles WHERE NOT rolsuper AND NOT rolbypassrls AND pg_has_role(oid, c.relowner, 'usage') AND oid IN (
         SELECT proowner FROM pg_proc WHERE prosecdef
         UNION SELECT v.relowner FROM pg_depend JOIN pg_rewrite w ON (classid, objid) = (w.tableoid, w.oid) JOIN pg_class v ON v.oid = ev_class

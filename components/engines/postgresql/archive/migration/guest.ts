@@ -9,12 +9,12 @@ export const GUEST = `${FOLLOWER}_guest`;
 
 export async function dropGuest(session: Session, database: string): Promise<void> {
     if (await session.value<boolean>("SELECT to_regrole($1) IS NULL", GUEST)) return;
-    await session.run(
-        `REVOKE CONNECT ON DATABASE ${named(database)} FROM ${GUEST}; DROP ROLE ${GUEST}`,
-    );
+    // The owner's code may have given the guest a large object.
+    await session.run(`GRANT ${GUEST} TO quorum; REVOKE CONNECT ON DATABASE ${named(database)} FROM ${GUEST};
+        DROP OWNED BY ${GUEST}; DROP ROLE ${GUEST}`);
 }
 
-/** `session` is one of the account `quorum` at `primary`. As in the replication, the guest's writes fire no trigger. */
+/** `session` is one of the account `quorum` at `primary`, and `work` must not use it. As in the replication, the guest's writes fire no trigger. */
 export async function asGuest(
     session: Session,
     primary: Address,
@@ -25,7 +25,10 @@ export async function asGuest(
     await dropGuest(session, primary.database);
     await session.run(`CREATE ROLE ${GUEST} LOGIN PASSWORD '${verifierOf(password)}' IN ROLE ${named(role)};
         ALTER ROLE ${GUEST} SET session_replication_role = replica; GRANT CONNECT ON DATABASE ${named(primary.database)} TO ${GUEST}`);
-    await work({ ...primary, username: GUEST, password }).finally(() =>
-        dropGuest(session, primary.database),
-    );
+    // Every role may change its own password, and the owner could log in with that. The guest cannot while this change is not committed.
+    await session.run(`BEGIN; ALTER ROLE ${GUEST} NOLOGIN`);
+    await work({ ...primary, username: GUEST, password }).finally(async () => {
+        await session.run("COMMIT");
+        await dropGuest(session, primary.database);
+    });
 }

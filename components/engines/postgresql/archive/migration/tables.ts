@@ -102,7 +102,10 @@ async function copyTables(ends: Ends, tables: readonly StoredTable[]): Promise<v
 
     for (const table of isStopped ? tables : []) {
         const replace = async (guest: Session) => {
-            await guest.run(`BEGIN; DELETE FROM ONLY ${table.name}`, 0);
+            await guest.run(
+                `BEGIN; SET LOCAL lock_timeout = '30s'; DELETE FROM ONLY ${table.name}`,
+                0,
+            );
             await sessions.old.copyInto(guest, withColumns(table));
             await guest.run("COMMIT", 0);
         };
