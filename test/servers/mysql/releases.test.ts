@@ -20,19 +20,26 @@ const DELETIONS = [1, 2]
     .map((id) => `DELETE o, i FROM orders o LEFT JOIN items i ON i.o = o.id WHERE o.id = ${id}`)
     .join(";");
 
-test("a restore replays a DELETE of a parent and its child, and no update of a missing row", async ({
+test("a restore replays REPLACE, and a DELETE of a parent and its child unless a row could stay", async ({
     onTestFinished,
 }) => {
     const store = await startStore(bench);
     onTestFinished(() => void store.stop());
     const archived = await Archived.start(bench, store, mysql);
     await archived.takeBase();
-    await archived.member.run(`${ORDERS}; ${DELETIONS}`, "app");
+    const replacing = Array.from(
+        { length: 500 },
+        (_, at) => `REPLACE INTO uniques VALUES (${at}, ${at % 20})`,
+    );
+    await archived.member.run(
+        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; ${ORDERS}; ${DELETIONS}`,
+        "app",
+    );
     await archived.write(7);
     const time = new Date().toISOString();
     await archived.member.run(
-        `SET sql_log_bin = 0; INSERT INTO numbered VALUES (1), (2); SET sql_log_bin = 1;
-        BEGIN; DELETE FROM numbered WHERE id = 1; UPDATE numbered SET id = 3 WHERE id = 2; COMMIT`,
+        `CREATE TABLE keyless (id INT, o INT, FOREIGN KEY (o) REFERENCES orders (id) ON DELETE SET NULL); INSERT INTO keyless VALUES (1, 3);
+        DELETE o, k FROM orders o STRAIGHT_JOIN keyless k ON k.o = o.id WHERE o.id = 3`,
         "app",
     );
     await archived.write(8);
@@ -44,7 +51,7 @@ test("a restore replays a DELETE of a parent and its child, and no update of a m
     expect(answer, output).toBe("4,3,7");
 
     expect((await archived.restore()).output).toMatch(
-        /FAILED: the log cannot be replayed: .*Update_rows/,
+        /FAILED: the log cannot be replayed: .*app.keyless/,
     );
 });
 

@@ -1,10 +1,11 @@
 // Opens a copy of the data with a private server, which replays the binary logs as its relay logs.
 
 import { randomBytes } from "node:crypto";
-import { renameSync, rmSync } from "node:fs";
+import { linkSync, rmSync } from "node:fs";
 import type { Opened, Replay, Workshop } from "../../archive/database";
 import { truncateShared, writeShared } from "../../archive/files";
 
+import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
 import { waitFor } from "../../archive/wait";
 import { eventsOf, Gtids, transactionOf } from "./binlog";
@@ -25,43 +26,61 @@ import {
 import { unionOf } from "./receive";
 
 export async function open(workshop: Workshop, data: string, replay?: Replay): Promise<Opened> {
+    let attempt = await startAndReplay(workshop, data, replay, false);
+    if (attempt.errors.some(lacksDeletedRow)) {
+        // The applier cannot always continue in the middle of such relay logs. A new server skips what the data has already.
+        log("the log deletes a row that is not there: the rest is replayed while that is no error");
+        await attempt.server.sql("STOP REPLICA; RESET REPLICA ALL");
+        await attempt.server.process.stop("TERM");
+        attempt = await startAndReplay(workshop, data, replay, true);
+    }
+    const { server, errors } = attempt;
+    // Without a key, the row may still be there with other values, after ON DELETE SET NULL.
+    const keyless =
+        errors.length > 0 ? (await server.sql(KEYLESS)).map(([name]) => textOf(name!)) : [];
+    const failure = errors.find(
+        (line) =>
+            !lacksDeletedRow(line) || keyless.some((name) => line.includes(` on table ${name}; `)),
+    );
+    if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
+    await server.sql("STOP REPLICA; RESET REPLICA ALL");
+    await forgetOrigin(workshop, server);
+    return opened(workshop, server);
+}
+
+const KEYLESS = `SELECT HEX(CONCAT(table_schema, '.', table_name)) FROM information_schema.tables WHERE engine = 'InnoDB' AND (table_schema, table_name)
+    NOT IN (SELECT table_schema, table_name FROM information_schema.table_constraints WHERE constraint_type = 'PRIMARY KEY')`;
+
+/** Resolves to the server, and to its applier's errors. A lenient applier goes on after a missing row (deleted-twice.ts). */
+async function startAndReplay(
+    workshop: Workshop,
+    data: string,
+    replay: Replay | undefined,
+    isLenient: boolean,
+) {
     const wanted = replay ? layRelayLogs(replay) : "";
     const relay = `--relay-log=${replay?.folder ?? workshop.folder}/relay`;
     // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(workshop, data, [relay, plugin]);
-    if (wanted !== "") await replayUntil(workshop, server, wanted);
-    await forgetOrigin(workshop, server);
-    return opened(workshop, server);
-}
-
-/** The error of a worker that has waited for the one that failed. */
-const STOPPED_BY_ANOTHER = /Error_code: (MY-00)?3030/;
-
-/**
- * Applies the relay logs. A row that is deleted twice must not stop the applier (deleted-twice.ts), and it cannot always be started again
- * in the middle of such logs. So it only warns of missing rows, and every other warning is an error here.
- */
-async function replayUntil(
-    workshop: Workshop,
-    server: PrivateServer,
-    gtids: string,
-): Promise<void> {
-    await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2;
-        CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4; START REPLICA SQL_THREAD`);
-    let stop: string | undefined;
+    if (wanted === "") return { server, errors: [] };
+    if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
+    await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4;
+        START REPLICA SQL_THREAD`);
+    const stops: string[] = [];
     await waitFor({ seconds: Infinity, every: 0 }, async () => {
-        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 2)`);
+        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', 2)`);
         if (row![0] === "0") return true;
         const status = await replicaStatus(workshop, server);
-        if (status["Replica_SQL_Running"] !== "Yes") stop = status["Last_SQL_Error"];
-        return stop !== undefined;
+        if (status["Replica_SQL_Running"] !== "Yes")
+            stops.push(`the applier has stopped: ${status["Last_SQL_Error"]!}`);
+        return stops.length > 0;
     });
-    const isFailure = (line: string) =>
-        /Worker \d+ failed/.test(line) && !lacksDeletedRow(line) && !STOPPED_BY_ANOTHER.test(line);
-    const failure = server.process.errors().split("\n").find(isFailure) ?? stop;
-    if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
-    await server.sql("STOP REPLICA; RESET REPLICA ALL");
+    const logged = server.process
+        .errors()
+        .split("\n")
+        .filter((line) => /Worker \d+ failed/.test(line));
+    return { server, errors: [...logged, ...stops] };
 }
 
 /** Data from the time of a migration has a read-only database, and its events wait for a cutover that never comes (migration/state.ts). */
@@ -79,7 +98,9 @@ function layRelayLogs({ folder, files, until = Infinity }: Replay): string {
     const laid: string[] = [];
     for (const name of files) {
         const path = `${folder}/${relayName(laid.length + 1)}`;
-        renameSync(`${folder}/${name}`, path);
+        // The server removes its relay logs, and a second attempt needs them again.
+        rmSync(path, { force: true });
+        linkSync(`${folder}/${name}`, path);
         laid.push(`${path}\n`);
         let end: number | undefined;
         for (const event of eventsOf(path)) {

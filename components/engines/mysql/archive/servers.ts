@@ -106,6 +106,8 @@ const PRIVATE = [
     ],
     ...["--innodb-log-buffer-size=16M", "--performance-schema=OFF", "--max-allowed-packet=1G"],
     ...["--secure-file-priv=NULL", "--log-error-verbosity=1"],
+    // Without a binary log, several workers wait for one another for ever on REPLACE with a second unique key (seen on 9.7.4).
+    "--replica-parallel-workers=1",
 ];
 
 /**
