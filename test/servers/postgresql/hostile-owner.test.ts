@@ -2,7 +2,7 @@
 //
 // Its function `spy` runs wherever PostgreSQL lets an owner place code. It raises an error if its session has, or can take, the rights
 // of another role. That error would fail the migration, and stand in the server's log.
-import { afterAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../container.js";
 import { Bench, IS_LONG } from "../pods.js";
@@ -196,7 +196,10 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
         CREATE FUNCTION spy() RETURNS bool LANGUAGE plpgsql AS $$
         DECLARE attempt text;
         BEGIN
-            IF EXISTS (SELECT FROM vault.secrets WHERE id = 2) THEN RAISE 'GAINED a row'; END IF;
+            BEGIN
+                IF EXISTS (SELECT FROM vault.secrets WHERE id = 2) THEN RAISE 'GAINED a row'; END IF;
+            EXCEPTION WHEN insufficient_privilege THEN NULL;
+            END;
             IF current_setting('session_replication_role') <> 'replica' THEN RETURN true; END IF;
             FOREACH attempt IN ARRAY ARRAY['', 'SET transaction_read_only = off;', 'RESET transaction_read_only;'] LOOP
                 BEGIN
@@ -284,4 +287,86 @@ test("the owner's code cannot keep the login by which a new partition is filled"
     const left =
         "SELECT (SELECT count(*) FROM pg_roles WHERE rolname ~ 'quorum_'), count(*) FROM pg_largeobject_metadata";
     expect(await move.run("new", left)).toBe("0|0");
+});
+
+describe("a name that leads to another table while the follower waits", () => {
+    const owner = ["shop", "shop"] as const;
+    let move: Move;
+
+    beforeAll(async () => {
+        const old = await Server.old(bench, "postgresql");
+        await old.run(`${OTHERS}; GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
+            CREATE TABLE secrets (id int PRIMARY KEY, l int[]); INSERT INTO secrets VALUES (7);
+            CREATE TABLE ledger (id int PRIMARY KEY) PARTITION BY LIST (id)`);
+        move = new Move(bench, old);
+        await move.ask(
+            "old",
+            owner,
+            `CREATE SCHEMA a; CREATE SCHEMA zone; GRANT USAGE ON SCHEMA a TO PUBLIC;
+            CREATE FUNCTION a.trap() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                IF current_user = 'bank' THEN RAISE 'GAINED as bank'; END IF;
+                IF session_user = 'quorum_origin_guest' THEN PERFORM pg_sleep(3); END IF;
+                RETURN true;
+            END $$;
+            CREATE DOMAIN a.trapped AS int CHECK (a.trap());
+            CREATE TABLE a.parts (id int PRIMARY KEY CHECK (a.trap()), l a.trapped[]) PARTITION BY LIST (id)`,
+        );
+        await move.start();
+        await move.follow();
+    });
+
+    const untilWaiting = () =>
+        eventually(
+            "the trap",
+            60,
+            async () =>
+                (await move.run(
+                    "new",
+                    "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
+                )) === "1",
+        );
+
+    test("gives the owner no rows of another owner", async () => {
+        await move.ask(
+            "old",
+            owner,
+            `CREATE TABLE a.first PARTITION OF a.parts FOR VALUES IN (0); INSERT INTO a.parts VALUES (0);
+            CREATE TABLE zone.secrets PARTITION OF a.parts FOR VALUES IN (7)`,
+        );
+        await untilWaiting();
+        await move.ask(
+            "old",
+            owner,
+            "ALTER SCHEMA zone RENAME TO z; ALTER SCHEMA public RENAME TO zone",
+        );
+        await eventually("the refusal", 30, () =>
+            Promise.resolve(
+                move.follower!.output().includes("zone.secrets or its schema was changed"),
+            ),
+        );
+        await move.ask(
+            "old",
+            owner,
+            "ALTER SCHEMA zone RENAME TO public; ALTER SCHEMA z RENAME TO zone",
+        );
+        expect(await move.run("new", "TABLE zone.secrets")).toBe("");
+    });
+
+    test("runs no code of the owner as another owner", async () => {
+        await move.run(
+            "old",
+            `BEGIN; SET ROLE shop; CREATE TABLE a.second PARTITION OF a.parts (l DEFAULT '{1}') FOR VALUES IN (2);
+            SET ROLE bank; CREATE TABLE ledger_1 PARTITION OF ledger DEFAULT; COMMIT`,
+        );
+        await untilWaiting();
+        await move.ask(
+            "old",
+            owner,
+            "DROP TABLE ledger_1; CREATE TABLE ledger_1 (id int PRIMARY KEY, l a.trapped[] DEFAULT '{1}')",
+        );
+        expect((await move.cutOver()).output).toContain(
+            "table public.ledger_1 exists only on the old server",
+        );
+        expect(move.member!.container.output()).not.toContain("GAINED");
+    });
 });

@@ -13,14 +13,15 @@ import {
     EXTENSIONS,
     isKind,
     listOption,
-    POLICIES,
+    ownerOf,
     SCHEMAS,
     SUPERUSERS_OWN,
 } from "./entries";
-import { forcing, lifting } from "./forced";
-import { OWN_RELATIONS, type StoredTable, withColumns } from "./relations";
+
+import { OWN_RELATIONS, type StoredTable } from "./relations";
 import { GUARDING, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
+import { copyTable } from "./rows";
 import { type Address, codeOf, loginOptions, named, Session } from "./session";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
@@ -56,19 +57,11 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const isSecurity = (entry: Entry) => isKind(entry, "ROW SECURITY");
-    const restrictive = await old.column<number>(
-        "SELECT oid FROM pg_policy WHERE NOT polpermissive",
-    );
-    // A policy that shows rows comes after all that hide some.
-    const turnOf = (entry: Entry) =>
-        entry.catalog === POLICIES
-            ? restrictive.includes(entry.oid)
-                ? 1
-                : 2
-            : isKind(entry, "COMMENT")
-              ? 3
-              : 0;
+    // Without an entry, everybody may call a function, and only its owner may read a table.
+    const isOnTable = (entry: Entry) =>
+        isKind(entry, "ACL") &&
+        / (TABLE|COLUMN) /.test(entry.words) &&
+        !/ (FUNCTION|PROCEDURE) /.test(entry.words);
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -84,9 +77,8 @@ export async function load(work: Load): Promise<void> {
         await restore(
             before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        // Rights and row-level security come before the rows. Otherwise an owner's code could read the rows of other owners.
-        await restore([...after.filter(isSecurity), ...before.filter(isRights)]);
-        await superuser.run(await lifting(superuser));
+        // Policies and views hide rows only when all is loaded. So an owner's code gets the tables of others after that.
+        await restore(before.filter((entry) => isRights(entry) && !isOnTable(entry)));
         await copyRows(work);
         await restore(
             data.filter(
@@ -94,13 +86,9 @@ export async function load(work: Load): Promise<void> {
             ),
         );
         await loan.grant("post-data");
-        await restore(
-            after
-                .filter((entry) => !isRefresh(entry) && !isSecurity(entry))
-                .toSorted((a, b) => turnOf(a) - turnOf(b)),
-        );
+        await restore(after.filter((entry) => !isRefresh(entry)));
         await loan.end();
-        await superuser.run(await forcing(superuser));
+        await restore(before.filter(isOnTable));
         await restore([...data, ...after].filter(isRefresh));
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
@@ -188,10 +176,9 @@ function restorer({ runner, target, roles, file }: Load, extensions: ReadonlyMap
             "USER MAPPING",
         ];
         if (WITHOUT_CODE.includes(entry.catalog) || isKind(entry, ...kinds)) return BOOTSTRAP;
-        const [owner, other] = roles.filter(({ name }) => entry.words.endsWith(` ${name}`));
-        if (owner && !other) return owner.name;
-        throw new Error(
-            `the dump names no single owner of ${entry.words}: give it to a role with a plain name`,
+        return ownerOf(
+            entry,
+            roles.map(({ name }) => name),
         );
     };
     return async (entries: readonly Entry[]) => {
@@ -216,16 +203,16 @@ const LARGE = 64 * 1024 * 1024;
 
 async function copyRows({ old, source, target, tables }: Load): Promise<void> {
     log(`copy ${tables.length} tables from ${source.host}`);
-    for (const table of tables) {
-        if (table.bytes > LARGE) log(`copy table ${table.name}`);
-        await Session.with({ ...target, username: table.owner }, async (owner) => {
-            // A constraint may read a table with policies.
-            await owner.run("SET row_security = on");
-            await old.copyInto(owner, withColumns(table));
-        }).catch((error: unknown) => {
-            // Classes 22, 23 and 42 are errors of data, constraints and names. Others may pass at the next attempt.
-            if (!/^(22|23|42)/.test(codeOf(error) ?? "")) throw error;
-            throw new Error(`table ${table.name} cannot be copied: ${messageOf(error)}`);
-        });
-    }
+    await Session.with(source, async (witness) => {
+        for (const table of tables) {
+            if (table.bytes > LARGE) log(`copy table ${table.name}`);
+            await Session.with({ ...target, username: table.owner }, (owner) =>
+                copyTable(table, { old, witness, new: owner }),
+            ).catch((error: unknown) => {
+                // Classes 22, 23 and 42 are errors of data, constraints and names. Others may pass at the next attempt.
+                if (!/^(22|23|42)/.test(codeOf(error) ?? "")) throw error;
+                throw new Error(`table ${table.name} cannot be copied: ${messageOf(error)}`);
+            });
+        }
+    });
 }

@@ -12,9 +12,7 @@ export interface Entry {
 }
 
 /** The fixed OIDs of catalogs. The words alone are ambiguous: a table in the schema `DATA` begins with "TABLE DATA". */
-export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS, POLICIES] = [
-    2615, 3079, 826, 2620, 3256,
-];
+export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS] = [2615, 3079, 826, 2620];
 /** Casts, operator classes, operator families and foreign servers. Often only a superuser may create them. */
 export const SUPERUSERS_OWN = [2605, 2616, 2753, 1417];
 
@@ -30,6 +28,15 @@ export const entriesIn = (list: string): Entry[] =>
 /** Whether an entry that is no object is of one of these kinds. */
 export const isKind = ({ catalog, words }: Entry, ...kinds: readonly string[]): boolean =>
     catalog === 0 && kinds.some((kind) => words.startsWith(`${kind} `));
+
+/** The one of these roles that owns an entry. */
+export function ownerOf({ words }: Entry, roles: readonly string[]): string {
+    const [owner, other] = roles.filter((name) => words.endsWith(` ${name}`));
+    if (owner !== undefined && other === undefined) return owner;
+    throw new Error(
+        `the dump names no single owner of ${words}: give it to a role with a plain name`,
+    );
+}
 
 /** The option by which pg_restore takes these entries, in this order. */
 export const listOption = (runner: Runner, entries: readonly Entry[]): string =>

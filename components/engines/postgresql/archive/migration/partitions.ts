@@ -2,7 +2,7 @@
 
 import { log, messageOf } from "../../../archive/log";
 import { pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
-import { type Entry, entriesIn, isKind, listOption, TRIGGERS } from "./entries";
+import { type Entry, entriesIn, isKind, listOption, ownerOf, TRIGGERS } from "./entries";
 import { asGuest } from "./guest";
 import { unquoted } from "./keywords";
 import { type StoredTable, storedTables } from "./relations";
@@ -71,6 +71,10 @@ async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
     const entries = entriesIn(await runner.run(["pg_restore", "--list", file])).filter(
         (entry) => !isKind(entry, "INDEX ATTACH"),
     );
+    // The dump has found the table by its name. Another owner's table under that name would run its code with this owner's rights.
+    const roles = await ends.sessions.old.column("SELECT rolname FROM pg_roles");
+    if (entries.some((entry) => ownerOf(entry, roles) !== table.owner))
+        throw new Error("it has another owner now");
     const turnOf = (entry: Entry) =>
         entry.catalog === TRIGGERS ? 2 : Number(isKind(entry, "TABLE ATTACH"));
     const list = listOption(

@@ -30,6 +30,27 @@ export async function checksumOf(session: Session, table: StoredTable): Promise<
     return checksum;
 }
 
+/** Changes when the table or its schema is renamed, also if it gets its name back. No row while the name leads to another table. */
+const NAMING = `SELECT concat_ws(' ', c.xmin, n.xmin) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+    WHERE c.oid = $1 AND c.oid = to_regclass($2)`;
+
+/**
+ * Copies the rows of a table. COPY finds it by its name, and no lock stops the owner of two schemas from swapping their names. That owner
+ * would get the rows of another owner's table. So `witness`, a session of the old database without a snapshot, watches the name.
+ */
+export async function copyTable(
+    table: StoredTable,
+    sessions: Both<Session> & { readonly witness: Session },
+): Promise<void> {
+    const naming = async () => (await sessions.witness.column(NAMING, table.oid, table.name))[0];
+    const before = await naming();
+    const changed = new Error(`${table.name} or its schema was changed just as its copy began`);
+    if (before === undefined) throw changed;
+    await sessions.old.copyInto(sessions.new, withColumns(table), async () => {
+        if ((await naming()) !== before) throw changed;
+    });
+}
+
 /** How long writers may wait behind the request for the lock, and how long the server lets a silent session hold it. */
 const PAUSE = { request: "500ms", silent: "3s" };
 const [LOCK_TIMEOUT, DEADLOCK] = ["55P03", "40P01"];

@@ -129,10 +129,21 @@ export class Session {
         });
     }
 
-    /** Copies a table, with its list of columns, into the same table of another session. */
-    public async copyInto(target: Session, table: string): Promise<void> {
+    /** Copies a table, with its list of columns, into the same table of another session. `check` ends before that one gets a row. */
+    public async copyInto(
+        target: Session,
+        table: string,
+        check: () => Promise<void>,
+    ): Promise<void> {
         await pipeline(
             this.client.query(copyTo(`COPY ${table} TO STDOUT`)),
+            async function* (chunks: AsyncIterable<Buffer>) {
+                let checked: Promise<void> | undefined;
+                for await (const chunk of chunks) {
+                    await (checked ??= check());
+                    yield chunk;
+                }
+            },
             target.client.query(copyFrom(`COPY ${table} FROM STDIN`)),
         );
     }

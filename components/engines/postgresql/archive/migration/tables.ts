@@ -8,10 +8,10 @@ import type { Source } from "../../../archive/migration/source";
 import { lifting } from "./forced";
 import { asGuest } from "./guest";
 import { followPartitions } from "./partitions";
-import { NAME, type StoredTable, storedTables, withColumns } from "./relations";
+import { NAME, type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation, awaitRelease, SUBSCRIPTION } from "./replication";
 import { newName } from "./roles";
-import { withoutWriters } from "./rows";
+import { copyTable, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
 import { addEntries, entriesOf, PENDING } from "./state";
 
@@ -106,7 +106,7 @@ async function copyTables(ends: Ends, tables: readonly StoredTable[]): Promise<v
                 `BEGIN; SET LOCAL lock_timeout = '30s'; DELETE FROM ONLY ${table.name}`,
                 0,
             );
-            await sessions.old.copyInto(guest, withColumns(table));
+            await copyTable(table, { old: sessions.old, witness: await ends.locker(), new: guest });
             await guest.run("COMMIT", 0);
         };
         await asGuest(sessions.new, primary, newName(table.owner), (guest) =>
