@@ -39,7 +39,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
     const time = new Date().toISOString();
     await archived.member.run(
         `CREATE TABLE keyless (id INT, o INT, FOREIGN KEY (o) REFERENCES orders (id) ON DELETE SET NULL); INSERT INTO keyless VALUES (1, 3);
-        DELETE o, k FROM orders o STRAIGHT_JOIN keyless k ON k.o = o.id WHERE o.id = 3`,
+        DELETE o, k FROM orders o STRAIGHT_JOIN keyless k ON k.o = o.id WHERE o.id = 3; ALTER TABLE keyless ADD PRIMARY KEY (id)`,
         "app",
     );
     await archived.write(8);
@@ -51,7 +51,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
     expect(answer, output).toBe("4,3,7");
 
     expect((await archived.restore()).output).toMatch(
-        /FAILED: the log cannot be replayed: .*app.keyless/,
+        /FAILED: the log cannot be replayed: .*without a primary key/,
     );
 });
 

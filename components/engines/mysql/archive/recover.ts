@@ -26,30 +26,27 @@ import {
 import { unionOf } from "./receive";
 
 export async function open(workshop: Workshop, data: string, replay?: Replay): Promise<Opened> {
-    let attempt = await startAndReplay(workshop, data, replay, false);
-    if (attempt.errors.some(lacksDeletedRow)) {
+    let { server, errors } = await startAndReplay(workshop, data, replay, false);
+    if (errors.some(lacksDeletedRow) && (await server.sql(KEYLESS_CHILDREN)).length === 0) {
         // The applier cannot always continue in the middle of such relay logs. A new server skips what the data has already.
         log("the log deletes a row that is not there: the rest is replayed while that is no error");
-        await attempt.server.sql("STOP REPLICA; RESET REPLICA ALL");
-        await attempt.server.process.stop("TERM");
-        attempt = await startAndReplay(workshop, data, replay, true);
+        await server.sql("STOP REPLICA; RESET REPLICA ALL");
+        await server.process.stop("TERM");
+        ({ server, errors } = await startAndReplay(workshop, data, replay, true));
+        errors = errors.filter((line) => !lacksDeletedRow(line));
     }
-    const { server, errors } = attempt;
-    // Without a key, the row may still be there with other values, after ON DELETE SET NULL.
-    const keyless =
-        errors.length > 0 ? (await server.sql(KEYLESS)).map(([name]) => textOf(name!)) : [];
-    const failure = errors.find(
-        (line) =>
-            !lacksDeletedRow(line) || keyless.some((name) => line.includes(` on table ${name}; `)),
-    );
-    if (failure !== undefined) throw new Error(`the log cannot be replayed: ${failure}`);
+    if (errors.length > 0) throw new Error(`the log cannot be replayed: ${errors[0]!}`);
     await server.sql("STOP REPLICA; RESET REPLICA ALL");
     await forgetOrigin(workshop, server);
     return opened(workshop, server);
 }
 
-const KEYLESS = `SELECT HEX(CONCAT(table_schema, '.', table_name)) FROM information_schema.tables WHERE engine = 'InnoDB' AND (table_schema, table_name)
-    NOT IN (SELECT table_schema, table_name FROM information_schema.table_constraints WHERE constraint_type = 'PRIMARY KEY')`;
+/**
+ * Without a key, a row that is not found may still be there with other values, after ON DELETE SET NULL. So a lenient replay begins only
+ * without such a table, and stops at a statement that leaves any table without a key.
+ */
+const KEYLESS_CHILDREN = `SELECT 1 FROM information_schema.table_constraints GROUP BY HEX(table_schema), HEX(table_name)
+    HAVING MAX(constraint_type = 'FOREIGN KEY') AND NOT MAX(constraint_type = 'PRIMARY KEY')`;
 
 /** Resolves to the server, and to its applier's errors. A lenient applier goes on after a missing row (deleted-twice.ts). */
 async function startAndReplay(
@@ -65,8 +62,8 @@ async function startAndReplay(
     const server = await startServer(workshop, data, [relay, plugin]);
     if (wanted === "") return { server, errors: [] };
     if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
-    await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4;
-        START REPLICA SQL_THREAD`);
+    await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
+        REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "STREAM"}; START REPLICA SQL_THREAD`);
     const stops: string[] = [];
     await waitFor({ seconds: Infinity, every: 0 }, async () => {
         const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', 2)`);
