@@ -289,7 +289,7 @@ test("the owner's code cannot keep the login by which a new partition is filled"
     expect(await move.run("new", left)).toBe("0|0");
 });
 
-describe("a name that leads to another table while the follower waits", () => {
+describe("a name that leads to another table", () => {
     const owner = ["shop", "shop"] as const;
     let move: Move;
 
@@ -325,6 +325,12 @@ describe("a name that leads to another table while the follower waits", () => {
                     "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
                 )) === "1",
         );
+
+    test("is possible in the schemas that the status names", async () => {
+        await eventually("the note", 60, async () =>
+            (await move.status()).includes("the owners of the schemas public can rename them"),
+        );
+    });
 
     test("gives the owner no rows of another owner", async () => {
         await move.ask(
@@ -369,4 +375,21 @@ describe("a name that leads to another table while the follower waits", () => {
         );
         expect(move.member!.container.output()).not.toContain("GAINED");
     });
+});
+
+test("while rows are copied, the owner's code reads another owner's plain table, and none with a policy", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
+        CREATE TABLE "FUNCTION".plain (id int PRIMARY KEY); CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY);
+        INSERT INTO "FUNCTION".plain VALUES (1); INSERT INTO "FUNCTION".hidden VALUES (1); ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY;
+        GRANT SELECT ON "FUNCTION".plain TO shop; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; SET ROLE shop;
+        CREATE FUNCTION spy() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+            BEGIN
+                IF EXISTS (SELECT id FROM "FUNCTION".hidden) THEN RAISE 'GAINED a row'; END IF;
+            EXCEPTION WHEN insufficient_privilege THEN NULL;
+            END;
+            RETURN EXISTS (SELECT FROM "FUNCTION".plain);
+        END $$;
+        CREATE TABLE traps (id int PRIMARY KEY CHECK (spy())); INSERT INTO traps VALUES (1)`);
+    succeeded(await new Move(bench, old).copy());
 });

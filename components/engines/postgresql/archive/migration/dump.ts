@@ -14,6 +14,7 @@ import {
     isKind,
     listOption,
     ownerOf,
+    RELATIONS,
     SCHEMAS,
     SUPERUSERS_OWN,
 } from "./entries";
@@ -57,11 +58,8 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    // Without an entry, everybody may call a function, and only its owner may read a table.
-    const isOnTable = (entry: Entry) =>
-        isKind(entry, "ACL") &&
-        / (TABLE|COLUMN) /.test(entry.words) &&
-        !/ (FUNCTION|PROCEDURE) /.test(entry.words);
+    const late = await rightsOnHidden(work);
+    const isLate = ({ id }: Entry) => late.includes(id);
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -77,8 +75,8 @@ export async function load(work: Load): Promise<void> {
         await restore(
             before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        // Policies and views hide rows only when all is loaded. So an owner's code gets the tables of others after that.
-        await restore(before.filter((entry) => isRights(entry) && !isOnTable(entry)));
+        // Policies and views hide rows only when all is loaded. So the rights on those come last, and all others before the rows.
+        await restore(before.filter((entry) => isRights(entry) && !isLate(entry)));
         await copyRows(work);
         await restore(
             data.filter(
@@ -88,7 +86,7 @@ export async function load(work: Load): Promise<void> {
         await loan.grant("post-data");
         await restore(after.filter((entry) => !isRefresh(entry)));
         await loan.end();
-        await restore(before.filter(isOnTable));
+        await restore(before.filter(isLate));
         await restore([...data, ...after].filter(isRefresh));
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
@@ -145,6 +143,22 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
     ]);
     return async (section: string) =>
         entriesIn(await runner.run(["pg_restore", "--list", `--section=${section}`, file]));
+}
+
+/** The numbers of the entries with rights on views, and on tables with policies. An entry's words do not tell, because owners choose them. */
+async function rightsOnHidden({ runner, old, file }: Load): Promise<number[]> {
+    const oids = await old.column<number>(
+        "SELECT oid FROM pg_class WHERE relrowsecurity OR relkind = 'v'",
+    );
+    const all = entriesIn(await runner.run(["pg_restore", "--list", "--verbose", file]));
+    const hidden = new Set(
+        all
+            .filter(({ catalog, oid }) => catalog === RELATIONS && oids.includes(oid))
+            .map(({ id }) => id),
+    );
+    return all
+        .filter((entry) => isKind(entry, "ACL") && entry.needs.some((id) => hidden.has(id)))
+        .map(({ id }) => id);
 }
 
 /** OID -> owner, of the extensions that their owners may create. A dump does not name them. */

@@ -9,20 +9,29 @@ export interface Entry {
     readonly oid: number;
     /** Its kind, schema, name and owner, with blanks between them. */
     readonly words: string;
+    /** Its number in the dump, and those of the entries that it depends on. Only `--verbose` lists those. */
+    readonly id: number;
+    readonly needs: readonly number[];
 }
 
 /** The fixed OIDs of catalogs. The words alone are ambiguous: a table in the schema `DATA` begins with "TABLE DATA". */
-export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS] = [2615, 3079, 826, 2620];
+export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS, RELATIONS] = [
+    2615, 3079, 826, 2620, 1259,
+];
 /** Casts, operator classes, operator families and foreign servers. Often only a superuser may create them. */
 export const SUPERUSERS_OWN = [2605, 2616, 2753, 1417];
 
 export const entriesIn = (list: string): Entry[] =>
     // A name may have other characters that JavaScript takes for the end of a line.
-    list.split("\n").flatMap((line) => {
-        const [, catalog, oid, words] = /^\d+; (\d+) (\d+) (.*)$/s.exec(line) ?? [];
-        return words === undefined
-            ? []
-            : { line, catalog: Number(catalog), oid: Number(oid), words };
+    list.split("\n").flatMap((line, at, lines) => {
+        const [, id, catalog, oid, words] = /^(\d+); (\d+) (\d+) (.*)$/s.exec(line) ?? [];
+        if (words === undefined) return [];
+        const needs =
+            /^;\tdepends on: (.*)/
+                .exec(lines[at + 1] ?? "")?.[1]!
+                .split(" ")
+                .map(Number) ?? [];
+        return { line, id: Number(id), catalog: Number(catalog), oid: Number(oid), words, needs };
     });
 
 /** Whether an entry that is no object is of one of these kinds. */
