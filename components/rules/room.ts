@@ -228,7 +228,7 @@ function waysToFit(waiting: readonly Waiting[], wanted: Side): string {
 const memoryShortage: Shortage = (waiting, nodes, wanted) => {
     const { member } = waiting[0]!;
     const asked = askedBy(wanted, member);
-    const rest = nodesIn(nodes, member.zone)
+    const rest = nodesFor(nodes, member, wanted)
         .sort((one, other) => other.memory - one.memory)
         .map(({ name, cpu, memory }) => `${name} ${showRoom({ cpu, memory })}`);
     const shown =
@@ -263,6 +263,13 @@ const askedBy = (wanted: Side, member: Member): Room =>
 export const nodesIn = (nodes: readonly InventoryNode[], zone: string): InventoryNode[] =>
     nodes.filter((node) => zone === ANY_ZONE || node.zone === zone);
 
+/** With the driver `local`, a member runs only on the node of its disk. {@link hostShortages} reports a node that does not exist. */
+function nodesFor(nodes: readonly InventoryNode[], { zone, index }: Member, wanted: Side) {
+    const [all, host] = [nodesIn(nodes, zone), wanted.storage.nodes?.[zone]?.[index]];
+    const own = all.filter(({ labels }) => host !== undefined && labels[HOST_LABEL] === host);
+    return own.length > 0 ? own : all;
+}
+
 /**
  * Gives each new member a node as the scheduler would: of those with enough room, the one with the most free memory. Returns
  * the members without a node.
@@ -277,7 +284,7 @@ function placeMembers(nodes: readonly InventoryNode[], running: Running, wanted:
     }
     return startingMembers(running, wanted).flatMap((member): Waiting[] => {
         const asked = askedBy(wanted, member);
-        const here = nodesIn(nodes, member.zone);
+        const here = nodesFor(nodes, member, wanted);
         const taken = wanted.spread === "required" ? (hosts.get(member.role) ?? []) : [];
         const open = here.filter(({ name }) => !taken.includes(name));
         const [best] = open

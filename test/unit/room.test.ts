@@ -240,6 +240,12 @@ describe("a new cluster without a place is refused", () => {
             "node node-a is called ip-10-0-0-1 by its label kubernetes.io/hostname, and the disk is found by this label",
         ],
         [
+            "on local disks of a full node, although another node has room",
+            onDisksOf("a1"),
+            kubernetes([{ ...withLabel("a1", "a"), memory: 100 * MIB }, withLabel("a2", "a")]),
+            "no node has room for orders-a-0",
+        ],
+        [
             "on local disks of a node that does not exist",
             onDisksOf("node-1"),
             kubernetes([withLabel("node-a", "a"), ...cloud.slice(1)]),
