@@ -227,6 +227,10 @@ test("a name that ends a backtick in gbk is not read as SQL, and the status show
         expect.stringContaining("stays disabled: its name or definer is not ASCII"),
     ]);
     expect(await status()).toMatch(/event app\..*planted # does not run here/);
+    // During a migration, all events wait for the cutover.
+    await root.query("CREATE TABLE quorum.origin (id INT PRIMARY KEY)");
+    expect(await status()).not.toContain("does not run here");
+    await root.query("DROP TABLE quorum.origin");
 });
 
 test("the application gets no right from Kine's job, and reads neither Kine's table nor an account", async () => {

@@ -51,7 +51,7 @@ export const asObstacles = (clauses: readonly string[]): Difference[] =>
 
 const REMEDIES = {
     definition: "Take each change of a definition back, or make it on the other side too",
-    rows: "Correct the rows in the new cluster, or copy them again",
+    rows: "Correct the rows in the new cluster, or begin again",
 };
 
 /** The first differences, and their remedies. */

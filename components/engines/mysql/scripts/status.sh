@@ -43,9 +43,12 @@ missing_at() { # HOST
     "Copy this member again (docs/engines/mysql.md, recipes)"
 }
 
+# During a migration the follower starts the channel, and events wait for the cutover (archive/migration/state.ts).
+readonly IS_MIGRATING="EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'origin')"
+
 channels_at() { # HOST
   sql_at "$1" 2>/dev/null <<<"SELECT CONCAT('  its channel ', channel_name, ' from ', host, ' is ', service_state,
-    IF(service_state = 'OFF', ': start it on the primary (docs/import.md)', '')) $CHANNELS"
+    IF(service_state = 'OFF' AND NOT $IS_MIGRATING, ': start it on the primary (docs/import.md)', '')) $CHANNELS"
 }
 
 # Prints where a server differs from quorum:settings.
@@ -67,7 +70,7 @@ settings_at() { # HOST
 events_at() { # HOST of the primary
   sql_at "$1" 2>/dev/null <<<"SELECT CONCAT('  event ', event_schema, '.', event_name, ' does not run here. If that stays so, the log ',
       'of the container agent says why, and its definer can run ALTER EVENT ... ENABLE')
-    FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED'
+    FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED' AND NOT $IS_MIGRATING
       AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)"
 }
 
