@@ -32,7 +32,8 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
         (_, at) => `REPLACE INTO uniques VALUES (${at}, ${at % 20})`,
     );
     await archived.member.run(
-        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; ${ORDERS}; ${DELETIONS}`,
+        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER TABLE later ADD id INT AUTO_INCREMENT PRIMARY KEY;
+        ${ORDERS}; ${DELETIONS}`,
         "app",
     );
     await archived.write(7);
@@ -49,6 +50,9 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
         "SELECT id FROM items; TABLE orders; TABLE numbered",
     );
     expect(answer, output).toBe("4,3,7");
+    expect(
+        output.match(/NOTE: at \S+ an ALTER TABLE added an AUTO_INCREMENT column/g),
+    ).toHaveLength(1);
 
     expect((await archived.restore()).output).toMatch(
         /FAILED: the log cannot be replayed: .*without a primary key/,

@@ -10,6 +10,7 @@ export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 
 const HEADER = 19;
 export const EVENT = {
+    query: 2,
     rotate: 4,
     format: 15,
     gtid: 33,

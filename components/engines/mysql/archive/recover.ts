@@ -7,8 +7,9 @@ import { truncateShared, writeShared } from "../../archive/files";
 
 import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
+import { secondBefore } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
-import { eventsOf, Gtids, transactionOf } from "./binlog";
+import { EVENT, eventsOf, Gtids, transactionOf } from "./binlog";
 import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
 import { APPLIER } from "./migration/applier";
 import { relayName } from "./relay";
@@ -26,13 +27,14 @@ import {
 import { unionOf } from "./receive";
 
 export async function open(workshop: Workshop, data: string, replay?: Replay): Promise<Opened> {
-    let { server, errors } = await startAndReplay(workshop, data, replay, false);
-    if (errors.some(lacksDeletedRow) && (await server.sql(KEYLESS_CHILDREN)).length === 0) {
+    const logs = replay && cutLogs(replay);
+    let { server, errors } = await startAndReplay(workshop, data, logs, false);
+    if (errors.some(lacksDeletedRow) && (await server.sql(KEYLESS)).length === 0) {
         // The applier cannot always continue in the middle of such relay logs. A new server skips what the data has already.
         log("the log deletes a row that is not there: the rest is replayed while that is no error");
         await server.sql("STOP REPLICA; RESET REPLICA ALL");
         await server.process.stop("TERM");
-        ({ server, errors } = await startAndReplay(workshop, data, replay, true));
+        ({ server, errors } = await startAndReplay(workshop, data, logs, true));
         errors = errors.filter((line) => !lacksDeletedRow(line));
     }
     if (errors.length > 0) throw new Error(`the log cannot be replayed: ${errors[0]!}`);
@@ -45,18 +47,20 @@ export async function open(workshop: Workshop, data: string, replay?: Replay): P
  * Without a key, a row that is not found may still be there with other values, after ON DELETE SET NULL. So a lenient replay begins only
  * without such a table, and stops at a statement that leaves any table without a key.
  */
-const KEYLESS_CHILDREN = `SELECT 1 FROM information_schema.table_constraints GROUP BY HEX(table_schema), HEX(table_name)
-    HAVING MAX(constraint_type = 'FOREIGN KEY') AND NOT MAX(constraint_type = 'PRIMARY KEY')`;
+const KEYLESS = `SELECT 1 FROM information_schema.tables WHERE engine = 'InnoDB' AND table_schema NOT IN ('mysql', 'sys')
+    AND (table_schema, table_name) NOT IN
+        (SELECT table_schema, table_name FROM information_schema.table_constraints WHERE constraint_type = 'PRIMARY KEY')`;
 
 /** Resolves to the server, and to its applier's errors. A lenient applier goes on after a missing row (deleted-twice.ts). */
 async function startAndReplay(
     workshop: Workshop,
     data: string,
-    replay: Replay | undefined,
+    logs: Logs | undefined,
     isLenient: boolean,
 ) {
-    const wanted = replay ? layRelayLogs(replay) : "";
-    const relay = `--relay-log=${replay?.folder ?? workshop.folder}/relay`;
+    const wanted = logs?.gtids ?? "";
+    if (logs) layRelayLogs(logs);
+    const relay = `--relay-log=${logs?.folder ?? workshop.folder}/relay`;
     // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(workshop, data, [relay, plugin]);
@@ -89,32 +93,53 @@ async function forgetOrigin({ kind }: Workshop, { sql }: PrivateServer): Promise
     );
 }
 
-/** Names the files as relay logs, and cuts them before the first commit after the time. Returns the GTIDs that are left. */
-function layRelayLogs({ folder, files, until = Infinity }: Replay): string {
+/** The files to replay, and their GTIDs. */
+interface Logs extends Pick<Replay, "folder" | "files"> {
+    readonly gtids: string;
+}
+
+/** The log has such a statement, and not the numbers that it gave. They follow the order in which the rows were inserted. */
+const NUMBERS_ROWS = /ALTER\s+TABLE\b.*\bADD\b.*\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/is;
+
+/** Cuts the files before the first commit after the time. */
+function cutLogs({ folder, files, until = Infinity }: Replay): Logs {
     const gtids = new Gtids();
-    const laid: string[] = [];
-    for (const name of files) {
-        const path = `${folder}/${relayName(laid.length + 1)}`;
-        // The server removes its relay logs, and a second attempt needs them again.
-        rmSync(path, { force: true });
-        linkSync(`${folder}/${name}`, path);
-        laid.push(`${path}\n`);
-        let end: number | undefined;
-        for (const event of eventsOf(path)) {
+    const upTo = (count: number) => ({
+        folder,
+        files: files.slice(0, count),
+        gtids: unionOf(gtids.toString()),
+    });
+    let time = 0;
+    for (const [at, name] of files.entries()) {
+        for (const event of eventsOf(`${folder}/${name}`)) {
+            if (event.type === EVENT.query && NUMBERS_ROWS.test(event.bytes.toString("latin1"))) {
+                log(
+                    `NOTE: at ${secondBefore(time)} an ALTER TABLE added an AUTO_INCREMENT column. If that table had rows and no primary ` +
+                        "key, they may have other numbers here, and later writes may have changed other rows. A base backup after that time is exact",
+                );
+            }
             const transaction = transactionOf(event);
             if (!transaction) continue;
             if (transaction.time > until) {
-                end = event.start;
-                break;
+                truncateShared(`${folder}/${name}`, event.start);
+                return upTo(at + 1);
             }
             gtids.add(transaction);
+            time = transaction.time;
         }
-        if (end === undefined) continue;
-        truncateShared(path, end);
-        break;
     }
+    return upTo(files.length);
+}
+
+/** The server removes its relay logs, and a second attempt needs them again. So they are links. */
+function layRelayLogs({ folder, files }: Logs): void {
+    const laid = files.map((name, at) => {
+        const path = `${folder}/${relayName(at + 1)}`;
+        rmSync(path, { force: true });
+        linkSync(`${folder}/${name}`, path);
+        return `${path}\n`;
+    });
     writeShared(`${folder}/relay.index`, laid.join(""));
-    return unionOf(gtids.toString());
 }
 
 /**
