@@ -28,9 +28,20 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
     let moved: Database;
 
     const written = async () => new Set((await moved.ask("SELECT id FROM written")).map(Number));
+    /** Before the cutover only a superuser logs in, because PostgreSQL's sample forces row-level security. */
+    const arrived = async () => {
+        const use = subject.engine === "mysql" ? "USE app;" : "\\connect app\n";
+        const table = subject.engine === "mysql" ? "written" : "public.written";
+        return Number(
+            await moved.asSuperuser(
+                await subject.leader(moved.namespace),
+                `${use} SELECT count(*) FROM ${table}`,
+            ),
+        );
+    };
     const newerRowsArrive = () => {
         const count = Object.values(writers!.acknowledged).flat().length;
-        return eventually("newer rows to arrive", 180, async () => (await written()).size > count);
+        return eventually("newer rows to arrive", 180, async () => (await arrived()) > count);
     };
 
     beforeAll(async () => {

@@ -377,19 +377,27 @@ describe("a name that leads to another table", () => {
     });
 });
 
-test("while rows are copied, the owner's code reads another owner's plain table, and none with a policy", async () => {
+test("during the copy an owner keeps the rights on its tables, and has none on those of others", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(`${OTHERS}; CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
-        CREATE TABLE "FUNCTION".plain (id int PRIMARY KEY); CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY);
-        INSERT INTO "FUNCTION".plain VALUES (1); INSERT INTO "FUNCTION".hidden VALUES (1); ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY;
-        GRANT SELECT ON "FUNCTION".plain TO shop; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; SET ROLE shop;
-        CREATE FUNCTION spy() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
-            BEGIN
-                IF EXISTS (SELECT id FROM "FUNCTION".hidden) THEN RAISE 'GAINED a row'; END IF;
-            EXCEPTION WHEN insufficient_privilege THEN NULL;
-            END;
-            RETURN EXISTS (SELECT FROM "FUNCTION".plain);
+        CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY); INSERT INTO "FUNCTION".hidden VALUES (1); INSERT INTO vault.secrets VALUES (1);
+        ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; GRANT SELECT ON vault.secrets TO PUBLIC;
+        CREATE FUNCTION vault.audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'; SET ROLE shop;
+        CREATE FUNCTION spy(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+        DECLARE
+            name text;
+            rows int;
+        BEGIN
+            FOREACH name IN ARRAY ARRAY['"FUNCTION".hidden', 'vault.secrets'] LOOP
+                BEGIN
+                    EXECUTE 'SELECT count(id) FROM ' || name INTO rows;
+                    IF rows > 0 THEN RAISE 'GAINED %', name; END IF;
+                EXCEPTION WHEN insufficient_privilege THEN NULL;
+                END;
+            END LOOP;
+            RETURN 1;
         END $$;
-        CREATE TABLE traps (id int PRIMARY KEY CHECK (spy())); INSERT INTO traps VALUES (1)`);
+        CREATE TABLE traps (id int PRIMARY KEY CHECK (spy(id) = 1)); CREATE INDEX ON traps (spy(id)); INSERT INTO traps VALUES (1);
+        REVOKE ALL ON traps FROM shop; RESET ROLE; CREATE TRIGGER audit BEFORE INSERT ON traps FOR EACH ROW EXECUTE FUNCTION vault.audit()`);
     succeeded(await new Move(bench, old).copy());
 });

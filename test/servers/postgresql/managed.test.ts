@@ -114,7 +114,7 @@ test.runIf(IS_LONG)(
         ALTER TABLE t ADD CHECK (positive(id)); INSERT INTO t VALUES (1)`,
         );
         expect((await other.copy()).output).toMatch(
-            /REFUSED: function inner_one\(integer\) does not exist.*ALTER FUNCTION ... SET search_path = public/,
+            /REFUSED: table public.t cannot be copied: function inner_one\(integer\) does not exist.*ALTER FUNCTION ... SET search_path = public/,
         );
         await other.run("old", "ALTER FUNCTION positive SET search_path = public");
         succeeded(await other.copy());

@@ -58,8 +58,8 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const late = await rightsOnHidden(work);
-    const isLate = ({ id }: Entry) => late.includes(id);
+    const late = await rightsOnRelations(work);
+    const isLate = ({ id }: Entry) => late.has(id);
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -75,7 +75,8 @@ export async function load(work: Load): Promise<void> {
         await restore(
             before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
         );
-        // Policies and views hide rows only when all is loaded. So the rights on those come last, and all others before the rows.
+        // Without its rights, a function is open to all, and a table only to its owner. So the rights on tables come last: until then
+        // policies and views hide no rows, and owners have schemas on loan.
         await restore(before.filter((entry) => isRights(entry) && !isLate(entry)));
         await copyRows(work);
         await restore(
@@ -106,6 +107,10 @@ const REMEDIES = [
     [
         /does not exist.* Command was: (GRANT|REVOKE)/s,
         "The new version of an extension may lack this object. Take the right back on the old server, and give it again after the cutover",
+    ],
+    [
+        /permission denied for (table|view)/,
+        "No owner can read another owner's table during the copy. Drop the constraint, index or generated column that does, and create it after the cutover",
     ],
     [
         /violates foreign key/,
@@ -145,20 +150,16 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
         entriesIn(await runner.run(["pg_restore", "--list", `--section=${section}`, file]));
 }
 
-/** The numbers of the entries with rights on views, and on tables with policies. An entry's words do not tell, because owners choose them. */
-async function rightsOnHidden({ runner, old, file }: Load): Promise<number[]> {
-    const oids = await old.column<number>(
-        "SELECT oid FROM pg_class WHERE relrowsecurity OR relkind = 'v'",
-    );
+/** The numbers of the entries with rights on tables, views and sequences. An entry's words do not tell, because owners choose them. */
+async function rightsOnRelations({ runner, file }: Load): Promise<Set<number>> {
     const all = entriesIn(await runner.run(["pg_restore", "--list", "--verbose", file]));
-    const hidden = new Set(
-        all
-            .filter(({ catalog, oid }) => catalog === RELATIONS && oids.includes(oid))
-            .map(({ id }) => id),
+    const relations = new Set(
+        all.filter(({ catalog }) => catalog === RELATIONS).map(({ id }) => id),
     );
-    return all
-        .filter((entry) => isKind(entry, "ACL") && entry.needs.some((id) => hidden.has(id)))
-        .map(({ id }) => id);
+    const rights = all.filter(
+        (entry) => isKind(entry, "ACL") && entry.needs.some((id) => relations.has(id)),
+    );
+    return new Set(rights.map(({ id }) => id));
 }
 
 /** OID -> owner, of the extensions that their owners may create. A dump does not name them. */
