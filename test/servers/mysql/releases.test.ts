@@ -32,7 +32,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
         (_, at) => `REPLACE INTO uniques VALUES (${at}, ${at % 20})`,
     );
     await archived.member.run(
-        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER TABLE later ADD id INT AUTO_INCREMENT PRIMARY KEY;
+        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER TABLE later MODIFY n INT AUTO_INCREMENT PRIMARY KEY; ALTER TABLE later AUTO_INCREMENT = 9;
         ${ORDERS}; ${DELETIONS}`,
         "app",
     );
@@ -50,9 +50,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
         "SELECT id FROM items; TABLE orders; TABLE numbered",
     );
     expect(answer, output).toBe("4,3,7");
-    expect(
-        output.match(/NOTE: at \S+ an ALTER TABLE added an AUTO_INCREMENT column/g),
-    ).toHaveLength(1);
+    expect(output.match(/NOTE: an ALTER TABLE at \S+ may have numbered rows/g)).toHaveLength(1);
 
     expect((await archived.restore()).output).toMatch(
         /FAILED: the log cannot be replayed: .*without a primary key/,

@@ -9,7 +9,7 @@ import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
 import { secondBefore } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
-import { EVENT, eventsOf, Gtids, transactionOf } from "./binlog";
+import { EVENT, type Event, eventsOf, Gtids, transactionOf } from "./binlog";
 import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
 import { APPLIER } from "./migration/applier";
 import { relayName } from "./relay";
@@ -98,8 +98,14 @@ interface Logs extends Pick<Replay, "folder" | "files"> {
     readonly gtids: string;
 }
 
-/** The log has such a statement, and not the numbers that it gave. They follow the order in which the rows were inserted. */
-const NUMBERS_ROWS = /ALTER\s+TABLE\b.*\bADD\b.*\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/is;
+/** Whether an event may number a table's rows. The log has the statement, and not the numbers. Of a long one only the beginning is read. */
+function mayNumberRows({ type, bytes, length }: Event): boolean {
+    const text = type === EVENT.query ? bytes.toString("latin1") : "";
+    return (
+        /ALTER\s+TABLE/i.test(text) &&
+        (length > bytes.length || /\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/i.test(text))
+    );
+}
 
 /** Cuts the files before the first commit after the time. */
 function cutLogs({ folder, files, until = Infinity }: Replay): Logs {
@@ -112,10 +118,10 @@ function cutLogs({ folder, files, until = Infinity }: Replay): Logs {
     let time = 0;
     for (const [at, name] of files.entries()) {
         for (const event of eventsOf(`${folder}/${name}`)) {
-            if (event.type === EVENT.query && NUMBERS_ROWS.test(event.bytes.toString("latin1"))) {
+            if (mayNumberRows(event)) {
                 log(
-                    `NOTE: at ${secondBefore(time)} an ALTER TABLE added an AUTO_INCREMENT column. If that table had rows and no primary ` +
-                        "key, they may have other numbers here, and later writes may have changed other rows. A base backup after that time is exact",
+                    `NOTE: an ALTER TABLE at ${secondBefore(time)} may have numbered rows by AUTO_INCREMENT. Then they can have other ` +
+                        "numbers here, and later writes can have changed other rows. A base backup after that time is exact",
                 );
             }
             const transaction = transactionOf(event);
