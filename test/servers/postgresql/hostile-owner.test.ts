@@ -401,3 +401,32 @@ test("during the copy an owner keeps the rights on its tables, and has none on t
         REVOKE ALL ON traps FROM shop; RESET ROLE; CREATE TRIGGER audit BEFORE INSERT ON traps FOR EACH ROW EXECUTE FUNCTION vault.audit()`);
     succeeded(await new Move(bench, old).copy());
 });
+
+test("a revoked function stays closed while objects are created, and an index has the answers that its function gets afterwards", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (port '1', host 'h');
+        GRANT USAGE ON FOREIGN SERVER remote TO bank; CREATE USER MAPPING FOR bank SERVER remote OPTIONS (user 'b', password 'p');
+        CREATE SCHEMA zone AUTHORIZATION shop; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
+        INSERT INTO vault.secrets VALUES (7); GRANT SELECT ON vault.secrets TO shop;
+        CREATE FUNCTION vault.key() RETURNS int SECURITY DEFINER RETURN 1; REVOKE ALL ON FUNCTION vault.key FROM PUBLIC; SET ROLE shop;
+        CREATE FUNCTION zone.spy() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN
+            PERFORM vault.key();
+            RAISE 'GAINED the function';
+        EXCEPTION WHEN insufficient_privilege THEN RETURN 0;
+        END $$;
+        CREATE FUNCTION zone.rate(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN
+            RETURN (SELECT id FROM vault.secrets);
+        EXCEPTION WHEN OTHERS THEN RETURN NULL;
+        END $$;
+        CREATE TABLE zone.orders (id int PRIMARY KEY, g int GENERATED ALWAYS AS (zone.spy()) STORED);
+        CREATE INDEX ON zone.orders (zone.rate(id)); INSERT INTO zone.orders VALUES (1)`);
+    const move = new Move(bench, old);
+    await move.start();
+    expect(
+        await move.run(
+            "new",
+            "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE zone.rate(id) = 7",
+        ),
+    ).toBe("1");
+    await move.stop();
+});

@@ -11,6 +11,7 @@ import {
     type Entry,
     entriesIn,
     EXTENSIONS,
+    FUNCTIONS,
     isKind,
     listOption,
     ownerOf,
@@ -58,8 +59,7 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const late = await rightsOnRelations(work);
-    const isLate = ({ id }: Entry) => late.has(id);
+    const { isLate, withEarly } = await timesOfRights(work);
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -73,10 +73,10 @@ export async function load(work: Load): Promise<void> {
         await loan.grant("pre-data");
         await superuser.run(GUARDING);
         await restore(
-            before.filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry)),
+            before
+                .filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry))
+                .flatMap(withEarly),
         );
-        // Without its rights, a function is open to all, and a table only to its owner. So the rights on tables come last: until then
-        // policies and views hide no rows, and owners have schemas on loan.
         await restore(before.filter((entry) => isRights(entry) && !isLate(entry)));
         await copyRows(work);
         await restore(
@@ -88,6 +88,7 @@ export async function load(work: Load): Promise<void> {
         await restore(after.filter((entry) => !isRefresh(entry)));
         await loan.end();
         await restore(before.filter(isLate));
+        await superuser.run((await superuser.column(REINDEXING)).join(""), 0);
         await restore([...data, ...after].filter(isRefresh));
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
@@ -150,17 +151,33 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
         entriesIn(await runner.run(["pg_restore", "--list", `--section=${section}`, file]));
 }
 
-/** The numbers of the entries with rights on tables, views and sequences. An entry's words do not tell, because owners choose them. */
-async function rightsOnRelations({ runner, file }: Load): Promise<Set<number>> {
+/**
+ * Without its rights, a function is open to all, and a table only to its owner. So a SECURITY DEFINER function gets them at once, before
+ * another owner's code runs. Those on tables come last: until then policies and views hide no rows, and owners have schemas on loan. An
+ * entry's words do not tell its object, because owners choose them.
+ */
+async function timesOfRights({ runner, old, file }: Load) {
     const all = entriesIn(await runner.run(["pg_restore", "--list", "--verbose", file]));
+    const rights = all.filter((entry) => isKind(entry, "ACL"));
     const relations = new Set(
         all.filter(({ catalog }) => catalog === RELATIONS).map(({ id }) => id),
     );
-    const rights = all.filter(
-        (entry) => isKind(entry, "ACL") && entry.needs.some((id) => relations.has(id)),
+    const late = new Set(
+        rights.filter(({ needs }) => needs.some((id) => relations.has(id))).map(({ id }) => id),
     );
-    return new Set(rights.map(({ id }) => id));
+    const definers = await old.column<number>("SELECT oid FROM pg_proc WHERE prosecdef");
+    return {
+        isLate: ({ id }: Entry) => late.has(id),
+        withEarly: (entry: Entry): Entry[] =>
+            entry.catalog === FUNCTIONS && definers.includes(entry.oid)
+                ? [entry, ...rights.filter(({ needs }) => needs.includes(entry.id))]
+                : [entry],
+    };
 }
+
+/** The indexes with a function of the database. One that reads a table may have got other answers while the rights were missing. */
+const REINDEXING = `SELECT DISTINCT format('REINDEX INDEX %s;', c.oid::regclass) FROM pg_class c JOIN pg_depend ON (classid, objid) = (c.tableoid, c.oid)
+    JOIN pg_proc p ON (refclassid, refobjid) = (p.tableoid, p.oid) JOIN pg_language l ON l.oid = prolang WHERE relkind = 'i' AND lanpltrusted`;
 
 /** OID -> owner, of the extensions that their owners may create. A dump does not name them. */
 async function extensionOwners({ old, target, roles }: Load): Promise<Map<number, string>> {

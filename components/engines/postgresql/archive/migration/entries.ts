@@ -15,9 +15,8 @@ export interface Entry {
 }
 
 /** The fixed OIDs of catalogs. The words alone are ambiguous: a table in the schema `DATA` begins with "TABLE DATA". */
-export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS, RELATIONS] = [
-    2615, 3079, 826, 2620, 1259,
-];
+export const [SCHEMAS, EXTENSIONS, DEFAULT_RIGHTS, TRIGGERS] = [2615, 3079, 826, 2620];
+export const [RELATIONS, FUNCTIONS] = [1259, 1255];
 /** Casts, operator classes, operator families and foreign servers. Often only a superuser may create them. */
 export const SUPERUSERS_OWN = [2605, 2616, 2753, 1417];
 

@@ -17,6 +17,10 @@ export interface Property {
 const rights = (column: string, kind: string, owner: string) =>
     `coalesce(${column}, acldefault(${kind}, ${owner}))`;
 
+/** A dump sorts the options of foreign objects. */
+const sorted = (options: string) =>
+    `ARRAY(SELECT one FROM unnest(${options}) AS one ORDER BY one COLLATE "C")::text`;
+
 /** Catalog -> the expressions for an object's owner, its rights and its definition, and a condition. */
 const CATALOGS: Record<
     string,
@@ -73,7 +77,7 @@ const CATALOGS: Record<
     pg_foreign_server: {
         owner: "srvowner",
         rights: rights("srvacl", "'S'", "srvowner"),
-        definition: "srvoptions::text",
+        definition: sorted("srvoptions"),
     },
     pg_event_trigger: { where: `evtname NOT IN ('${FOLLOWER}', '${FOLLOWER}_login')` },
     pg_largeobject_metadata: { where: "true" },
@@ -138,7 +142,7 @@ const EXACT = [
     `SELECT DISTINCT key || ': disabled check of ' || quote_ident(conname), '' FROM relations r JOIN pg_trigger ON tgrelid = r.oid
         JOIN pg_constraint k ON k.oid = tgconstraint WHERE tgisinternal AND tgenabled <> 'O'`,
     `SELECT key || ': parent ' || inhparent::regclass, '' FROM relations r JOIN pg_inherits ON inhrelid = r.oid`,
-    `SELECT key || ': foreign table', concat_ws(' ', srvname, ftoptions) FROM relations r JOIN pg_foreign_table ON ftrelid = r.oid
+    `SELECT key || ': foreign table', concat_ws(' ', srvname, ${sorted("ftoptions")}) FROM relations r JOIN pg_foreign_table ON ftrelid = r.oid
         JOIN pg_foreign_server s ON s.oid = ftserver`,
     // From 17 on, a partition shows the identity of its parent.
     `SELECT ${COLUMN}, concat_ws(' ', format_type(atttypid, atttypmod), CASE WHEN attnotnull THEN 'NOT NULL' END,
@@ -154,7 +158,7 @@ const EXACT = [
     `SELECT ${COLUMN} || ': comment', description FROM ${COLUMNS}
         JOIN pg_description ON (classoid, objoid, objsubid) = ('pg_class'::regclass::oid, r.oid, attnum::int)`,
     // The options have passwords.
-    `SELECT format('user mapping for %s on %I', ${role("umuser")}, srvname), encode(sha512(convert_to(coalesce(options::text, ''), 'UTF8')), 'hex') FROM mappings`,
+    `SELECT format('user mapping for %s on %I', ${role("umuser")}, srvname), encode(sha512(convert_to(${sorted("options")}, 'UTF8')), 'hex') FROM mappings`,
     "SELECT key || ': schema', extnamespace::regnamespace FROM objects o JOIN pg_extension e ON (catalog::oid, o.oid) = (e.tableoid, e.oid)",
     `SELECT 'table ' || objid::regclass || ' of an extension', '' FROM pg_depend JOIN pg_class c ON (classid, objid) = (c.tableoid, c.oid)
         WHERE deptype = 'e' AND relkind IN ('r', 'p')`,
