@@ -32,7 +32,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
         (_, at) => `REPLACE INTO uniques VALUES (${at}, ${at % 20})`,
     );
     await archived.member.run(
-        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER TABLE later MODIFY n INT AUTO_INCREMENT PRIMARY KEY; ALTER TABLE later AUTO_INCREMENT = 9;
+        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER /* a comment */ TABLE later MODIFY n INT AUTO_INCREMENT PRIMARY KEY; ALTER TABLE later AUTO_INCREMENT = 9;
         ${ORDERS}; ${DELETIONS}`,
         "app",
     );

@@ -408,9 +408,14 @@ test("a revoked function stays closed while objects are created, and an index ha
         GRANT USAGE ON FOREIGN SERVER remote TO bank; CREATE USER MAPPING FOR bank SERVER remote OPTIONS (user 'b', password 'p');
         CREATE SCHEMA zone AUTHORIZATION shop; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
         INSERT INTO vault.secrets VALUES (7); GRANT SELECT ON vault.secrets TO shop;
-        CREATE FUNCTION vault.key() RETURNS int SECURITY DEFINER RETURN 1; REVOKE ALL ON FUNCTION vault.key FROM PUBLIC; SET ROLE shop;
+        CREATE FUNCTION vault.key(int, int) RETURNS int SECURITY DEFINER RETURN 1; CREATE AGGREGATE vault.total(int) (SFUNC = vault.key, STYPE = int);
+        REVOKE ALL ON ALL FUNCTIONS IN SCHEMA vault FROM PUBLIC; GRANT USAGE ON SCHEMA vault TO analyst;
+        GRANT EXECUTE ON FUNCTION vault.key TO analyst WITH GRANT OPTION; SET ROLE analyst; GRANT EXECUTE ON FUNCTION vault.key TO pg_monitor; SET ROLE shop;
         CREATE FUNCTION zone.spy() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN
-            PERFORM vault.key();
+            BEGIN
+                PERFORM vault.key(1, 1);
+            EXCEPTION WHEN insufficient_privilege THEN PERFORM vault.total(1);
+            END;
             RAISE 'GAINED the function';
         EXCEPTION WHEN insufficient_privilege THEN RETURN 0;
         END $$;
@@ -419,13 +424,14 @@ test("a revoked function stays closed while objects are created, and an index ha
         EXCEPTION WHEN OTHERS THEN RETURN NULL;
         END $$;
         CREATE TABLE zone.orders (id int PRIMARY KEY, g int GENERATED ALWAYS AS (zone.spy()) STORED);
-        CREATE INDEX ON zone.orders (zone.rate(id)); INSERT INTO zone.orders VALUES (1)`);
+        CREATE OPERATOR zone.@ (RIGHTARG = int, FUNCTION = zone.rate); CREATE INDEX ON zone.orders ((OPERATOR(zone.@) id));
+        INSERT INTO zone.orders VALUES (1)`);
     const move = new Move(bench, old);
     await move.start();
     expect(
         await move.run(
             "new",
-            "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE zone.rate(id) = 7",
+            "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7",
         ),
     ).toBe("1");
     await move.stop();

@@ -102,7 +102,7 @@ interface Logs extends Pick<Replay, "folder" | "files"> {
 function mayNumberRows({ type, bytes, length }: Event): boolean {
     const text = type === EVENT.query ? bytes.toString("latin1") : "";
     return (
-        /ALTER\s+TABLE/i.test(text) &&
+        /ALTER\b.*\bTABLE\b/is.test(text) &&
         (length > bytes.length || /\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/i.test(text))
     );
 }

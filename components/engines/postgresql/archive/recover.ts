@@ -205,12 +205,12 @@ async function notesOf(runner: Runner, database: string): Promise<string[]> {
             seconds: QUERY_SECONDS,
         });
     const prepared = await ask("postgres", someOf("SELECT gid FROM pg_prepared_xacts"));
-    const tables = `SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'`;
+    const tables = `SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')`;
     // Its owner can close or drop the database, and that must not stop a restore.
     const unlogged = await ask(database, someOf(tables)).then(
         (names) =>
             names &&
-            `unlogged tables are in no backup, and are restored empty: ${names}. ALTER TABLE ... SET LOGGED includes them`,
+            `unlogged tables and sequences are in no backup, and are restored empty or at their start: ${names}. ALTER ... SET LOGGED includes them`,
         (error: unknown) => `database ${database} cannot be read: ${messageOf(error)}`,
     );
     return [

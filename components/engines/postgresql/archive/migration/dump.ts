@@ -59,7 +59,7 @@ export async function load(work: Load): Promise<void> {
     ];
     const isRights = (entry: Entry) => entry.catalog === DEFAULT_RIGHTS || isKind(entry, "ACL");
     const isRefresh = (entry: Entry) => isKind(entry, "MATERIALIZED VIEW DATA");
-    const { isLate, withEarly } = await timesOfRights(work);
+    const { onSchemas, isLate, withEarly } = await timesOfRights(work);
     const isSchema = (entry: Entry) => entry.catalog === SCHEMAS;
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
@@ -72,6 +72,7 @@ export async function load(work: Load): Promise<void> {
         await restore(before.filter(isExtension));
         await loan.grant("pre-data");
         await superuser.run(GUARDING);
+        await restore(onSchemas);
         await restore(
             before
                 .filter((entry) => !isSchema(entry) && !isExtension(entry) && !isRights(entry))
@@ -88,8 +89,8 @@ export async function load(work: Load): Promise<void> {
         await restore(after.filter((entry) => !isRefresh(entry)));
         await loan.end();
         await restore(before.filter(isLate));
-        await superuser.run((await superuser.column(REINDEXING)).join(""), 0);
         await restore([...data, ...after].filter(isRefresh));
+        await superuser.run((await superuser.column(REINDEXING)).join(""), 0);
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
     }).catch((error: unknown) => {
@@ -159,14 +160,18 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
 async function timesOfRights({ runner, old, file }: Load) {
     const all = entriesIn(await runner.run(["pg_restore", "--list", "--verbose", file]));
     const rights = all.filter((entry) => isKind(entry, "ACL"));
-    const relations = new Set(
-        all.filter(({ catalog }) => catalog === RELATIONS).map(({ id }) => id),
+    const rightsOn = (wanted: number) => {
+        const ids = new Set(all.filter(({ catalog }) => catalog === wanted).map(({ id }) => id));
+        return rights.filter(({ needs }) => needs.some((id) => ids.has(id)));
+    };
+    const late = new Set(rightsOn(RELATIONS).map(({ id }) => id));
+    // An aggregate calls its functions with its owner's rights.
+    const definers = await old.column<number>(
+        "SELECT oid FROM pg_proc WHERE prosecdef OR prokind = 'a'",
     );
-    const late = new Set(
-        rights.filter(({ needs }) => needs.some((id) => relations.has(id))).map(({ id }) => id),
-    );
-    const definers = await old.column<number>("SELECT oid FROM pg_proc WHERE prosecdef");
     return {
+        // Who passes a right on needs the function's schema.
+        onSchemas: rightsOn(SCHEMAS),
         isLate: ({ id }: Entry) => late.has(id),
         withEarly: (entry: Entry): Entry[] =>
             entry.catalog === FUNCTIONS && definers.includes(entry.oid)
@@ -175,9 +180,9 @@ async function timesOfRights({ runner, old, file }: Load) {
     };
 }
 
-/** The indexes with a function of the database. One that reads a table may have got other answers while the rights were missing. */
+/** The indexes with a function or an operator that is not built in. One that reads a table may have got other answers before. */
 const REINDEXING = `SELECT DISTINCT format('REINDEX INDEX %s;', c.oid::regclass) FROM pg_class c JOIN pg_depend ON (classid, objid) = (c.tableoid, c.oid)
-    JOIN pg_proc p ON (refclassid, refobjid) = (p.tableoid, p.oid) JOIN pg_language l ON l.oid = prolang WHERE relkind = 'i' AND lanpltrusted`;
+    WHERE relkind = 'i' AND refobjid >= 16384 AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass)`;
 
 /** OID -> owner, of the extensions that their owners may create. A dump does not name them. */
 async function extensionOwners({ old, target, roles }: Load): Promise<Map<number, string>> {
