@@ -382,13 +382,14 @@ test("during the copy an owner keeps the rights on its tables, and has none on t
     await old.run(`${OTHERS}; CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
         CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY); INSERT INTO "FUNCTION".hidden VALUES (1); INSERT INTO vault.secrets VALUES (1);
         ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; GRANT SELECT ON vault.secrets TO PUBLIC;
-        CREATE FUNCTION vault.audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'; SET ROLE shop;
+        CREATE FUNCTION vault.audit() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+        CREATE FUNCTION vault.shown() RETURNS SETOF vault.secrets SECURITY DEFINER LANGUAGE sql AS 'TABLE vault.secrets'; SET ROLE shop;
         CREATE FUNCTION spy(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
         DECLARE
             name text;
             rows int;
         BEGIN
-            FOREACH name IN ARRAY ARRAY['"FUNCTION".hidden', 'vault.secrets'] LOOP
+            FOREACH name IN ARRAY ARRAY['"FUNCTION".hidden', 'vault.secrets', 'vault.shown()'] LOOP
                 BEGIN
                     EXECUTE 'SELECT count(id) FROM ' || name INTO rows;
                     IF rows > 0 THEN RAISE 'GAINED %', name; END IF;
@@ -425,14 +426,17 @@ test("a revoked function stays closed while objects are created, and an index ha
         END $$;
         CREATE TABLE zone.orders (id int PRIMARY KEY, g int GENERATED ALWAYS AS (zone.spy()) STORED);
         CREATE OPERATOR zone.@ (RIGHTARG = int, FUNCTION = zone.rate); CREATE INDEX ON zone.orders ((OPERATOR(zone.@) id));
-        INSERT INTO zone.orders VALUES (1)`);
+        INSERT INTO zone.orders VALUES (1);
+        CREATE FUNCTION zone.counted() RETURNS bigint SET enable_seqscan = off LANGUAGE sql
+            AS 'SELECT count(*) FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7';
+        CREATE MATERIALIZED VIEW zone.stored AS SELECT zone.counted()`);
     const move = new Move(bench, old);
     await move.start();
     expect(
         await move.run(
             "new",
-            "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7",
+            "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7; TABLE zone.stored",
         ),
-    ).toBe("1");
+    ).toBe("1\n1");
     await move.stop();
 });

@@ -21,7 +21,7 @@ import {
 } from "./entries";
 
 import { OWN_RELATIONS, type StoredTable } from "./relations";
-import { GUARDING, Loan, UNGUARDING } from "./rights";
+import { DEFINERS, GUARDING, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
 import { type Address, codeOf, loginOptions, named, Session } from "./session";
@@ -79,6 +79,7 @@ export async function load(work: Load): Promise<void> {
                 .flatMap(withEarly),
         );
         await restore(before.filter((entry) => isRights(entry) && !isLate(entry)));
+        await superuser.run(DEFINERS.closing);
         await copyRows(work);
         await restore(
             data.filter(
@@ -88,9 +89,14 @@ export async function load(work: Load): Promise<void> {
         await loan.grant("post-data");
         await restore(after.filter((entry) => !isRefresh(entry)));
         await loan.end();
+        await superuser.run(DEFINERS.opening);
         await restore(before.filter(isLate));
-        await restore([...data, ...after].filter(isRefresh));
-        await superuser.run((await superuser.column(REINDEXING)).join(""), 0);
+        const reindexing = (await superuser.column(REINDEXING)).join("");
+        await superuser.run(reindexing, 0);
+        const refreshes = [...data, ...after].filter(isRefresh);
+        await restore(refreshes);
+        // A materialized view may use such an index, and its function may read such a view.
+        if (refreshes.length > 0) await superuser.run(reindexing, 0);
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
     }).catch((error: unknown) => {
@@ -111,8 +117,8 @@ const REMEDIES = [
         "The new version of an extension may lack this object. Take the right back on the old server, and give it again after the cutover",
     ],
     [
-        /permission denied for (table|view)/,
-        "No owner can read another owner's table during the copy. Drop the constraint, index or generated column that does, and create it after the cutover",
+        /permission denied for (table|view|function)/,
+        "No owner can use another owner's table or SECURITY DEFINER function during the copy. Drop the constraint, index or generated column that does, and create it after the cutover",
     ],
     [
         /violates foreign key/,

@@ -20,6 +20,17 @@ export const GUARDING = `CREATE SCHEMA ${GUARD}; CREATE FUNCTION ${GUARD}.refuse
     CREATE EVENT TRIGGER ${GUARD} ON ddl_command_start EXECUTE FUNCTION ${GUARD}.refuse()`;
 export const UNGUARDING = `DROP SCHEMA ${GUARD} CASCADE`;
 
+/**
+ * Closes the functions that lend their owner's rights to all others, and opens them again as they were. While schemas are on loan and rows
+ * lack their policies, such a function could give more than on the old server. Both statements need the same session.
+ */
+export const DEFINERS = {
+    closing: `CREATE TEMPORARY TABLE definers AS SELECT oid AS id, proacl::text AS rights FROM pg_proc WHERE oid >= 16384 AND (prosecdef OR prokind = 'a');
+        UPDATE pg_proc SET proacl = ARRAY[makeaclitem(proowner, proowner, 'EXECUTE', false)] FROM definers WHERE oid = id`,
+    opening:
+        "UPDATE pg_proc SET proacl = rights::aclitem[] FROM definers WHERE oid = id; DROP TABLE definers",
+};
+
 /** The objects of the owner $1. The catalog does not list those of the first superuser, so a superuser ($2) counts as the owner of all. */
 const OWNED = `WITH owned AS (SELECT classid, objid FROM pg_shdepend WHERE deptype = 'o' AND refobjid = $1::regrole
         AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
