@@ -440,3 +440,19 @@ test("a revoked function stays closed while objects are created, and an index ha
     ).toBe("1\n1");
     await move.stop();
 });
+
+test("a writer of all data gets that role at the cutover, and generated columns can use the aggregates of extensions", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; GRANT pg_write_all_data TO shop; CREATE EXTENSION citext; SET ROLE shop;
+        CREATE FUNCTION least_of(citext[]) RETURNS citext IMMUTABLE RETURN (SELECT min(tag) FROM unnest($1) AS tag);
+        CREATE OPERATOR @ (RIGHTARG = citext[], FUNCTION = least_of);
+        CREATE TABLE tagged (id int PRIMARY KEY, tags citext[], first citext GENERATED ALWAYS AS (@ tags) STORED); INSERT INTO tagged VALUES (1, '{b,A}')`);
+    const move = new Move(bench, old);
+    await move.start();
+    await move.follow();
+    const isWriter = "SELECT pg_has_role('shop', 'pg_write_all_data', 'member')";
+    expect(await move.run("new", `${isWriter}; SELECT first FROM tagged`)).toBe("f\nA");
+    expect(succeeded(await move.cutOver())).toContain("the generated columns of public.tagged");
+    expect(await move.run("new", isWriter)).toBe("t");
+    await move.stop();
+});

@@ -100,7 +100,7 @@ export async function describe(
 
 /** Tables with a stored column that a function of the database computes. COPY cannot read such a column. */
 const COMPUTED = `relkind = 'r' AND EXISTS (SELECT FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)
-    WHERE adrelid = c.oid AND attgenerated = 's' AND EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND refobjid >= 16384
+    WHERE adrelid = c.oid AND attgenerated = 's' AND EXISTS (SELECT FROM pg_depend WHERE refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND refobjid >= 16384
         AND (objid = pg_attrdef.oid OR (objid, objsubid) = (c.oid, attnum::int))))`;
 
 /** The functions of indexes and materialized views that look names up when they run, and have no search_path of their own. */

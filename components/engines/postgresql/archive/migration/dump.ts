@@ -21,7 +21,7 @@ import {
 } from "./entries";
 
 import { OWN_RELATIONS, type StoredTable } from "./relations";
-import { DEFINERS, GUARDING, Loan, UNGUARDING } from "./rights";
+import { DEFINERS, GUARDING, LENDS_RIGHTS, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
 import { type Address, codeOf, loginOptions, named, Session } from "./session";
@@ -117,7 +117,7 @@ const REMEDIES = [
         "The new version of an extension may lack this object. Take the right back on the old server, and give it again after the cutover",
     ],
     [
-        /permission denied for (table|view|function)/,
+        /permission denied for (table|view|function|aggregate)/,
         "No owner can use another owner's table or SECURITY DEFINER function during the copy. Drop the constraint, index or generated column that does, and create it after the cutover",
     ],
     [
@@ -171,10 +171,8 @@ async function timesOfRights({ runner, old, file }: Load) {
         return rights.filter(({ needs }) => needs.some((id) => ids.has(id)));
     };
     const late = new Set(rightsOn(RELATIONS).map(({ id }) => id));
-    // An aggregate calls its functions with its owner's rights.
-    const definers = await old.column<number>(
-        "SELECT oid FROM pg_proc WHERE prosecdef OR prokind = 'a'",
-    );
+
+    const definers = await old.column<number>(`SELECT oid FROM pg_proc p WHERE ${LENDS_RIGHTS}`);
     return {
         // Who passes a right on needs the function's schema.
         onSchemas: rightsOn(SCHEMAS),

@@ -20,12 +20,16 @@ export const GUARDING = `CREATE SCHEMA ${GUARD}; CREATE FUNCTION ${GUARD}.refuse
     CREATE EVENT TRIGGER ${GUARD} ON ddl_command_start EXECUTE FUNCTION ${GUARD}.refuse()`;
 export const UNGUARDING = `DROP SCHEMA ${GUARD} CASCADE`;
 
+/** A condition on `pg_proc p`. An aggregate may call the functions that its owner may. */
+export const LENDS_RIGHTS = `(p.prosecdef OR p.prokind = 'a' AND EXISTS (SELECT FROM pg_depend JOIN pg_proc f ON (refclassid, refobjid) = (f.tableoid, f.oid)
+    WHERE (classid, objid) = (p.tableoid, p.oid) AND f.prosecdef))`;
+
 /**
  * Closes the functions that lend their owner's rights to all others, and opens them again as they were. While schemas are on loan and rows
  * lack their policies, such a function could give more than on the old server. Both statements need the same session.
  */
 export const DEFINERS = {
-    closing: `CREATE TEMPORARY TABLE definers AS SELECT oid AS id, proacl::text AS rights FROM pg_proc WHERE oid >= 16384 AND (prosecdef OR prokind = 'a');
+    closing: `CREATE TEMPORARY TABLE definers AS SELECT oid AS id, proacl::text AS rights FROM pg_proc p WHERE oid >= 16384 AND ${LENDS_RIGHTS};
         UPDATE pg_proc SET proacl = ARRAY[makeaclitem(proowner, proowner, 'EXECUTE', false)] FROM definers WHERE oid = id`,
     opening:
         "UPDATE pg_proc SET proacl = rights::aclitem[] FROM definers WHERE oid = id; DROP TABLE definers",

@@ -14,8 +14,12 @@ export const newName = (name: string): string => (isOwn(name) ? `migrated_${name
 /** Members of these roles can act as the server's own process. */
 const OF_SERVER = /^pg_(read_server_files|write_server_files|execute_server_program)$/;
 
-/** Its members can read the old server's password in the subscription. So they get this role only at the end (state.ts). */
 export const READ_ALL = "pg_read_all_data";
+/**
+ * Their members get these roles only at the end (state.ts). They could read the old server's password in the subscription, change the
+ * follower's tables, and write to tables whose policies are not loaded yet.
+ */
+export const HELD_BACK = [READ_ALL, "pg_write_all_data"];
 
 /** The options of GRANT. */
 interface Membership {
@@ -75,7 +79,7 @@ export function planRoles(old: readonly Role[], application: string): Role[] {
         const added = [isSuperuser(role) && "BYPASSRLS", role.name === application && "LOGIN"];
         const attributes = [...new Set([...kept, ...added.filter((word) => word !== false)])];
         const memberships = Object.entries(role.memberOf).filter(
-            ([name]) => !OF_SERVER.test(name) && name !== READ_ALL,
+            ([name]) => !OF_SERVER.test(name) && !HELD_BACK.includes(name),
         );
         roles.set(role.name, { ...role, attributes, memberOf: Object.fromEntries(memberships) });
     }

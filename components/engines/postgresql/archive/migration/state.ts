@@ -3,7 +3,7 @@
 import { MARK } from "./forced";
 import { GUEST } from "./guest";
 import { TRACKING } from "./replication";
-import { FOLLOWER, newName, READ_ALL, type Role } from "./roles";
+import { FOLLOWER, HELD_BACK, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
 
 /** The hashes of printed texts that count as equal (description.ts). */
@@ -33,14 +33,15 @@ const SETTINGS = [
 ];
 
 /** Only a superuser can take back what it has granted. An owner can grant something to the follower's role, which then stays without rights. */
-const ENDING = `CREATE FUNCTION ${END}(readers jsonb, passwords jsonb) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+const ENDING = `CREATE FUNCTION ${END}(members jsonb, passwords jsonb) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     DECLARE
         statement text;
     BEGIN
         IF EXISTS (SELECT FROM pg_subscription WHERE subname = '${FOLLOWER}') THEN RAISE 'the cluster still follows its origin'; END IF;
         FOR statement IN
-            SELECT format('GRANT ${READ_ALL} TO %I WITH ADMIN %s, INHERIT %s, SET %s', name, admin::text, inherit::text, set::text)
-                FROM jsonb_to_recordset(readers) AS given (name text, admin bool, inherit bool, set bool) JOIN pg_roles ON rolname = name
+            SELECT format('GRANT %I TO %I WITH ADMIN %s, INHERIT %s, SET %s', role, name, admin::text, inherit::text, set::text)
+                FROM jsonb_to_recordset(members) AS given (role text, name text, admin bool, inherit bool, set bool) JOIN pg_roles ON rolname = name
+                WHERE role = ANY ('{${HELD_BACK.join()}}')
             UNION ALL SELECT format('ALTER ROLE %I PASSWORD %L', key, value) FROM jsonb_each_text(passwords) JOIN pg_roles ON rolname = key WHERE NOT rolsuper
             UNION ALL SELECT format('REVOKE %s FROM ${FOLLOWER} CASCADE', roleid::regrole) FROM pg_auth_members WHERE member = '${FOLLOWER}'::regrole
         LOOP
@@ -125,19 +126,21 @@ export async function addEntries(
     );
 }
 
-/** Removes all of this, gives the old server's readers of all data their role, and its users their newest passwords. It may be repeated. */
+/** Removes all of this, gives the old server's readers and writers of all data their roles, and its users their newest passwords. It may be repeated. */
 export async function endState(
     outside: Session,
     old: readonly Role[],
     application: string,
 ): Promise<void> {
     if (await outside.value<boolean>(`SELECT to_regproc('${END}') IS NULL`)) return;
-    const readers = old.flatMap(({ name, memberOf }) =>
-        memberOf[READ_ALL] ? { name: newName(name), ...memberOf[READ_ALL] } : [],
+    const members = old.flatMap(({ name, memberOf }) =>
+        HELD_BACK.flatMap((role) =>
+            memberOf[role] ? { role, name: newName(name), ...memberOf[role] } : [],
+        ),
     );
     const users = old.filter(({ name, verifier }) => verifier !== null && name !== application);
     const passwords = Object.fromEntries(
         users.map(({ name, verifier }) => [newName(name), verifier]),
     );
-    await outside.rows(`SELECT ${END}($1, $2)`, JSON.stringify(readers), JSON.stringify(passwords));
+    await outside.rows(`SELECT ${END}($1, $2)`, JSON.stringify(members), JSON.stringify(passwords));
 }
