@@ -5,6 +5,7 @@ import { Checksum } from "../../components/engines/archive/migration/checksum.js
 import { cutOver } from "../../components/engines/archive/migration/cutover.js";
 import { differencesIn } from "../../components/engines/archive/migration/differences.js";
 import type { Link } from "../../components/engines/archive/migration/link.js";
+import { endState } from "../../components/engines/postgresql/archive/migration/state.js";
 
 function checksumOf(rows: readonly string[]): Checksum {
     const checksum = new Checksum();
@@ -137,4 +138,20 @@ describe("a cutover", () => {
             /table t has other values/,
         );
     });
+});
+
+test("a role that appears on an old PostgreSQL during the cutover gives no password to a renamed role", async () => {
+    const sent: unknown[] = [];
+    const outside = {
+        value: () => Promise.resolve(false),
+        rows: (_query: string, _members: string, passwords: string) =>
+            Promise.resolve([sent.push(JSON.parse(passwords))]),
+    };
+    const roles = Object.entries({
+        postgres: null,
+        migrated_postgres: "planted",
+        clerk: "own",
+    }).map(([name, verifier]) => ({ name, verifier, memberOf: {} }));
+    await endState(outside as never, roles as never, "shop");
+    expect(sent).toEqual([{ clerk: "own" }]);
 });

@@ -27,6 +27,11 @@ const REFUSED = [
         /public.a, public.b have REPLICA IDENTITY FULL.*the domains public.d have constraints that are NOT VALID/,
     ],
     [
+        "CREATE ROLE a ROLE pg_monitor; CREATE POLICY a ON events AS RESTRICTIVE TO pg_write_all_data USING (false)",
+        "DROP ROLE a; DROP POLICY a ON events",
+        /the roles a are granted to a predefined role.*public.events have restrictive policies/,
+    ],
+    [
         "CREATE VIEW a AS SELECT checkpoints_timed FROM pg_stat_bgwriter",
         "DROP VIEW a",
         /REFUSED: .*checkpoints_timed.*drop the view/,

@@ -117,6 +117,10 @@ const REMEDIES = [
         "The new version of an extension may lack this object. Take the right back on the old server, and give it again after the cutover",
     ],
     [
+        /permission denied for .*REFRESH MATERIALIZED VIEW/s,
+        "On the old server, grant that right directly to the view's owner: pg_read_all_data comes only at the cutover",
+    ],
+    [
         /permission denied for (table|view|function|aggregate)/,
         "No owner can use another owner's table or SECURITY DEFINER function during the copy. Drop the constraint, index or generated column that does, and create it after the cutover",
     ],

@@ -61,6 +61,13 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
     [`SELECT quote_ident(evtname) FROM pg_event_trigger o WHERE ${notOfExtension("pg_event_trigger")}`]:
         (names) =>
             `the event triggers ${names} would run in the sessions of superusers: drop them, and create them again after the cutover`,
+    [`SELECT DISTINCT roleid::regrole::text FROM pg_auth_members
+        WHERE pg_get_userbyid(member) ~ '^pg_' AND pg_get_userbyid(roleid) !~ '^pg_'`]: (names) =>
+        `the roles ${names} are granted to a predefined role, which does not come along: grant them to its members instead`,
+    [`SELECT DISTINCT polrelid::regclass::text FROM pg_policy, unnest(polroles) AS role
+        WHERE NOT polpermissive AND pg_get_userbyid(role) ~ '^pg_(read|write|execute)_(all_data|server_)'`]:
+        (names) =>
+            `${names} have restrictive policies for a predefined role that its members lack in the new cluster: name these members instead`,
     "SELECT contypid::regtype::text FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated": (
         names,
     ) =>
