@@ -456,3 +456,11 @@ test("a writer of all data gets that role at the cutover, and generated columns 
     expect(await move.run("new", isWriter)).toBe("t");
     await move.stop();
 });
+
+test("a member that cannot become its superuser is refused, because it would inherit the rights of all owners", async () => {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
+    expect((await new Move(bench, old).copy()).output).toContain(
+        "shop are members of a superuser without SET",
+    );
+});

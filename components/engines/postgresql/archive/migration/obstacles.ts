@@ -4,7 +4,8 @@
 import { messageOf } from "../../../archive/log";
 import { about } from "../../../archive/migration/source";
 import { IS_EXPOSED } from "./forced";
-import { relations, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
+import { relations, SYSTEM_SCHEMAS, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
+import { newName } from "./roles";
 import { named, type Session } from "./session";
 import { hiddenSettings } from "./settings";
 
@@ -61,9 +62,19 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
     [`SELECT quote_ident(evtname) FROM pg_event_trigger o WHERE ${notOfExtension("pg_event_trigger")}`]:
         (names) =>
             `the event triggers ${names} would run in the sessions of superusers: drop them, and create them again after the cutover`,
-    [`SELECT DISTINCT roleid::regrole::text FROM pg_auth_members
-        WHERE pg_get_userbyid(member) ~ '^pg_' AND pg_get_userbyid(roleid) !~ '^pg_'`]: (names) =>
-        `the roles ${names} are granted to a predefined role, which does not come along: grant them to its members instead`,
+    [`WITH granted AS (SELECT roleid::regrole::text, member::regrole::text FROM pg_auth_members WHERE pg_get_userbyid(member) ~ '^pg_'),
+            usual AS (SELECT unnest('{pg_read_all_settings,pg_read_all_stats,pg_stat_scan_tables}'::text[]), 'pg_monitor')
+        SELECT roleid FROM ((TABLE granted EXCEPT TABLE usual) UNION (TABLE usual EXCEPT TABLE granted)) AS changed`]:
+        (names) =>
+            `the roles ${names} are granted to a predefined role or revoked from it, which does not come along: take that back, and change its members instead`,
+    // A former superuser gets the roles of all owners, and its members would inherit those.
+    [`SELECT DISTINCT member::regrole::text FROM pg_auth_members m JOIN pg_roles r ON r.oid = roleid
+        WHERE rolsuper AND to_jsonb(m)->>'set_option' = 'false'
+            AND member NOT IN (SELECT oid FROM pg_roles WHERE rolsuper)`]: (names) =>
+        `${names} are members of a superuser without SET, and would get the rights of all owners: revoke these memberships`,
+    [`SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class o WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S', 'm') AND ${notOfExtension("pg_class")}
+        AND relnamespace IN (${SYSTEM_SCHEMAS})`]: (names) =>
+        `${names} are in a schema of the system, which does not come along: ALTER TABLE ... SET SCHEMA`,
     [`SELECT DISTINCT polrelid::regclass::text FROM pg_policy, unnest(polroles) AS role
         WHERE NOT polpermissive AND pg_get_userbyid(role) ~ '^pg_(read|write|execute)_(all_data|server_)'`]:
         (names) =>
@@ -93,7 +104,16 @@ export async function obstaclesIn(old: Session): Promise<string[]> {
     for (const [query, text] of Object.entries(OF_OBJECTS)) {
         found.push(about(await old.column(query), text));
     }
+    const roles = await old.column("SELECT rolname FROM pg_roles");
     found.push(
+        about(
+            roles
+                .filter((name) => newName(name) !== name)
+                .map(newName)
+                .filter((name) => roles.includes(name)),
+            (names) =>
+                `Quorum needs the names ${names} for roles that it renames: ALTER ROLE ... RENAME TO`,
+        ),
         about(
             await hiddenSettings(old),
             (names) =>

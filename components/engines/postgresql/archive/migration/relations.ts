@@ -6,6 +6,9 @@ import type { Session } from "./session";
 /** The relations of the database, without those of the system and of extensions. */
 export const OWN_RELATIONS = `pg_class c WHERE c.relnamespace NOT IN (SELECT oid FROM pg_namespace WHERE nspname ~ '^(pg_|information_schema$)')
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`;
+/** The OIDs of the schemas that a dump leaves out, although a superuser can create objects there. */
+export const SYSTEM_SCHEMAS =
+    "SELECT oid FROM pg_namespace WHERE nspname IN ('pg_catalog', 'information_schema')";
 export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 
 /** The quoted names of the relations with a condition. */

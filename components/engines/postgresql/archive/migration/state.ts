@@ -3,7 +3,7 @@
 import { MARK } from "./forced";
 import { GUEST } from "./guest";
 import { TRACKING } from "./replication";
-import { FOLLOWER, HELD_BACK, isOwn, newName, READ_ALL, type Role } from "./roles";
+import { FOLLOWER, HELD_BACK, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
 
 /** The hashes of printed texts that count as equal (description.ts). */
@@ -138,11 +138,11 @@ export async function endState(
             memberOf[role] ? { role, name: newName(name), ...memberOf[role] } : [],
         ),
     );
-    // The roles are read after the last comparison. A new one must not stand for a role that was renamed.
-    const renamed = old.filter(({ name }) => isOwn(name)).map(({ name }) => newName(name));
+    // The roles are read after the last comparison. A new one must not stand for another role with the same new name.
+    const isOnly = (name: string) =>
+        old.filter((role) => newName(role.name) === newName(name)).length === 1;
     const users = old.filter(
-        ({ name, verifier }) =>
-            verifier !== null && name !== application && !renamed.includes(name),
+        ({ name, verifier }) => verifier !== null && name !== application && isOnly(name),
     );
     const passwords = Object.fromEntries(
         users.map(({ name, verifier }) => [newName(name), verifier]),
