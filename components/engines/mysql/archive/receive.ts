@@ -1,8 +1,7 @@
 // Receives the binary log with an empty server that runs only its receiving thread. That thread finds its position by GTIDs, on any member.
 
-import type { Workshop } from "../../archive/database";
 import type { Cluster } from "../../archive/cluster";
-import { Gap, type LogStream, type Position } from "../../archive/database";
+import { Gap, type LogStream, type Position, type Workshop } from "../../archive/database";
 import { sleep, waitFor } from "../../archive/wait";
 import { formatTransactions, includes, parseTransactions } from "../agent/decide/transactions";
 import { RelayLogs } from "./relay";

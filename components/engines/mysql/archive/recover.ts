@@ -4,7 +4,6 @@ import { randomBytes } from "node:crypto";
 import { linkSync, rmSync } from "node:fs";
 import type { Opened, Replay, Workshop } from "../../archive/database";
 import { truncateShared, writeShared } from "../../archive/files";
-
 import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
 import { secondBefore } from "../../archive/time";

@@ -8,7 +8,7 @@ import { quoted } from "../servers";
 import { qualified } from "./rows";
 import { type Session, tolerating } from "./session";
 
-export const fulltextTablesOf = (session: Session): Promise<string[]> =>
+const fulltextTablesOf = (session: Session): Promise<string[]> =>
     session.list(`SELECT DISTINCT table_name FROM information_schema.statistics
         WHERE table_schema = ${quoted(session.database)} AND index_type = 'FULLTEXT'`);
 

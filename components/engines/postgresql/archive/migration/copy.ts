@@ -29,7 +29,7 @@ import {
 import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored } from "./settings";
-import { addEntries, createState, GUARDING, PAIRS } from "./state";
+import { addEntries, createState, GUARDING_UNTIL_CUTOVER, PAIRS } from "./state";
 
 const local = (username: string, database = "postgres"): Address => ({
     host: FOLDERS.run,
@@ -260,7 +260,7 @@ function complete(
                 source,
                 await describe(sessions, database, new Set(found), definitions),
             );
-            await target.run(GUARDING);
+            await target.run(GUARDING_UNTIL_CUTOVER);
             return found;
         });
         const owners = (await rolesOf(old)).filter(({ isOwner }) => isOwner);

@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
 import { majorOfServer } from "./obstacles";
-import { relations, SYSTEM_SCHEMAS } from "./relations";
+import { notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
 import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
 import { type Property, propertiesOf } from "./schema";
 import type { Session } from "./session";
@@ -144,8 +144,8 @@ async function notesOnData(old: Session) {
         ),
         // Not an obstacle, because cloud providers may have such functions.
         about(
-            await old.column(`SELECT oid::regprocedure::text FROM pg_proc p WHERE oid >= 16384 AND pronamespace IN (${SYSTEM_SCHEMAS})
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (p.tableoid, p.oid, 'e'))`),
+            await old.column(`SELECT oid::regprocedure::text FROM pg_proc o WHERE oid >= 16384 AND pronamespace IN (${SYSTEM_SCHEMAS})
+                AND ${notOfExtension("pg_proc")}`),
             (names) =>
                 `the functions ${names} are in a schema of the system, and do not come along: move them, or create them in the new cluster`,
         ),

@@ -19,7 +19,6 @@ import {
     SCHEMAS,
     SUPERUSERS_OWN,
 } from "./entries";
-
 import { OWN_RELATIONS, type StoredTable } from "./relations";
 import { DEFINERS, GUARDING, LENDS_RIGHTS, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";

@@ -17,7 +17,7 @@ import { rolesOf } from "./roles";
 import { carrySequences, checksumOf, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
 import { storedSettings } from "./settings";
-import { endState, entriesOf, PAIRS, UNGUARDING } from "./state";
+import { endState, entriesOf, PAIRS, UNGUARDING_AT_CUTOVER } from "./state";
 import { followTables, replicatedTables } from "./tables";
 
 const { SUBSCRIPTION, awaitConfirmation } = replication;
@@ -242,7 +242,7 @@ export class PostgresqlLink implements Link {
         if (await this.isFollowing()) {
             const primary = await this.session("new");
             await primary.run(`BEGIN; ${await forcing(primary)}
-                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING}; COMMIT`);
+                ALTER SUBSCRIPTION ${SUBSCRIPTION} SET (slot_name = NONE); DROP SUBSCRIPTION ${SUBSCRIPTION}; ${UNGUARDING_AT_CUTOVER}; COMMIT`);
         }
         await open(await this.session("outsideNew"), this.workshop.kind.database);
     }

@@ -4,8 +4,14 @@
 import { messageOf } from "../../../archive/log";
 import { about } from "../../../archive/migration/source";
 import { IS_EXPOSED } from "./forced";
-import { relations, SYSTEM_SCHEMAS, WITHOUT_COMPARISON, WITHOUT_IDENTITY } from "./relations";
-import { newName } from "./roles";
+import {
+    notOfExtension,
+    relations,
+    SYSTEM_SCHEMAS,
+    WITHOUT_COMPARISON,
+    WITHOUT_IDENTITY,
+} from "./relations";
+import { isOwn, newName } from "./roles";
 import { named, type Session } from "./session";
 import { hiddenSettings } from "./settings";
 
@@ -53,9 +59,6 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
         (names) =>
             `${names} have triggers that would run again for replicated rows: ALTER TABLE ... ENABLE TRIGGER ..., without ALWAYS or REPLICA`,
 };
-
-const notOfExtension = (catalog: string) =>
-    `NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid AND deptype = 'e')`;
 
 /** A query -> the obstacle that names what it selects. Each object is created by its owner, who is no superuser in the new cluster. */
 const OF_OBJECTS: Record<string, (names: string) => string> = {
@@ -108,7 +111,7 @@ export async function obstaclesIn(old: Session): Promise<string[]> {
     found.push(
         about(
             roles
-                .filter((name) => newName(name) !== name)
+                .filter(isOwn)
                 .map(newName)
                 .filter((name) => roles.includes(name)),
             (names) =>

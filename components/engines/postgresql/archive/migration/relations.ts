@@ -9,6 +9,9 @@ export const OWN_RELATIONS = `pg_class c WHERE c.relnamespace NOT IN (SELECT oid
 /** The OIDs of the schemas that a dump leaves out, although a superuser can create objects there. */
 export const SYSTEM_SCHEMAS =
     "SELECT oid FROM pg_namespace WHERE nspname IN ('pg_catalog', 'information_schema')";
+/** A condition on a row `o` of a catalog. */
+export const notOfExtension = (catalog: string) =>
+    `NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid AND deptype = 'e')`;
 export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 
 /** The quoted names of the relations with a condition. */

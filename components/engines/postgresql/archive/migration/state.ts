@@ -73,7 +73,7 @@ const IS_FOREIGN = `session_user <> 'quorum' AND NOT (session_user = '${GUEST}' 
  * a table with its own code in the place of another owner's, for the follower to fill. And only they log in while a table's row-level
  * security is not forced as on the old server (forced.ts).
  */
-export const GUARDING = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+export const GUARDING_UNTIL_CUTOVER = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
     DECLARE
         callers text;
     BEGIN
@@ -95,7 +95,7 @@ export const GUARDING = `CREATE FUNCTION ${GUARD}() RETURNS event_trigger LANGUA
     END $$;
     CREATE EVENT TRIGGER ${FOLLOWER} ON ddl_command_start EXECUTE FUNCTION ${GUARD}(); ALTER EVENT TRIGGER ${FOLLOWER} ENABLE ALWAYS;
     CREATE EVENT TRIGGER ${FOLLOWER}_login ON login EXECUTE FUNCTION ${LOGIN}(); ALTER EVENT TRIGGER ${FOLLOWER}_login ENABLE ALWAYS`;
-export const UNGUARDING = `SELECT ${UNGUARD}()`;
+export const UNGUARDING_AT_CUTOVER = `SELECT ${UNGUARD}()`;
 
 /** `superuser` is a session of the private server in the database `postgres`. `owners` has their new names. */
 export async function createState(
