@@ -40,6 +40,7 @@ export function originOf(
             port,
             database: server.database ?? spec.database,
             tls,
+            trustOwners: server.trustOwners ?? false,
             secret,
             cutover,
             memberIds: members.map(({ id }) => id),

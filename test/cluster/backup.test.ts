@@ -115,7 +115,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const result = await restored.up({ origin: { archive: original.name, time } });
         succeeded(result);
         expect(result.output).toContain(`starts from the archive s3://backups/${original.name}`);
-        expect(result.output).toContain("every write that was acknowledged until");
+        expect(result.output).toContain("every write that the log has until");
         const rows = await restored.rows();
         console.log(
             `${subject.title}: ${rows.length} rows are back, of ${writers.writes.length} writes`,

@@ -95,7 +95,12 @@ export class PlainServer {
     public readonly namespace = new Namespace("plain");
     public readonly dialect: typeof postgresql;
     /** The value of `origin.server`. */
-    public readonly origin = { host: HOST, database: "shop", secret: "plain/plain" };
+    public readonly origin = {
+        host: HOST,
+        database: "shop",
+        secret: "plain/plain",
+        trustOwners: true,
+    };
     private readonly engine: string;
 
     public constructor(private readonly release: OlderRelease) {

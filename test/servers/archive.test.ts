@@ -56,7 +56,7 @@ describe.each(CASES)("$title", ({ engine, key }) => {
     test("a whole archive is restored, and the last line names the time", async () => {
         const { output, answer } = await archived.restore();
         expect(answer, output).toBe(ALL);
-        const [, time] = /every write that was acknowledged until (\S+)$/.exec(lastLine(output))!;
+        const [, time] = /every write that the log has until (\S+)$/.exec(lastLine(output))!;
         expect(Date.parse(time!)).toBeGreaterThan(Date.parse(early));
         expect(archived.status.receiver!.isEncrypted).toBe(key !== undefined);
     });

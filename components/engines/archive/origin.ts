@@ -35,7 +35,14 @@ export async function fillDisk(pod: Pod): Promise<void> {
     const target = `${FOLDERS.work}/${database.dataFolder}`;
     const mark = JSON.stringify([
         recordId(),
-        { ...origin, cutover: undefined, tls: undefined, secret: undefined, memberIds: undefined },
+        {
+            ...origin,
+            cutover: undefined,
+            tls: undefined,
+            trustOwners: undefined,
+            secret: undefined,
+            memberIds: undefined,
+        },
     ]);
     const isFilled = existsSync(target) && readTextIfAny(MARK) === mark;
     if (isFilled || (await cluster.record("cluster-id")) !== "") {
@@ -144,7 +151,7 @@ async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): 
 }
 
 const reachedBy = ({ base, time }: Way): string =>
-    `every write that was acknowledged until ${formatTime(time)}` +
+    `every write that the log has until ${formatTime(time)}` +
     (base.time > time
         ? `, and the later ones in base backup ${base.id}, of ${formatTime(base.time)} at most`
         : "");

@@ -41,6 +41,7 @@ export interface ServerOrigin {
     /** The database's name on that server. */
     readonly database: string;
     readonly tls: "verify" | "verify-ca" | "required" | "off";
+    readonly trustOwners: boolean;
     readonly secret: Reference;
     readonly cutover: boolean;
     /** MySQL's server_id of each member. */

@@ -241,6 +241,13 @@ export const originSchema = z.strictObject({
              * any host. `required`: connections are encrypted, but whoever answers at `host` is taken for the server. `off`: no TLS.
              */
             tls: z.enum(["verify", "verify-ca", "required", "off"]).default("verify"),
+            /**
+             * Allows a PostgreSQL database whose objects have several owners. Until the cutover, one owner may be able to read and write
+             * the others' tables in the new cluster (SECURITY.md). No owner can become a superuser.
+             *
+             * @default false
+             */
+            trustOwners: z.boolean().optional(),
         })
         .optional(),
     /**

@@ -44,7 +44,13 @@ export class Move {
         Object.assign(this.cluster.files, { "/run/mysqld": this.run });
         this.origin = {
             ...{ from: "server", host: old.host, port: 3306, database: "shop", tls: "verify" },
-            ...{ secret: old.secret, cutover: false, memberIds: [1], ...origin },
+            ...{
+                secret: old.secret,
+                cutover: false,
+                trustOwners: false,
+                memberIds: [1],
+                ...origin,
+            },
         };
     }
 

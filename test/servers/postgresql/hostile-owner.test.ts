@@ -9,6 +9,8 @@ import { Bench, IS_LONG } from "../pods.js";
 import { Server } from "../servers.js";
 import { Move } from "./move.js";
 
+/** Quorum separates several owners where it can, also when they trust each other. */
+const TRUSTED = { trustOwners: true };
 const bench = new Bench();
 afterAll(() => bench.close());
 
@@ -57,7 +59,7 @@ const TRICKS = `
 test("the owner's code runs only with the owner's rights, in the copy, the follow, the comparison and the cutover", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(OTHERS);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     const owner = ["shop", "shop"] as const;
     await move.ask("old", owner, TRICKS);
     await move.start();
@@ -104,7 +106,7 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
 test.runIf(IS_LONG)("a function may change no definition while it is copied", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(OTHERS);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     await move.ask(
         "old",
         ["shop", "shop"],
@@ -121,7 +123,7 @@ test.runIf(IS_LONG)(
     async () => {
         const old = await Server.old(bench, "postgresql");
         await old.run(OTHERS);
-        const move = new Move(bench, old);
+        const move = new Move(bench, old, TRUSTED);
         const owner = ["shop", "shop"] as const;
         const rate = (percent: number) =>
             `CREATE OR REPLACE FUNCTION vat() RETURNS int RETURN ${percent}`;
@@ -167,7 +169,7 @@ test.runIf(IS_LONG)(
 test.runIf(IS_LONG)("a reference to a table lends the owner no access to its schema", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(OTHERS);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     const oid = await move.run("old", "SELECT 'vault.secrets'::regclass::oid");
     await move.ask(
         "old",
@@ -187,7 +189,7 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
         ALTER TABLE vault.secrets ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY first ON vault.secrets USING (id = 1);
         CREATE MATERIALIZED VIEW vault.counted AS SELECT count(*) FROM vault.secrets;
         CREATE VIEW vault.shown AS TABLE vault.secrets`);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     const owner = ["shop", "shop"] as const;
     await move.ask(
         "old",
@@ -234,7 +236,7 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
 test("the owner's code cannot keep the login by which a new partition is filled", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(OTHERS);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     const owner = ["shop", "shop"] as const;
     await move.ask(
         "old",
@@ -298,7 +300,7 @@ describe("a name that leads to another table", () => {
         await old.run(`${OTHERS}; GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
             CREATE TABLE secrets (id int PRIMARY KEY, l int[]); INSERT INTO secrets VALUES (7);
             CREATE TABLE ledger (id int PRIMARY KEY) PARTITION BY LIST (id)`);
-        move = new Move(bench, old);
+        move = new Move(bench, old, TRUSTED);
         await move.ask(
             "old",
             owner,
@@ -326,9 +328,9 @@ describe("a name that leads to another table", () => {
                 )) === "1",
         );
 
-    test("is possible in the schemas that the status names", async () => {
-        await eventually("the note", 60, async () =>
-            (await move.status()).includes("the owners of the schemas public can rename them"),
+    test("is refused unless the owners are trusted", async () => {
+        expect((await new Move(bench, move.old).copy()).output).toContain(
+            "it has several owners, and bank, shop could reach the others' objects in the new cluster: if you trust them, set quorum:origin.server.trustOwners true",
         );
     });
 
@@ -400,7 +402,7 @@ test("during the copy an owner keeps the rights on its tables, and has none on t
         END $$;
         CREATE TABLE traps (id int PRIMARY KEY CHECK (spy(id) = 1)); CREATE INDEX ON traps (spy(id)); INSERT INTO traps VALUES (1);
         REVOKE ALL ON traps FROM shop; RESET ROLE; CREATE TRIGGER audit BEFORE INSERT ON traps FOR EACH ROW EXECUTE FUNCTION vault.audit()`);
-    succeeded(await new Move(bench, old).copy());
+    succeeded(await new Move(bench, old, TRUSTED).copy());
 });
 
 test("a revoked function stays closed while objects are created, and an index has the answers that its function gets afterwards", async () => {
@@ -430,7 +432,7 @@ test("a revoked function stays closed while objects are created, and an index ha
         CREATE FUNCTION zone.counted() RETURNS bigint SET enable_seqscan = off LANGUAGE sql
             AS 'SELECT count(*) FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7';
         CREATE MATERIALIZED VIEW zone.stored AS SELECT zone.counted()`);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     await move.start();
     expect(
         await move.run(
@@ -447,7 +449,7 @@ test("a writer of all data gets that role at the cutover, and generated columns 
         CREATE FUNCTION least_of(citext[]) RETURNS citext IMMUTABLE RETURN (SELECT min(tag) FROM unnest($1) AS tag);
         CREATE OPERATOR @ (RIGHTARG = citext[], FUNCTION = least_of);
         CREATE TABLE tagged (id int PRIMARY KEY, tags citext[], first citext GENERATED ALWAYS AS (@ tags) STORED); INSERT INTO tagged VALUES (1, '{b,A}')`);
-    const move = new Move(bench, old);
+    const move = new Move(bench, old, TRUSTED);
     await move.start();
     await move.follow();
     const isWriter = "SELECT pg_has_role('shop', 'pg_write_all_data', 'member')";
@@ -460,7 +462,7 @@ test("a writer of all data gets that role at the cutover, and generated columns 
 test("a member that cannot become its superuser is refused, because it would inherit the rights of all owners", async () => {
     const old = await Server.old(bench, "postgresql");
     await old.run(`${OTHERS}; CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
-    expect((await new Move(bench, old).copy()).output).toContain(
+    expect((await new Move(bench, old, TRUSTED).copy()).output).toContain(
         "shop are members of a superuser without SET",
     );
 });

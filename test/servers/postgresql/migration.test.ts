@@ -42,7 +42,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
         const old = await Server.old(bench, release, ...limits);
         if (database !== "postgres") await old.run(`CREATE DATABASE "${database}"`);
         await old.run(readFileSync(`${import.meta.dirname}/shop.sql`, "utf8"), database);
-        move = new Move(bench, old, { database });
+        move = new Move(bench, old, { database, trustOwners: true });
         // Many applications connect as the superuser.
         writers = await startWriters("postgresql", {
             host: old.address,

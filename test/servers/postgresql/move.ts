@@ -26,7 +26,7 @@ export class Move {
         this.cluster = new LocalCluster(bench, engineOf("postgresql"), { name, database: "shop" });
         this.origin = {
             ...{ from: "server", host: old.host, port: 5432, database: "shop", tls: "verify" },
-            ...{ secret: old.secret, cutover: false, memberIds: [], ...origin },
+            ...{ trustOwners: false, secret: old.secret, cutover: false, memberIds: [], ...origin },
         };
     }
 

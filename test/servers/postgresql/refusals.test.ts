@@ -23,7 +23,7 @@ beforeAll(async () => {
     );
     await old.run("CREATE DATABASE shop");
     await old.run(readFileSync(`${import.meta.dirname}/shop.sql`, "utf8"), "shop");
-    move = new Move(bench, old);
+    move = new Move(bench, old, { trustOwners: true });
 });
 afterAll(() => bench.close());
 
@@ -134,7 +134,7 @@ describe("during the follow", () => {
     });
 
     test("another cluster of the same name has a slot of its own", async () => {
-        const twin = new Move(bench, move.old);
+        const twin = new Move(bench, move.old, { trustOwners: true });
         Object.assign(twin.cluster.spec, {
             name: move.cluster.spec.name,
             namespace: move.cluster.spec.namespace,

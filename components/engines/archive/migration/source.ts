@@ -15,7 +15,7 @@ export interface Source extends Omit<ServerOrigin, "from" | "secret" | "cutover"
 }
 
 export async function sourceOf({ cluster, origin }: Task): Promise<Source> {
-    const { secret, host, port, database, tls, memberIds } = origin as ServerOrigin;
+    const { secret, host, port, database, tls, trustOwners, memberIds } = origin as ServerOrigin;
     const { username, password, "ca.crt": authority } = await readSecret(secret);
     const isVerified = tls === "verify" || tls === "verify-ca";
     const problems = [
@@ -33,7 +33,7 @@ export async function sourceOf({ cluster, origin }: Task): Promise<Source> {
     // `echo` leaves a line break in a Secret.
     const [user, word] = [username!, password!].map((value) => value.replace(/\r?\n$/, ""));
     return {
-        ...{ host, port, database, tls, memberIds, username: user!, password: word! },
+        ...{ host, port, database, tls, trustOwners, memberIds, username: user!, password: word! },
         authority: isVerified ? authority : undefined,
         label: `quorum_${cluster.name}_${recordId().slice(0, 8)}`.replaceAll("-", "_"),
     };

@@ -118,7 +118,7 @@ const DATABASE_OPTIONS = `SELECT format('TEMPLATE template0 ENCODING %L %s', pg_
 function prepare(old: Session, source: Source, database: string, data: string): Promise<void> {
     return Session.with(local(BOOTSTRAP), async (target) => {
         const { bavail, bsize } = statfsSync(data);
-        const obstacles = await firstObstacles(old, target, bavail * bsize);
+        const obstacles = await firstObstacles(source, old, target, bavail * bsize);
         let outside: string | undefined;
         await openOutside(source).then(
             (session) => session.end(),

@@ -109,14 +109,6 @@ const WITHOUT_PATH = `SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p J
     JOIN pg_class c ON c.oid = coalesce(ev_class, CASE classid WHEN 'pg_class'::regclass THEN objid END)
     WHERE relkind IN ('i', 'm') AND lanpltrusted AND prosqlbody IS NULL AND coalesce(proconfig::text, '') !~ 'search_path=' ORDER BY 1`;
 
-/** The schemas that have an object of a role whose rights the schema's owner lacks. Objects of extensions do not count. */
-const SHARED_SCHEMAS = `SELECT DISTINCT n.oid::regnamespace::text FROM pg_namespace n
-    JOIN (SELECT tableoid, oid, relnamespace, relowner FROM pg_class WHERE relkind IN ('r', 'p')
-        UNION ALL SELECT tableoid, oid, pronamespace, proowner FROM pg_proc) AS o (catalog, oid, schema, owner) ON schema = n.oid
-    WHERE nspname !~ '^(pg_|information_schema$)' AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (catalog, o.oid, 'e'))
-        AND NOT pg_has_role(CASE nspowner WHEN 'pg_database_owner'::regrole
-            THEN (SELECT datdba FROM pg_database WHERE datname = current_database()) ELSE nspowner END, owner, 'usage') ORDER BY 1`;
-
 const RESTRICTS_LOGINS = `SELECT EXISTS (SELECT FROM pg_hba_file_rules WHERE type <> 'local' AND database <> '{replication}'
     AND (auth_method = 'reject' OR NOT 'all' = ANY (database) OR NOT 'all' = ANY (user_name)))`;
 
@@ -136,11 +128,6 @@ async function notesOnData(old: Session) {
             await relations(old, "relforcerowsecurity"),
             (names) =>
                 `row-level security is forced on ${names} from the cutover on: until then only superusers can log in`,
-        ),
-        about(
-            await old.column(SHARED_SCHEMAS),
-            (names) =>
-                `the owners of the schemas ${names} can rename them, and the replication finds tables by name. So they can get at the other owners' tables in the new cluster: unless you trust them, ALTER SCHEMA ... OWNER TO a superuser until the cutover`,
         ),
         // Not an obstacle, because cloud providers may have such functions.
         about(

@@ -111,7 +111,7 @@ export class PostgresqlLink implements Link {
             label,
         );
         return [
-            ...(await obstaclesIn(sessions.old)),
+            ...(await obstaclesIn(sessions.old, this.source)),
             await preparedIn(sessions.old, PREPARED_SECONDS),
             !isWhole &&
                 `publication ${label} was changed or dropped, so writes may be missing: begin again with a new stack`,

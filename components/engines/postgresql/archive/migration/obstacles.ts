@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/18/logical-replication-restrictions.html
 
 import { messageOf } from "../../../archive/log";
-import { about } from "../../../archive/migration/source";
+import { about, type Source } from "../../../archive/migration/source";
 import { IS_EXPOSED } from "./forced";
 import {
     notOfExtension,
@@ -93,13 +93,27 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
             `only a superuser may create the functions ${names}: drop them, and create them again after the cutover`,
 };
 
+const ownersIn = (catalog: string, column: string) =>
+    `SELECT ${column} FROM ${catalog} o WHERE oid >= 16384 AND ${notOfExtension(catalog)}`;
+
+/**
+ * The owners that lack the rights of another owner. Such an owner has ways to the other's objects that Quorum cannot close: for example,
+ * the replication finds a table by its name, and the owner of its schema can change that name.
+ */
+const UNEQUAL_OWNERS = `WITH owners (role) AS (${ownersIn("pg_class", "relowner")} AND relpersistence <> 't' AND relkind IN ('r', 'p', 'v', 'm', 'S', 'f')
+        UNION ${ownersIn("pg_proc", "proowner")} AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (o.tableoid, o.oid, 'i'))
+        UNION ${ownersIn("pg_type", "typowner")} AND typtype IN ('d', 'e', 'r')),
+    holders (role) AS (TABLE owners UNION SELECT nspowner FROM pg_namespace WHERE nspowner <> 'pg_database_owner'::regrole
+        UNION SELECT datdba FROM pg_database WHERE datname = current_database())
+    SELECT DISTINCT holders.role::regrole::text FROM holders, owners WHERE NOT pg_has_role(holders.role, owners.role, 'usage') ORDER BY 1`;
+
 async function whichHold(session: Session, obstacles: Record<string, string>): Promise<string[]> {
     const holds = await session.value<boolean[]>(`SELECT ARRAY[${Object.keys(obstacles).join()}]`);
     return Object.values(obstacles).filter((_, at) => holds[at]);
 }
 
 /** The obstacles that can appear at any time. */
-export async function obstaclesIn(old: Session): Promise<string[]> {
+export async function obstaclesIn(old: Session, { trustOwners }: Source): Promise<string[]> {
     const found: (string | undefined)[] = [];
     for (const [condition, text] of Object.entries(OF_RELATIONS)) {
         found.push(about(await relations(old, condition), text));
@@ -109,6 +123,11 @@ export async function obstaclesIn(old: Session): Promise<string[]> {
     }
     const roles = await old.column("SELECT rolname FROM pg_roles");
     found.push(
+        about(
+            trustOwners ? [] : await old.column(UNEQUAL_OWNERS),
+            (names) =>
+                `it has several owners, and ${names} could reach the others' objects in the new cluster: if you trust them, set quorum:origin.server.trustOwners true`,
+        ),
         about(
             roles
                 .filter(isOwn)
@@ -130,7 +149,12 @@ const USED_COLLATIONS = `SELECT DISTINCT collname FROM pg_collation WHERE collna
     AND oid IN (SELECT attcollation FROM pg_attribute UNION SELECT unnest(indcollation::oid[]) FROM pg_index)`;
 
 /** All obstacles before the copy. `target` is a new server of this cluster's image. */
-export async function firstObstacles(old: Session, target: Session, freeBytes: number) {
+export async function firstObstacles(
+    source: Source,
+    old: Session,
+    target: Session,
+    freeBytes: number,
+) {
     const [theirs, ours] = [await majorOfServer(old), await majorOfServer(target)];
     if (theirs < LEAST_MAJOR || theirs > ours) {
         return [`it is PostgreSQL ${theirs}, and must be one from ${LEAST_MAJOR} to ${ours}`];
@@ -147,7 +171,7 @@ export async function firstObstacles(old: Session, target: Session, freeBytes: n
     const collations = await target.column("SELECT collname FROM pg_collation");
     return [
         ...(await whichHold(old, OF_SERVER)),
-        ...(await obstaclesIn(old)),
+        ...(await obstaclesIn(old, source)),
         about(
             unusable,
             (names) =>
