@@ -13,7 +13,7 @@ import { FORM, opened, socketOf, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
 import { lifting } from "./forced";
-import { firstObstacles } from "./obstacles";
+import { firstObstacles, obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
 import { relations, storedTables } from "./relations";
 import { AUTHORITY_FILE, createSlot, dropPublication, dropSlot, subscribing } from "./replication";
@@ -161,6 +161,8 @@ async function fill(
         );
     };
     const snapshot = await createSlot(old, source);
+    // Users may have changed something since the first check.
+    refuseObstacles(source, await obstaclesIn(old, source));
     // The follower brings along a table that is newer than the publication.
     const tables = (await storedTables(old, source.label)).filter(({ isPublished }) => isPublished);
     const roles = await rolesOf(old);

@@ -14,9 +14,9 @@ const CLOSED = "55000";
 const HERE = "(SELECT oid FROM pg_database WHERE datname = current_database())";
 /** A session that is still starting has only a lock on the database. One that starts later is refused. */
 const STARTING = `SELECT pid FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = ${HERE} AND mode = 'RowExclusiveLock'`;
-/** Autovacuum has no user. */
+/** Autovacuum has no user. Whoever holds another slot than $1 can also write. */
 const OTHERS = `SELECT pid, usename::text AS name FROM pg_stat_activity a WHERE datid = ${HERE} AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
-    AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = a.pid)
+    AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = a.pid AND slot_name = $1)
     AND NOT EXISTS (SELECT FROM pg_stat_subscription s WHERE s.pid = a.pid AND subname = '${SUBSCRIPTION}')`;
 /** Every ALTER DATABASE writes a new version of the row. */
 const VERSION =
@@ -50,18 +50,24 @@ export class Fence {
         private readonly inside: Session,
         private readonly host: string,
         private readonly version: string,
+        private readonly slot: string,
     ) {}
 
-    /** Resolves when `inside` is the database's only session, and a new login is refused. */
-    public static async close(address: Address, inside: Session, outside: Session): Promise<Fence> {
+    /** Resolves when `inside` is the database's only session beside that of the slot, and a new login is refused. */
+    public static async close(
+        address: Address,
+        inside: Session,
+        outside: Session,
+        slot = "",
+    ): Promise<Fence> {
         await outside.run(
             `SET LOCAL lock_timeout = '${PATIENCE}s'; ALTER DATABASE ${named(address.database)} ALLOW_CONNECTIONS false`,
         );
-        const fence = new Fence(inside, address.host, await inside.value(VERSION));
+        const fence = new Fence(inside, address.host, await inside.value(VERSION), slot);
         let starting = await inside.column<number>(STARTING);
         await waitFor({ seconds: PATIENCE, every: 0.02 }, async () => {
             starting = await inside.column<number>(`${STARTING} AND pid = ANY ($1)`, starting);
-            const others = await inside.column<number>(OTHERS);
+            const others = await inside.column<number>(OTHERS, slot);
             // Only a superuser may end a superuser's session. The next look names it.
             for (const pid of others)
                 await inside.rows("SELECT pg_terminate_backend($1)", pid).catch(() => undefined);
@@ -86,7 +92,7 @@ export class Fence {
     /** Every sign that somebody can write, or could since the database was closed. */
     public async breaches(): Promise<string[]> {
         const { inside, host } = this;
-        const others = (await inside.rows<{ pid: number; name: string }>(OTHERS)).map(
+        const others = (await inside.rows<{ pid: number; name: string }>(OTHERS, this.slot)).map(
             ({ pid, name }) => `${name} (process ${pid})`,
         );
         return [

@@ -209,6 +209,7 @@ export class PostgresqlLink implements Link {
             this.source,
             await this.session("old"),
             await this.session("outsideOld"),
+            this.source.label,
         );
     }
 

@@ -5,6 +5,7 @@ import { messageOf } from "../../../archive/log";
 import { about, type Source } from "../../../archive/migration/source";
 import { IS_EXPOSED } from "./forced";
 import {
+    isTemporary,
     notOfExtension,
     relations,
     SYSTEM_SCHEMAS,
@@ -46,9 +47,9 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
     "relkind IN ('r', 'p', 'S', 'm') AND NOT pg_has_role(relowner, 'usage')": (names) =>
         `the user does not own ${names}: grant it the role of their owner`,
     [WITHOUT_IDENTITY]: (names) =>
-        `${names} have no primary key, or a DEFERRABLE one, so the old server would refuse their updates: add one, or set REPLICA IDENTITY FULL`,
+        `${names} have no primary key, or one that is DEFERRABLE or generated, so the old server would refuse their updates: add one, or set REPLICA IDENTITY to FULL or to another index`,
     [WITHOUT_COMPARISON]: (names) =>
-        `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key that is not DEFERRABLE instead`,
+        `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key that is neither DEFERRABLE nor generated instead`,
     "relkind = 'r' AND relpersistence = 'u'": (names) =>
         `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
     "relkind = 'r' AND row_security_active(c.oid)": (names) =>
@@ -94,13 +95,13 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
 };
 
 const ownersIn = (catalog: string, column: string) =>
-    `SELECT ${column} FROM ${catalog} o WHERE oid >= 16384 AND ${notOfExtension(catalog)}`;
+    `SELECT ${column} FROM ${catalog} o WHERE oid >= 16384 AND ${notOfExtension(catalog)} AND NOT ${isTemporary("o.tableoid", "o.oid")}`;
 
 /**
  * The owners that lack the rights of another owner. Such an owner has ways to the other's objects that Quorum cannot close: for example,
  * the replication finds a table by its name, and the owner of its schema can change that name.
  */
-const UNEQUAL_OWNERS = `WITH owners (role) AS (${ownersIn("pg_class", "relowner")} AND relpersistence <> 't' AND relkind IN ('r', 'p', 'v', 'm', 'S', 'f')
+const UNEQUAL_OWNERS = `WITH owners (role) AS (${ownersIn("pg_class", "relowner")} AND relkind IN ('r', 'p', 'v', 'm', 'S', 'f')
         UNION ${ownersIn("pg_proc", "proowner")} AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (o.tableoid, o.oid, 'i'))
         UNION ${ownersIn("pg_type", "typowner")} AND typtype IN ('d', 'e', 'r')),
     holders (role) AS (TABLE owners UNION SELECT nspowner FROM pg_namespace WHERE nspowner <> 'pg_database_owner'::regrole

@@ -12,6 +12,9 @@ export const SYSTEM_SCHEMAS =
 /** A condition on a row `o` of a catalog. */
 export const notOfExtension = (catalog: string) =>
     `NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid AND deptype = 'e')`;
+/** A condition on an object. A temporary one ends with its session, and does not come along. */
+export const isTemporary = (catalog: string, oid: string) =>
+    `coalesce((pg_identify_object(${catalog}, ${oid}, 0)).schema ~ '^pg_(toast_)?temp', false)`;
 export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 
 /** The quoted names of the relations with a condition. */
@@ -20,9 +23,10 @@ export const relations = async (session: Session, condition: string): Promise<st
         await session.column(`SELECT ${NAME} FROM ${OWN_RELATIONS} AND (${condition}) ORDER BY 1`)
     ).map(respelled);
 
-/** A table that has this in a publication refuses updates. */
+/** A table that has this in a publication refuses updates, or they cannot be applied. The replication sends no generated column. */
 export const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid
-    AND (relreplident = 'd' AND indisprimary AND indimmediate OR relreplident = 'i' AND indisreplident))`;
+    AND (relreplident = 'd' AND indisprimary AND indimmediate OR relreplident = 'i' AND indisreplident)
+    AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey[:indnkeyatts - 1]) AND attgenerated <> ''))`;
 
 /** The types of a table's columns, and those that they consist of. */
 const TYPES = `WITH RECURSIVE used (oid) AS (SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid
@@ -34,6 +38,16 @@ export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXI
     OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
         AND EXISTS (${TYPES} SELECT FROM used WHERE oid = ANY ('{json,xml,point,lseg,line,box,path,polygon,circle}'::regtype[])))`;
 
+/**
+ * The replication finds a row of such a table by `=` on all columns, and different values can be equal: 1.0 and 1.00, or two spellings in
+ * `citext`. So an ordinary DELETE can remove another row here.
+ */
+const HAS_AMBIGUOUS_ROWS = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
+    AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+        AND (attcollation IN (SELECT oid FROM pg_collation WHERE NOT collisdeterministic)
+            OR atttypid <> ALL ('{bool,int2,int4,int8,text,varchar,bytea,uuid,date,time,timestamp,timestamptz}'::regtype[])
+                AND NOT (atttypid = 'numeric'::regtype AND atttypmod >= 0)))`;
+
 export interface StoredTable {
     readonly oid: number;
     readonly name: string;
@@ -42,7 +56,10 @@ export interface StoredTable {
     /** The quoted names of the columns that COPY has, and their types. */
     readonly columns: readonly string[];
     readonly types: readonly string[];
-    /** Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses. */
+    /**
+     * Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses.
+     * For a table with ambiguous rows, it always changes.
+     */
     readonly stamp: string;
     /** The name of the table whose partition it is. */
     readonly parent: string | null;
@@ -54,9 +71,9 @@ export interface StoredTable {
 
 const ofColumns = (value: string) =>
     `ARRAY(SELECT ${value} FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attname)`;
-/** Changes with the labels of an enum and the fields of a composite type, which the replication sends as text. */
+/** Changes with the labels of an enum and the fields of a composite type or of a table's row type, which the replication sends as text. */
 const OF_TYPES = `SELECT sum(version::text::bigint) FROM (SELECT xmin FROM pg_enum UNION ALL SELECT a.xmin FROM pg_attribute a
-    JOIN pg_class t ON t.oid = attrelid WHERE t.relkind = 'c') AS versions (version)`;
+    JOIN pg_class t ON t.oid = attrelid WHERE t.reltype IN (${TYPES} SELECT oid FROM used) OR t.relkind = 'c') AS versions (version)`;
 const IN_PUBLICATION =
     "pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $1";
 
@@ -65,7 +82,7 @@ export async function storedTables(session: Session, publication: string): Promi
     const tables = await session.rows<StoredTable>(
         `SELECT c.oid, ${NAME} AS name, pg_get_userbyid(relowner) AS owner, coalesce(pg_table_size(c.oid), 0)::float8 AS bytes,
             ${ofColumns("quote_ident(attname)")} AS columns, ${ofColumns("format_type(atttypid, NULL)")} AS types,
-            concat_ws(' ', c.oid, c.xmin, relfilenode, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
+            concat_ws(' ', c.oid, c.xmin, relfilenode, CASE WHEN ${HAS_AMBIGUOUS_ROWS} THEN clock_timestamp() END, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
                 CASE WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND atttypid >= 16384) THEN (${OF_TYPES}) END, ${ofColumns("xmin::text")},
                 (SELECT concat_ws(' ', r.oid, r.xmin, p.xmin) FROM ${IN_PUBLICATION})) AS stamp,
             (SELECT inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,

@@ -1,6 +1,7 @@
 // The roles of the old server, and what becomes of them in the new cluster.
 
 import { about } from "../../../archive/migration/source";
+import { isTemporary } from "./relations";
 import { literal, named, type Session } from "./session";
 
 /** The role that owns the subscription, and through which the account `quorum` has the owners' rights until the cutover. */
@@ -60,8 +61,9 @@ export async function rolesOf(session: Session): Promise<Role[]> {
                     'inherit', bool_or(coalesce((m->'inherit_option')::bool, r.rolinherit))) AS options
                 FROM pg_auth_members a, to_jsonb(a) AS m WHERE member = r.oid GROUP BY roleid) AS memberships) AS "memberOf",
             r.oid = datdba AS "ownsDatabase",
-            r.oid IN (SELECT datdba UNION SELECT relowner FROM pg_class WHERE oid >= 16384 UNION SELECT proowner FROM pg_proc WHERE oid >= 16384
-                UNION SELECT refobjid FROM pg_shdepend WHERE dbid = d.oid AND deptype = 'o') AS "isOwner"
+            r.oid IN (SELECT datdba UNION SELECT relowner FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't'
+                UNION SELECT proowner FROM pg_proc WHERE oid >= 16384 AND NOT ${isTemporary("tableoid", "oid")}
+                UNION SELECT refobjid FROM pg_shdepend WHERE dbid = d.oid AND deptype = 'o' AND NOT ${isTemporary("classid", "objid")}) AS "isOwner"
         FROM ${isReadable ? "pg_authid" : "pg_roles"} r, pg_database d WHERE datname = current_database() AND rolname !~ '^pg_' ORDER BY 1`);
 }
 
