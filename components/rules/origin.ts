@@ -122,7 +122,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
     if (origin.from === "cluster") {
         const { namespace, name } = origin.cluster;
         return [
-            `starts as a copy of cluster ${namespace}/${name}, made from one of its replicas. ${renewed}`,
+            `starts as a copy of cluster ${namespace}/${name}, made from a replica, or from its only member. ${renewed}`,
         ];
     }
     const time = origin.time === undefined ? undefined : parseTime(origin.time);

@@ -125,7 +125,7 @@ const storageSchema = z.strictObject({
     ...gceDiskKeys,
     /**
      * What `pulumi destroy` does with the data. `keep`: claims, disks, namespace and credentials stay, and a later stack takes
-     * them over with `adopt`. `delete`: all of them are deleted. When scaling removes a member, its claim is always deleted,
+     * them over with `adopt`. `delete`: all of them are deleted; the driver `local` leaves its directories on the nodes. When scaling removes a member, its claim is always deleted,
      * after its data was moved.
      */
     onDelete: z.enum(["keep", "delete"]).default("keep"),

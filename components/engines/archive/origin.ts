@@ -49,8 +49,8 @@ export async function fillDisk(pod: Pod): Promise<void> {
         log("the cluster has its data already");
     } else if (existsSync(target) || (await cluster.record("forming")) !== "") {
         throw new Refused(
-            "the first member's disk has other data already, and it is never overwritten. Remove this stack with its disks, or choose " +
-                "another quorum:name",
+            "the first member's disk has other data already, and it is never overwritten. Destroy this stack, and choose another " +
+                "quorum:name. The same name works again if the disk is gone; with the storage driver local, delete the member's directory on its node",
         );
     } else {
         const server = await openOrigin(pod, origin);

@@ -53,7 +53,8 @@ export async function followTables(ends: Ends): Promise<string[]> {
         await publish("DROP", table);
     const replicated = await replicatedTables(ends);
     const { failures, ours } = await followPartitions(ends, old, replicated);
-    await sessions.new.run(`SET LOCAL lock_timeout = '2s'; ${await lifting(sessions.new)}`);
+    const lifted = await lifting(sessions.new);
+    if (lifted) await sessions.new.run(`SET LOCAL lock_timeout = '2s'; ${lifted}`);
     const owners = new Map(
         (await storedTables(sessions.new, source.label)).map(({ name, owner }) => [name, owner]),
     );
