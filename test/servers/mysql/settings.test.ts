@@ -172,3 +172,28 @@ test("an index keeps the stopwords of the session that has built it, or the migr
     expect(await old.run("SELECT @@global.innodb_ft_aux_table IS NULL")).toBe("1");
     await Promise.all([move.stop(), old.container.kill()]);
 });
+
+test.runIf(IS_LONG)(
+    "a quotient that the new release computes differently refuses the cutover, also after its table was compared",
+    async () => {
+        const old = await Server.old(bench, "mysql-8.0");
+        // The table is too large to be read again by chance.
+        await old.run(`CREATE DATABASE shop; USE shop; CREATE TABLE large (id INT PRIMARY KEY, a INT, q DOUBLE AS (a / 7) STORED);
+        CREATE TABLE n (i INT PRIMARY KEY); INSERT INTO n WITH RECURSIVE r (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM r WHERE i < 899) TABLE r;
+        INSERT INTO large (id) SELECT 2 + a.i * 900 + b.i FROM n a, n b; CREATE TABLE zz (id INT PRIMARY KEY)`);
+        const move = new Move(bench, old);
+        await move.start();
+        await move.follow();
+        const writer = await move.connect("old");
+        await writer.query("BEGIN; INSERT INTO zz VALUES (1)");
+        const cutover = move.cutOver();
+        const waiting =
+            "SELECT 1 FROM performance_schema.metadata_locks WHERE object_name = 'zz' AND lock_status = 'PENDING'";
+        while ((await move.ask("old", waiting)).length === 0);
+        await writer.query(
+            "SET div_precision_increment = 20; INSERT INTO large (id, a) VALUES (1, 1); COMMIT",
+        );
+        expect((await cutover).output).toMatch(/REFUSED.*large/);
+        await Promise.all([move.stop(), old.container.kill()]);
+    },
+);

@@ -66,11 +66,18 @@ test.each([
         "ALTER TABLE shape DROP b, ADD b text",
         true,
     ],
+    [
+        "a range's row type has changed",
+        "id int PRIMARY KEY, r shapes[]",
+        "ALTER TABLE shape DROP b, ADD b text",
+        true,
+    ],
+    ["it has names of objects", "id int PRIMARY KEY, r regclass", "SELECT", true],
     ["equal rows are the same", "n numeric(5, 2), t text", "SELECT", false],
 ])("whether a table is read again after the fence if %s", async (_, columns, change, isRead) => {
     await move.run(
         "old",
-        `CREATE TABLE shape (a int, b text); CREATE TABLE tried (${columns}); ALTER TABLE tried REPLICA IDENTITY FULL`,
+        `CREATE TABLE shape (a int, b text); CREATE TYPE shapes AS RANGE (subtype = shape); CREATE TABLE tried (${columns}); ALTER TABLE tried REPLICA IDENTITY FULL`,
     );
     const login = {
         host: move.old.address,
@@ -92,7 +99,19 @@ test.each([
 });
 
 test("temporary objects make nobody an owner, and the fence ends a session that holds a slot", async () => {
-    await move.start();
+    await move.ask("old", owner, "ALTER TABLE kept ADD note xml");
+    const busy = await move.connect("old", "guest", "guest");
+    const copy = { hasEnded: false };
+    const churn = async () => {
+        while (!copy.hasEnded)
+            for (const statement of [
+                "CREATE TEMPORARY TABLE brief (a text); SELECT pg_sleep(0.03)",
+                "SELECT pg_sleep(0.03)",
+                "DROP TABLE brief",
+            ])
+                await busy.query(statement);
+    };
+    await Promise.all([churn(), move.start().finally(() => (copy.hasEnded = true))]);
     await move.follow();
     const [guest, holder] = [
         await move.connect("old", "guest", "guest"),
@@ -102,8 +121,10 @@ test("temporary objects make nobody an owner, and the fence ends a session that 
         "CREATE TEMPORARY TABLE mine (a text); CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1",
     );
     await holder.query("SELECT pg_create_logical_replication_slot('poller', 'pgoutput', true)");
-    succeeded(await move.cutOver());
+    expect(succeeded(await move.cutOver())).toContain(
+        "xml values in public.kept lose a declaration",
+    );
     await expect(holder.query("INSERT INTO kept VALUES (2)")).rejects.toThrow();
     await move.reopen();
-    expect(await move.run("old", "TABLE kept")).toBe("1");
+    expect(await move.run("old", "SELECT id FROM kept")).toBe("1");
 });

@@ -1,5 +1,6 @@
 // The verbs of the follower and the cutover.
 
+import { randomUUID } from "node:crypto";
 import type { Cluster } from "../../../archive/cluster";
 import type { Checksum } from "../../../archive/migration/checksum";
 import type { Both, Description, Descriptions, Link, Table } from "../../../archive/migration/link";
@@ -164,6 +165,8 @@ export class MysqlLink implements Link {
                     stamps.new(name!),
                     layoutOf("old", name!),
                     this.statements?.about(name!) ?? 0,
+                    // Any write can make such a table differ, so it is always read again.
+                    columns.old.get(name!)!.some(({ divides }) => divides) ? randomUUID() : "",
                 ].join(" "),
             }));
     }

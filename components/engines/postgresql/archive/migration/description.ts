@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
 import { majorOfServer } from "./obstacles";
-import { notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
+import { HAS_XML, notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
 import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
 import { type Property, propertiesOf } from "./schema";
 import type { Session } from "./session";
@@ -150,6 +150,11 @@ async function notesOnData(old: Session) {
             (await majorOfServer(old)) < 17 ? await old.column(WITHOUT_PATH) : [],
             (names) =>
                 `from PostgreSQL 17 on, REFRESH, REINDEX and ANALYZE run the functions ${names} without a search_path: if they name objects without a schema, ALTER FUNCTION ... SET search_path`,
+        ),
+        about(
+            await relations(old, HAS_XML),
+            (names) =>
+                `xml values in ${names} lose a declaration such as <?xml version="1.0"?>, as with pg_dump, and it is not compared: to keep it, change these columns to text`,
         ),
         about(
             await relations(old, COMPUTED),

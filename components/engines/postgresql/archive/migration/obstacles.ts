@@ -47,7 +47,7 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
     "relkind IN ('r', 'p', 'S', 'm') AND NOT pg_has_role(relowner, 'usage')": (names) =>
         `the user does not own ${names}: grant it the role of their owner`,
     [WITHOUT_IDENTITY]: (names) =>
-        `${names} have no primary key, or one that is DEFERRABLE or generated, so the old server would refuse their updates: add one, or set REPLICA IDENTITY to FULL or to another index`,
+        `${names} have no primary key, or one that is DEFERRABLE or generated, so the old server would refuse their updates: add one, or set REPLICA IDENTITY to another index, or to FULL if no column is generated`,
     [WITHOUT_COMPARISON]: (names) =>
         `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key that is neither DEFERRABLE nor generated instead`,
     "relkind = 'r' AND relpersistence = 'u'": (names) =>

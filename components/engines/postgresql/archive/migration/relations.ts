@@ -12,9 +12,9 @@ export const SYSTEM_SCHEMAS =
 /** A condition on a row `o` of a catalog. */
 export const notOfExtension = (catalog: string) =>
     `NOT EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = o.oid AND deptype = 'e')`;
-/** A condition on an object. A temporary one ends with its session, and does not come along. */
+/** A condition on an object. A temporary one ends with its session, and does not come along. A snapshot may list one that is gone. */
 export const isTemporary = (catalog: string, oid: string) =>
-    `coalesce((pg_identify_object(${catalog}, ${oid}, 0)).schema ~ '^pg_(toast_)?temp', false)`;
+    `(SELECT identity IS NULL OR coalesce(schema ~ '^pg_(toast_)?temp', false) FROM pg_identify_object(${catalog}, ${oid}, 0))`;
 export const NAME = "format('%s.%I', c.relnamespace::regnamespace, c.relname)";
 
 /** The quoted names of the relations with a condition. */
@@ -31,7 +31,11 @@ export const WITHOUT_IDENTITY = `relkind = 'r' AND relreplident <> 'f' AND NOT E
 /** The types of a table's columns, and those that they consist of. */
 const TYPES = `WITH RECURSIVE used (oid) AS (SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid
     UNION SELECT part FROM used JOIN pg_type USING (oid),
-        unnest(ARRAY[typbasetype, typelem] || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid)) AS part)`;
+        unnest(ARRAY[typbasetype, typelem] || ARRAY(SELECT rngsubtype FROM pg_range WHERE used.oid IN (rngtypid, rngmultitypid))
+            || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid)) AS part)`;
+
+/** PostgreSQL prints an `xml` value without a usual declaration, also for COPY. */
+export const HAS_XML = `relkind = 'r' AND EXISTS (${TYPES} SELECT FROM used WHERE oid = 'xml'::regtype)`;
 
 /** With such a table in a publication, the old server refuses its updates (generated columns), or no update can be applied here. */
 export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '')
@@ -48,6 +52,9 @@ const HAS_AMBIGUOUS_ROWS = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_in
             OR atttypid <> ALL ('{bool,int2,int4,int8,text,varchar,bytea,uuid,date,time,timestamp,timestamptz}'::regtype[])
                 AND NOT (atttypid = 'numeric'::regtype AND atttypmod >= 0)))`;
 
+/** The replication sends a value such as a `regclass` as a name, which may lead to another object here. */
+const HAS_NAMES = `EXISTS (${TYPES} SELECT FROM used JOIN pg_type USING (oid) WHERE oid < 16384 AND typname ~ '^reg')`;
+
 export interface StoredTable {
     readonly oid: number;
     readonly name: string;
@@ -58,7 +65,7 @@ export interface StoredTable {
     readonly types: readonly string[];
     /**
      * Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses.
-     * For a table with ambiguous rows, it always changes.
+     * For a table with ambiguous rows or with names of objects, it always changes.
      */
     readonly stamp: string;
     /** The name of the table whose partition it is. */
@@ -82,7 +89,7 @@ export async function storedTables(session: Session, publication: string): Promi
     const tables = await session.rows<StoredTable>(
         `SELECT c.oid, ${NAME} AS name, pg_get_userbyid(relowner) AS owner, coalesce(pg_table_size(c.oid), 0)::float8 AS bytes,
             ${ofColumns("quote_ident(attname)")} AS columns, ${ofColumns("format_type(atttypid, NULL)")} AS types,
-            concat_ws(' ', c.oid, c.xmin, relfilenode, CASE WHEN ${HAS_AMBIGUOUS_ROWS} THEN clock_timestamp() END, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
+            concat_ws(' ', c.oid, c.xmin, relfilenode, CASE WHEN ${HAS_AMBIGUOUS_ROWS} OR ${HAS_NAMES} THEN clock_timestamp() END, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
                 CASE WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND atttypid >= 16384) THEN (${OF_TYPES}) END, ${ofColumns("xmin::text")},
                 (SELECT concat_ws(' ', r.oid, r.xmin, p.xmin) FROM ${IN_PUBLICATION})) AS stamp,
             (SELECT inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,

@@ -213,7 +213,7 @@ const propertiesQuery = (readsMappings: boolean) => `WITH
     roles AS MATERIALIZED (SELECT oid, coalesce($1::jsonb->>rolname::text, rolname) AS name FROM pg_roles UNION ALL SELECT 0, 'PUBLIC'),
     database AS (SELECT * FROM pg_database WHERE datname = current_database()),
     objects AS MATERIALIZED (SELECT o.*, type || ' ' || identity AS key FROM (${OBJECTS}) AS o, pg_identify_object(catalog, oid, 0)
-        WHERE coalesce(schema, '') !~ '^(pg_|information_schema$)'),
+        WHERE identity IS NOT NULL AND coalesce(schema, '') !~ '^(pg_|information_schema$)'),
     relations AS MATERIALIZED (SELECT key, c.* FROM objects o JOIN pg_class c ON c.oid = o.oid WHERE catalog = 'pg_class'::regclass),
     others AS MATERIALIZED (${OTHERS}),
     rights AS (SELECT key, rights FROM objects
