@@ -1,6 +1,6 @@
 // The parts of a migration that all engines share, on a link whose answers the test writes. test/servers has real servers.
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { Checksum } from "../../components/engines/archive/migration/checksum.js";
 import { cutOver } from "../../components/engines/archive/migration/cutover.js";
 import { differencesIn } from "../../components/engines/archive/migration/differences.js";
@@ -111,6 +111,24 @@ describe("a cutover", () => {
         const more = { old: checksumOf(["a", "b"]), new: checksumOf(["a", "b"]) };
         expect((await run({}, { checksums: more })).proof!.rows).toBe(2);
     });
+
+    test.each([
+        [2, "is refused", /table t has other values/],
+        [4, "says that it has not compared it", /the last writes to t were NOT compared/],
+    ])(
+        "with a doubtful table that differs late and takes %i s to read, %s",
+        async (seconds, _, text) => {
+            vi.useFakeTimers({ toFake: ["Date"] });
+            const tables = [{ name: "t", bytes: 1, stamp: "", isDoubtful: true }];
+            const slow = () => (vi.advanceTimersByTime(seconds * 1000), rows("a"));
+            const { refusal, proof } = await run(
+                { tables, checksums: slow },
+                { tables, checksums: rows("b") },
+            );
+            vi.useRealTimers();
+            expect(refusal ?? proof!.notes.join()).toMatch(text);
+        },
+    );
 
     test("does not close the old database if rows differ", async () => {
         const { calls, refusal } = await run({ checksums: rows("b") });

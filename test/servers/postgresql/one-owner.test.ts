@@ -36,6 +36,17 @@ test("a generated primary key is refused, because updates would fail", async () 
     );
 });
 
+test("a hash index that would hide rows from the replication is refused", async () => {
+    await move.ask(
+        "old",
+        owner,
+        "CREATE TABLE tried (ref uuid); ALTER TABLE tried REPLICA IDENTITY FULL; CREATE INDEX ON tried USING hash (ref)",
+    );
+    expect((await move.copy()).output).toContain(
+        "public.tried have no primary key, and a hash index",
+    );
+});
+
 test("a second owner that appears just after the first check is refused too", async () => {
     const guest = await move.connect("old", "guest", "guest");
     const watcher = await move.connect("old", "guest", "guest");
@@ -73,7 +84,7 @@ test.each([
         true,
     ],
     ["it has names of objects", "id int PRIMARY KEY, r regclass", "SELECT", true],
-    ["equal rows are the same", "n numeric(5, 2), t text", "SELECT", false],
+    ["it has a key and plain values", "id int PRIMARY KEY, n numeric", "SELECT", false],
 ])("whether a table is read again after the fence if %s", async (_, columns, change, isRead) => {
     await move.run(
         "old",
@@ -86,16 +97,13 @@ test.each([
         password: "shop",
         tls: "required",
     } as const;
-    const stamp = () =>
-        Session.with(
-            login,
-            async (session) =>
-                (await storedTables(session, "none")).find(({ name }) => name === "public.tried")!
-                    .stamp,
+    const table = () =>
+        Session.with(login, async (session) =>
+            (await storedTables(session, "none")).find(({ name }) => name === "public.tried")!,
         );
-    const before = await stamp();
+    const before = await table();
     await move.run("old", change);
-    expect((await stamp()) !== before).toBe(isRead);
+    expect(before.isDoubtful || (await table()).stamp !== before.stamp).toBe(isRead);
 });
 
 test("temporary objects make nobody an owner, and the fence ends a session that holds a slot", async () => {

@@ -4,7 +4,7 @@
 //   2. Every row is compared, while clients still write to the old server.
 //   3. The old database is closed. The time without writes begins.
 //   4. Definitions, obstacles and sequences are compared again. So are the tables that may have changed beside the replication, and as
-//      many others as a second allows.
+//      many others as a few seconds allow. The result names the doubtful tables that are left.
 //   5. Neither side may show a later write. Then the new cluster is opened.
 //
 // The caller opens both sides again after an error.
@@ -24,8 +24,8 @@ import { about } from "./source";
 
 /** How long the new cluster may take to catch up, in seconds: while clients write, and while they wait. */
 const PATIENCE = { open: 120, closed: 20 };
-/** The seconds without writes that are spent on tables: on those that need not be read again, and on those that must. */
-const BUDGET = { spare: 1, needed: 10 };
+/** The seconds without writes until which tables are read again: any table, a doubtful one, and those that must be. */
+const BUDGET = { spare: 1, doubtful: 3, needed: 10 };
 
 /** What was compared, and when. */
 export interface Proof {
@@ -71,11 +71,12 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
     await catchUp(link, PATIENCE.closed);
     const definitions = await link.describe();
     refuse([...asObstacles(await link.obstacles()), ...differencesIn(definitions)]);
-    const { tables, rows, again } = await compareAgain(link, readings);
+    const { tables, rows, again, note } = await compareAgain(link, readings);
     refuse(differencesIn(await link.carrySequences()));
     refuse(asObstacles(await link.laterWrites()));
 
-    const proof = { began, ended, tables, rows, closedAt, again, notes: definitions.notes };
+    const notes = [...(note === undefined ? [] : [note]), ...definitions.notes];
+    const proof = { began, ended, tables, rows, closedAt, again, notes };
     await journal.enter({ name: "finishing", at: now(), proof });
     await link.finish();
     return proof;
@@ -93,21 +94,35 @@ async function compareAgain(link: Link, readings: readonly Reading[]) {
         const names = needed.map(({ table }) => table.name);
         const text = (list: string) =>
             `${list} could not be compared while clients wrote, and are too large to be compared without writes. Wait until long ` +
-            "transactions and changes of these tables have ended. Give a table without a primary key one";
+            "transactions and changes of these tables have ended. ";
         refuse(asObstacles([about(names, text)!]));
     }
-    const spare = tables.filter(({ isNeeded }) => !isNeeded).sort((a, b) => a.seconds - b.seconds);
-    const end = now() + BUDGET.spare * SECOND;
+    const spare = tables
+        .filter(({ isNeeded }) => !isNeeded)
+        .sort(
+            (a, b) =>
+                Number(b.table.isDoubtful) - Number(a.table.isDoubtful) || a.seconds - b.seconds,
+        );
+    const [start, left] = [now(), [] as string[]];
     const differences: Difference[] = [];
     let again = 0;
     let rows = tables.reduce((sum, reading) => sum + reading.rows, 0);
     for (const { table, seconds, isNeeded, rows: before } of [...needed, ...spare]) {
-        if (!isNeeded && now() + seconds * SECOND > end) break;
+        const end = start + (table.isDoubtful ? BUDGET.doubtful : BUDGET.spare) * SECOND;
+        if (!isNeeded && now() + seconds * SECOND > end) {
+            if (table.isDoubtful) left.push(table.name);
+            continue;
+        }
         const both = (await link.checksums(table, false))!;
         differences.push(...rowDifferences(table.name, both));
         rows += both.old.rows - before;
         again++;
     }
     refuse(differences);
-    return { tables: tables.length, rows, again };
+    const note = about(
+        left,
+        (names) =>
+            `the last writes to ${names} were NOT compared, and replication can change such rows (docs/migrate.md): compare the rows that were written during the cutover, before you delete the old server`,
+    );
+    return { tables: tables.length, rows, again, note };
 }

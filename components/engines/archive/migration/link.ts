@@ -47,6 +47,8 @@ export interface Table {
     readonly bytes: number;
     /** Another stamp means that the table may have changed, on either server, in a way that the replication does not carry. */
     readonly stamp: string;
+    /** Whether the replication does more than store the values of a row that its key names. An ordinary write can then arrive differently. */
+    readonly isDoubtful: boolean;
 }
 
 /** The sessions with the old server and with the new cluster's primary. Its verbs are called one at a time. */

@@ -1,6 +1,5 @@
 // The verbs of the follower and the cutover.
 
-import { randomUUID } from "node:crypto";
 import type { Cluster } from "../../../archive/cluster";
 import type { Checksum } from "../../../archive/migration/checksum";
 import type { Both, Description, Descriptions, Link, Table } from "../../../archive/migration/link";
@@ -160,13 +159,13 @@ export class MysqlLink implements Link {
             )
             .map(([name, bytes]) => ({
                 ...{ name: name!, bytes: Number(bytes) },
+                // The new cluster computes generated columns again, without all settings of the writer's session.
+                isDoubtful: columns.old.get(name!)!.some(({ isGenerated }) => isGenerated),
                 stamp: [
                     stamps.old(name!),
                     stamps.new(name!),
                     layoutOf("old", name!),
                     this.statements?.about(name!) ?? 0,
-                    // Any write can make such a table differ, so it is always read again.
-                    columns.old.get(name!)!.some(({ divides }) => divides) ? randomUUID() : "",
                 ].join(" "),
             }));
     }

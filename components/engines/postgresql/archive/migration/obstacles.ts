@@ -5,6 +5,7 @@ import { messageOf } from "../../../archive/log";
 import { about, type Source } from "../../../archive/migration/source";
 import { IS_EXPOSED } from "./forced";
 import {
+    HIDES_ROWS,
     isTemporary,
     notOfExtension,
     relations,
@@ -50,6 +51,8 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
         `${names} have no primary key, or one that is DEFERRABLE or generated, so the old server would refuse their updates: add one, or set REPLICA IDENTITY to another index, or to FULL if no column is generated`,
     [WITHOUT_COMPARISON]: (names) =>
         `${names} have REPLICA IDENTITY FULL, and columns that are generated or cannot be compared: use a primary key that is neither DEFERRABLE nor generated instead`,
+    [HIDES_ROWS]: (names) =>
+        `${names} have no primary key, and a hash index on a column that may be NULL, so the replication would skip changes: add a primary key, or use a B-tree index`,
     "relkind = 'r' AND relpersistence = 'u'": (names) =>
         `${names} are unlogged, and would not be replicated: ALTER TABLE ... SET LOGGED`,
     "relkind = 'r' AND row_security_active(c.oid)": (names) =>

@@ -43,14 +43,15 @@ export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXI
         AND EXISTS (${TYPES} SELECT FROM used WHERE oid = ANY ('{json,xml,point,lseg,line,box,path,polygon,circle}'::regtype[])))`;
 
 /**
- * The replication finds a row of such a table by `=` on all columns, and different values can be equal: 1.0 and 1.00, or two spellings in
- * `citext`. So an ordinary DELETE can remove another row here.
+ * The replication finds a row of such a table by `=` on all columns. Different values can be equal, such as 1.0 and 1.00, so an ordinary
+ * DELETE can remove another row here.
  */
-const HAS_AMBIGUOUS_ROWS = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
-    AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
-        AND (attcollation IN (SELECT oid FROM pg_collation WHERE NOT collisdeterministic)
-            OR atttypid <> ALL ('{bool,int2,int4,int8,text,varchar,bytea,uuid,date,time,timestamp,timestamptz}'::regtype[])
-                AND NOT (atttypid = 'numeric'::regtype AND atttypmod >= 0)))`;
+const WITHOUT_KEY = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)`;
+
+/** The replication would search such a table by an index that has no NULLs, and skip the changes of rows that it does not find. */
+export const HIDES_ROWS = `relkind = 'r' AND ${WITHOUT_KEY} AND EXISTS (SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid
+    JOIN pg_attribute ON (attrelid, attnum) = (indrelid, indkey[0]) WHERE indrelid = c.oid AND NOT attnotnull
+        AND i.relam = (SELECT oid FROM pg_am WHERE amname = 'hash'))`;
 
 /** The replication sends a value such as a `regclass` as a name, which may lead to another object here. */
 const HAS_NAMES = `EXISTS (${TYPES} SELECT FROM used JOIN pg_type USING (oid) WHERE oid < 16384 AND typname ~ '^reg')`;
@@ -63,11 +64,9 @@ export interface StoredTable {
     /** The quoted names of the columns that COPY has, and their types. */
     readonly columns: readonly string[];
     readonly types: readonly string[];
-    /**
-     * Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses.
-     * For a table with ambiguous rows or with names of objects, it always changes.
-     */
+    /** Changes with every statement that rewrites the table, or changes its columns, its publication or a name that the replication uses. */
     readonly stamp: string;
+    readonly isDoubtful: boolean;
     /** The name of the table whose partition it is. */
     readonly parent: string | null;
     /** False for a partitioned table. */
@@ -89,11 +88,11 @@ export async function storedTables(session: Session, publication: string): Promi
     const tables = await session.rows<StoredTable>(
         `SELECT c.oid, ${NAME} AS name, pg_get_userbyid(relowner) AS owner, coalesce(pg_table_size(c.oid), 0)::float8 AS bytes,
             ${ofColumns("quote_ident(attname)")} AS columns, ${ofColumns("format_type(atttypid, NULL)")} AS types,
-            concat_ws(' ', c.oid, c.xmin, relfilenode, CASE WHEN ${HAS_AMBIGUOUS_ROWS} OR ${HAS_NAMES} THEN clock_timestamp() END, (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
+            concat_ws(' ', c.oid, c.xmin, relfilenode,  (SELECT xmin FROM pg_namespace WHERE oid = relnamespace),
                 CASE WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND atttypid >= 16384) THEN (${OF_TYPES}) END, ${ofColumns("xmin::text")},
                 (SELECT concat_ws(' ', r.oid, r.xmin, p.xmin) FROM ${IN_PUBLICATION})) AS stamp,
             (SELECT inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,
-            relkind = 'r' AS "hasRows", EXISTS (SELECT FROM ${IN_PUBLICATION}) AS "isPublished",
+            ${WITHOUT_KEY} OR ${HAS_NAMES} AS "isDoubtful", relkind = 'r' AS "hasRows", EXISTS (SELECT FROM ${IN_PUBLICATION}) AS "isPublished",
             relpersistence = 'p' AND NOT (${WITHOUT_IDENTITY}) AND NOT (${WITHOUT_COMPARISON}) AS "isReplicable"
         FROM ${OWN_RELATIONS} AND relkind IN ('r', 'p') ORDER BY (SELECT count(*) FROM pg_partition_ancestors(c.oid)), 2`,
         publication,
