@@ -9,7 +9,7 @@
 //
 // The caller opens both sides again after an error.
 
-import { Refused } from "../log";
+import { log, Refused } from "../log";
 import { now, SECOND, type Time } from "../time";
 import { catchUp, compare, compareDefinitions, type Observer, type Reading } from "./comparison";
 import {
@@ -119,6 +119,7 @@ async function compareAgain(link: Link, readings: readonly Reading[]) {
         again++;
     }
     refuse(differences);
+    for (const name of left) log(`NOT COMPARED AGAIN: ${name}`);
     const note = about(
         left,
         (names) =>

@@ -125,6 +125,9 @@ function resultOf({ cluster, origin }: Task, { at, proof, isResumed }: Done): st
         `${cluster.name}.${cluster.namespace}.svc.${cluster.clusterDomain}, and use TLS. The user ${cluster.database} has a new ` +
         `password, in Secret ${cluster.name}-binding${notesOf(notes)}. Quorum found no difference: it compared all ${rows} rows of ` +
         `${tables} tables from ${secondBefore(began)} to ${secondBefore(ended)}, and then, with the old database closed at ` +
-        `${secondBefore(closedAt)}, the schema, owners, rights, settings, sequences and ${again} of the ${tables} tables again`
+        `${secondBefore(closedAt)}, the schema, owners, rights, settings, sequences and ${again} of the ${tables} tables again` +
+        (again < tables
+            ? ". The last writes to the other tables were replicated, and not compared"
+            : "")
     );
 }

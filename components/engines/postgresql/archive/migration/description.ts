@@ -154,7 +154,7 @@ async function notesOnData(old: Session) {
         about(
             await relations(old, HAS_XML),
             (names) =>
-                `xml values in ${names} lose a declaration such as <?xml version="1.0"?>, as with pg_dump, and it is not compared: to keep it, change these columns to text`,
+                `xml values in ${names} lose a declaration such as <?xml version="1.0"?>, as with pg_dump, and one with a blank line at its beginning refuses the cutover: to keep them as they are, change these columns to text`,
         ),
         about(
             await relations(old, COMPUTED),

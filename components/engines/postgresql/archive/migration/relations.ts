@@ -50,7 +50,7 @@ const WITHOUT_KEY = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHE
 
 /** The replication would search such a table by an index that has no NULLs, and skip the changes of rows that it does not find. */
 export const HIDES_ROWS = `relkind = 'r' AND ${WITHOUT_KEY} AND EXISTS (SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid
-    JOIN pg_attribute ON (attrelid, attnum) = (indrelid, indkey[0]) WHERE indrelid = c.oid AND NOT attnotnull
+    JOIN pg_attribute ON (attrelid, attnum) = (indrelid, indkey[0]) WHERE indrelid = c.oid AND NOT attnotnull AND indpred IS NULL
         AND i.relam = (SELECT oid FROM pg_am WHERE amname = 'hash'))`;
 
 /** The replication sends a value such as a `regclass` as a name, which may lead to another object here. */
