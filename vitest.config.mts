@@ -116,6 +116,16 @@ export default defineConfig({
                 },
             },
             {
+                // The packed package in other programs, with the real CLI and a real API server.
+                test: {
+                    name: "library",
+                    include: ["test/library/**/*.test.ts"],
+                    globalSetup: "test/library/setup.ts",
+                    testTimeout: 900_000,
+                    hookTimeout: 180_000,
+                },
+            },
+            {
                 test: {
                     name: "program",
                     include: both("program"),

@@ -7,7 +7,7 @@ import { at } from "../components/specification/input";
 import { objectNames } from "../components/plan/names";
 import { settingsProblems, type ExistingSettings } from "../components/platforms/existing-settings";
 import { type AcceptedSpec, acceptSpec, membersOf, reviveSpec } from "../components/rules/accept";
-import { readRunning } from "../components/running/running";
+import { lookAt } from "../components/running/running";
 import type { ClusterSpecInput, CompleteSpec } from "../components/specification/spec";
 import type { Member } from "../components/plan/topology";
 import { inConfiguration } from "../components/specification/wording";
@@ -29,6 +29,11 @@ export interface Options {
      * promise is rejected with the signal's reason. The next `deploy` continues from there.
      */
     readonly signal?: AbortSignal;
+    /**
+     * Reads every object from Kubernetes first, as `pulumi up --refresh` does. Then the update recreates objects that were deleted by hand.
+     * Only for `plan` and `deploy`. Default: false.
+     */
+    readonly refresh?: boolean;
     /** Is called for each event about the members during the command. */
     readonly onProgress?: (progress: Progress) => void;
 }
@@ -170,7 +175,7 @@ async function listen(
     const isOne = spec.platform === "existing" && kubernetes.clusters === undefined;
     const running =
         isOne && hasKubeconfig(kubernetes)
-            ? await readRunning(kubernetes, spec).catch(() => undefined)
+            ? await lookAt(kubernetes, spec).catch(() => undefined)
             : undefined;
     return new Listener(accepted, running, onProgress);
 }
@@ -179,7 +184,7 @@ async function listen(
 function run<T>(
     workspace: Workspace,
     { stack, spec, kubernetes = {} }: Request,
-    { signal }: Options,
+    { signal, refresh }: Options,
     listener: Listener,
     missing: "create" | "borrow",
     command: (stack: Stack, how: PreviewOptions) => Promise<T>,
@@ -190,7 +195,9 @@ function run<T>(
         for (const [key, { value }] of Object.entries(configOf(kubernetes))) {
             await setSecret(opened, key, value);
         }
-        return ending(listener, signal, () => command(opened, quietly(listener, signal)));
+        return ending(listener, signal, () =>
+            command(opened, { ...quietly(listener, signal), refresh }),
+        );
     };
     return withStack(workspace, stack, work, missing);
 }

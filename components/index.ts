@@ -1,28 +1,22 @@
 // The public interface of the library.
 
-export { readConfig, stackConfig, withPackageConfig } from "./specification/config";
 export { findChanges, refusals } from "./rules/changes";
 export { ChangeRefusedError, type Remark } from "./rules/guard";
 export type { Finding } from "./rules/rule";
 export type { Binding } from "./objects/binding";
-export { DatabaseCluster, type AddonOutputs, type DatabaseClusterArgs } from "./database-cluster";
+export { DatabaseCluster, type BindingOutputs, type DatabaseClusterArgs } from "./database-cluster";
+export type { AddonOutputs } from "./addons/outputs";
 export type { MemberOutput } from "./objects/outputs";
 export type { BackupOutput } from "./addons/backup";
 export type { KineOutput } from "./addons/kine";
 export type { PoolerOutput } from "./addons/pooler";
 export { existingPlatform, existingPlatforms } from "./platforms/existing";
-export { kubeconfigProblems, settingsProblems } from "./platforms/existing-settings";
-export {
-    openConfiguration,
-    openPlatform,
-    type Configuration,
-    type OpenedConfiguration,
-} from "./platforms/open";
+export { readConfiguration, type Configuration } from "./platforms/configuration";
+export { openPlatform } from "./platforms/open";
 export type { Platform } from "./objects/platform";
 export { SpecError, type Problem } from "./specification/problems";
 export { MemberDisks, type MemberDisksArgs } from "./storage/member-disks";
 export type { ClusterSpec, ClusterSpecInput, CompleteSpec, EngineName } from "./specification/spec";
 export { planOf, type Member, type Plan } from "./plan/topology";
 export { acceptSpec } from "./rules/accept";
-export { lookAt, type Running } from "./running/running";
 export { inArguments, inConfiguration, type Wording } from "./specification/wording";

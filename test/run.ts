@@ -37,7 +37,7 @@ const UNIT = "unit";
 /**
  * Vitest projects without a cluster, whose tests have time limits of seconds. At most two of them run at the same time, and nothing else.
  */
-const QUICK = [[UNIT, "stand-ins"], ["scripts"], ["servers"]];
+const QUICK = [[UNIT, "stand-ins"], ["scripts"], ["servers"], ["library"]];
 /** Only computes. It runs beside the projects with a cluster, at a lower priority. */
 const BACKGROUND = "program";
 /** Projects with a cluster. The first two share it, and each of the others has it for itself. */

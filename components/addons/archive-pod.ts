@@ -164,6 +164,7 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
     const main = mounting(container(cluster, own), [...shared, rclone]);
     return {
         metadata: podMetadata(
+            spec,
             { ...cluster.labels(component), "quorum.dev/task": pod.role },
             {
                 "quorum.dev/checksum": program.checksum,

@@ -141,7 +141,7 @@ export function registerInstances(
                 },
                 selector,
                 template: {
-                    metadata: podMetadata(metadata.labels, {
+                    metadata: podMetadata(spec, metadata.labels, {
                         ...instances.annotations,
                         ...followingPasswords(spec),
                     }),

@@ -21,7 +21,7 @@ export class Access extends pulumi.ComponentResource {
 
     public constructor(database: Cluster) {
         const { engine, facts, spec, has } = database;
-        const name = database.named(`${spec.name}-access`);
+        const name = database.named(spec.name);
         super("quorum:index:Access", name, {}, { parent: database.parent });
         const cluster = database.below(this);
         const { clients, members } = spec.access;
@@ -105,20 +105,14 @@ const servicePorts = (ports: readonly Port[]) =>
 
 /** Registers a Service for clients. If it has no selector, the members write the address to which it leads (record.ts). */
 function registerClientService(
-    { spec, surroundings, named, metadata, options }: Cluster,
+    { spec, named, metadata, options }: Cluster,
     plan: ClientService,
 ): k8s.core.v1.Service {
-    const { given } = surroundings;
     const { target } = plan;
     const { clients } = spec.access;
     const name = `${spec.name}${plan.suffix}`;
     const address = clients.addresses[endpointName(plan)];
-    const entrance = entranceOf(
-        spec,
-        clients,
-        { given, peerRanges: [] },
-        { ...(address !== undefined && { address: given(address) }) },
-    );
+    const entrance = entranceOf(spec, clients, { peerRanges: [] }, { address });
     return new k8s.core.v1.Service(
         named(`${name}-clients`),
         {

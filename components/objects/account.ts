@@ -17,10 +17,14 @@ export function registerAccount(
     metadata: Metadata,
     rules: readonly AccessRule[],
 ): Account {
-    const { named, options } = cluster;
+    const { spec, named, options } = cluster;
+    const annotations = spec.pod.serviceAccountAnnotations;
     const account = new k8s.core.v1.ServiceAccount(
         named(`${metadata.name}-account`),
-        { metadata, automountServiceAccountToken: false },
+        {
+            metadata: { ...metadata, ...(Object.keys(annotations).length > 0 && { annotations }) },
+            automountServiceAccountToken: false,
+        },
         options,
     );
     const name = account.metadata.name;

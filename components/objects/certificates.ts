@@ -12,6 +12,7 @@ import { registerAccount } from "./account";
 import type { Cluster, Metadata } from "./cluster";
 import { type Job, registerCronJob, registerJob } from "./job";
 import { isKept } from "./namespace";
+import { uidOf } from "./identity";
 
 /** Time limit of the job. */
 const SECONDS = 180;
@@ -25,7 +26,7 @@ export class Certificates extends pulumi.ComponentResource {
     public readonly authority: pulumi.Output<string>;
 
     public constructor(database: Cluster, part: CertificatesPart) {
-        const name = database.named(objectNames(database.spec).certificates);
+        const name = database.named(database.spec.name);
         super("quorum:index:Certificates", name, {}, { parent: database.parent });
         this.authority = registerCertificates(database.below(this), part);
         this.registerOutputs();
@@ -53,7 +54,7 @@ function registerCertificates(cluster: Cluster, part: CertificatesPart): pulumi.
         plan: part.job(facts, name),
         env: {
             ...secrets.env,
-            SHOWN_UID: shown.metadata.uid,
+            SHOWN_UID: uidOf(shown),
             OUTSIDE: certifiedOutside(facts, surroundings),
             // The job copies the certificates to members in other Kubernetes clusters.
             ...(facts.remoteZones.length > 0 && {
@@ -113,9 +114,9 @@ export function registerSecrets(
         access,
         env: {
             // A Secret that was deleted by hand is recreated empty. Its new UID runs the job again.
-            SECRET_UID: secret.metadata.uid,
+            SECRET_UID: uidOf(secret),
             KEY_SECRET: authority,
-            KEY_SECRET_UID: key.metadata.uid,
+            KEY_SECRET_UID: uidOf(key),
         },
     };
 }

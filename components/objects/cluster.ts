@@ -61,7 +61,7 @@ export interface Metadata {
 export function clusterOf(parts: ClusterParts): Cluster {
     const { facts, instance, parent, dependsOn = [], zone, member } = parts;
     const { spec } = facts;
-    const named = namedAfter(instance, spec);
+
     const labels = (component?: string) =>
         member
             ? memberLabels(spec, member)
@@ -71,8 +71,8 @@ export function clusterOf(parts: ClusterParts): Cluster {
     return {
         ...parts,
         spec,
-        // Several Kubernetes clusters have an object with this name, so its Pulumi name ends with the zone. Members' objects exist once.
-        named: member || zone === undefined ? named : (object) => `${named(object)}-${zone}`,
+        // Several Kubernetes clusters have an object with this name, so its Pulumi name has the zone. Members' objects exist once.
+        named: namedAfter(member || zone === undefined ? instance : `${instance}-${zone}`, spec),
         labels,
         metadata: (name, component) => ({
             name,

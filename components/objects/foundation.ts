@@ -17,11 +17,11 @@ import { type Place, registerRemoteClusters } from "./remote";
 
 export interface FoundationArgs {
     readonly input: AcceptedSpec["input"];
-    readonly kubernetes?: Platform | undefined;
+    readonly kubernetes: Platform;
     /** The running state before this update; `undefined` if Kubernetes could not be asked. */
-    readonly running: Promise<Running | undefined>;
-    /** Whether the Secret with the passwords exists; `undefined` if Kubernetes does not say. */
-    readonly hasPasswords?: boolean | undefined;
+    readonly running: Running | undefined;
+    /** Whether this is a preview that cannot reach Kubernetes yet. */
+    readonly isLater: boolean;
     /** Whether the cluster gets an admission policy. */
     readonly isPoliced: boolean;
 }
@@ -29,11 +29,11 @@ export interface FoundationArgs {
 export function layFoundation(cluster: Cluster, args: FoundationArgs) {
     const { engine } = cluster;
     const passwords = registerCredentials(cluster, {
-        vault: args.kubernetes?.vault,
-        exists: args.hasPasswords,
+        vault: args.kubernetes.vault,
+        exists: args.running?.hasPasswords,
     });
     const access = new Access(cluster);
-    const record = registerRecord(cluster.below(access), newestOf(cluster, args), args.running);
+    const record = registerRecord(cluster.below(access), newestOf(cluster, args), args);
     if (args.isPoliced) {
         registerPolicy(cluster);
     }

@@ -16,6 +16,7 @@ import {
     podSecurity,
     reachingRemotes,
     REPLACED_WHEN_FAILED,
+    variables,
     volumes,
 } from "./pod";
 
@@ -64,7 +65,7 @@ export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.P
     const tools = layTools(cluster, [plan]);
     const main = container(cluster, plan);
     return {
-        metadata: podMetadata(labels(job.component), job.annotations),
+        metadata: podMetadata(spec, labels(job.component), job.annotations),
         spec: {
             restartPolicy: "Never",
             ...(account && { serviceAccountName: account.name }),
@@ -80,10 +81,7 @@ export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.P
                 {
                     ...main,
                     ...LAST_WORDS,
-                    env: [
-                        ...(main.env as k8s.types.input.core.v1.EnvVar[]),
-                        ...Object.entries(job.env ?? {}).map(([name, value]) => ({ name, value })),
-                    ],
+                    env: [...(main.env as k8s.types.input.core.v1.EnvVar[]), ...variables(job.env)],
                     volumeMounts: [
                         ...(main.volumeMounts as k8s.types.input.core.v1.VolumeMount[]),
                         ...(job.mounts ?? []),

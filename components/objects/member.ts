@@ -29,9 +29,11 @@ const MARGIN_SECONDS = 60;
 export interface MemberArgs {
     readonly storage: Storage;
     /** The members that must be ready before this one is changed. */
-    readonly previous: Promise<readonly MemberResource[]>;
-    /** Runs before the member is created or updated, and may refuse that. */
-    readonly guard?: pulumi.ResourceHookBinding | undefined;
+    readonly previous: readonly MemberResource[];
+    /** The StatefulSet is registered only if this succeeds. */
+    readonly accepted: Promise<void>;
+    /** They run before the member is created or updated, and may refuse that. */
+    readonly hooks?: pulumi.ResourceHookBinding | undefined;
 }
 
 /** A member in Pulumi's tree: all objects that belong to it and are deleted with it. */
@@ -55,15 +57,13 @@ export class MemberResource extends pulumi.ComponentResource {
         this.service = registerMemberService(cluster, member);
         const account = registerAccount(cluster, metadata, engine.memberAccess(facts, member));
         const timeout = `${spec.membershipTimeout + MARGIN_SECONDS}s`;
-        const dependsOn: Promise<pulumi.Input<pulumi.Resource>[]> = args.previous.then(
-            (previous) => [
-                ...options.dependsOn,
-                this.disk.claim,
-                ...account.dependencies,
-                this.service,
-                ...previous,
-            ],
-        );
+        const dependsOn = [
+            ...options.dependsOn,
+            this.disk.claim,
+            ...account.dependencies,
+            this.service,
+            ...args.previous,
+        ];
         this.statefulSet = new k8s.apps.v1.StatefulSet(
             named(member.name),
             {
@@ -96,9 +96,9 @@ export class MemberResource extends pulumi.ComponentResource {
             },
             {
                 parent: this,
-                dependsOn,
+                dependsOn: args.accepted.then<pulumi.Input<pulumi.Resource>[]>(() => dependsOn),
                 customTimeouts: { create: timeout, update: timeout },
-                ...(args.guard && { hooks: args.guard }),
+                hooks: args.hooks,
             },
         );
         this.registerOutputs();
@@ -147,6 +147,7 @@ export function podTemplate(pod: MemberPod): k8s.types.input.core.v1.PodTemplate
     const plans = [...init, ...containers];
     return {
         metadata: podMetadata(
+            spec,
             { ...memberLabels(spec, member), ...plan.labels },
             { "quorum.dev/checksum": checksum },
         ),

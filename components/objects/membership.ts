@@ -17,6 +17,7 @@ import type { Cluster } from "./cluster";
 import { deletesClaims } from "./disk";
 import { planHash, registerJob } from "./job";
 import { registerUpgradeCheck } from "./upgrade-check";
+import { uidOf } from "./identity";
 
 /** Time limit of a whole job while data moves, as a multiple of `membershipTimeout`. */
 const LONGEST = 10;
@@ -25,9 +26,9 @@ export interface MembershipArgs {
     /** The object with the cluster record. If it was deleted and is created again, the job runs again. */
     readonly record: k8s.discovery.v1.EndpointSlice;
     /** The running state before this update; `undefined` if Kubernetes could not be asked. */
-    readonly running: Promise<Running | undefined>;
-    /** Runs before the job is created, and may refuse that. */
-    readonly guard?: pulumi.ResourceHookBinding | undefined;
+    readonly running: Running | undefined;
+    /** They run before the job is created or updated. */
+    readonly hooks: pulumi.ResourceHookBinding;
     /** How the program reads the job's log, to show its progress. Default: it shows none. */
     readonly connection?: ProgressArgs["connection"] | undefined;
     /** The resource beside which a line of the log is shown. */
@@ -41,7 +42,7 @@ export interface MembershipArgs {
  */
 export class Membership extends pulumi.ComponentResource {
     /** The check, which must have succeeded before a member is changed. Empty for engines without one. */
-    public readonly check: readonly pulumi.Resource[];
+    public readonly check: readonly k8s.batch.v1.Job[];
     public readonly job: k8s.batch.v1.Job;
 
     public constructor(cluster: Cluster, args: MembershipArgs) {
@@ -117,7 +118,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
     const { engine, spec, labels } = cluster;
     const name = objectNames(spec).membership;
     const component = "membership";
-    const { connection, placeOf } = args;
+    const { connection, placeOf, running } = args;
     const told =
         connection &&
         progressHooks({
@@ -126,7 +127,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
             namespace: spec.namespace,
             labels: labels(component),
         });
-    const beforeCreate = [...(args.guard?.beforeCreate ?? []), ...(told?.beforeCreate ?? [])];
+    const beforeCreate = [...(args.hooks.beforeCreate ?? []), ...(told?.beforeCreate ?? [])];
     // The job's name contains the series to finalize. So Pulumi creates another job for it, which runs in the current image and not in that
     // of the last change of members. The name is also the pods' hostname, which must not contain dots.
     const series =
@@ -139,12 +140,10 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
         plan: membershipPlan(cluster),
         env: {
             QUORUM_PLAN: `plan=${membershipHash(cluster)}`,
-            RECORD_UID: args.record.metadata.uid,
-            FORGOTTEN: args.running.then((found) =>
-                found ? forgottenBy(found, spec).join(",") : "",
-            ),
+            RECORD_UID: uidOf(args.record),
+            FORGOTTEN: running ? forgottenBy(running, spec).join(",") : "",
             // An interrupted `pulumi destroy` leaves the database closed for writes. Then this value runs the job again, which opens it.
-            CLOSING: args.running.then((found) => (found && recordOf(found, spec).closing) ?? ""),
+            CLOSING: (running && recordOf(running, spec).closing) ?? "",
         },
         // The script ends by itself when it makes no progress for `membershipTimeout`. This limit is for a container that never starts, for
         // example because its image does not exist.
@@ -157,9 +156,6 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
             cluster.metadata(name, component),
             membershipAccess(cluster),
         ),
-        hooks:
-            beforeCreate.length > 0
-                ? { beforeCreate, afterCreate: told?.afterCreate ?? [] }
-                : undefined,
+        hooks: beforeCreate.length > 0 ? { ...args.hooks, ...told, beforeCreate } : undefined,
     });
 }

@@ -2,7 +2,7 @@
 
 import type * as pulumi from "@pulumi/pulumi";
 import type { Surroundings } from "../plan/outside";
-import type { KubernetesIdentity, Owner } from "../plan/site";
+import type { Owner } from "../plan/site";
 import type { ClientSettings } from "../running/client";
 import type { CostOutput } from "../rules/gke/cost-table";
 
@@ -10,8 +10,8 @@ import type { CostOutput } from "../rules/gke/cost-table";
 export interface OnKubernetes {
     /** Options of a component whose objects belong there. */
     readonly options: pulumi.ComponentResourceOptions;
-    /** Provider that takes over existing objects (`adopt`): only for those that an earlier stack kept (`storage.onDelete: keep`). */
-    readonly keeper?: pulumi.ProviderResource;
+    /** Returns the provider that takes over existing objects (`adopt`): only for those that an earlier stack kept (`storage.onDelete: keep`). */
+    readonly keeper?: () => pulumi.ProviderResource;
 }
 
 /** One of several Kubernetes clusters of a database (layout `cluster-per-zone`). */
@@ -25,16 +25,16 @@ export interface ZoneCluster extends OnKubernetes {
  * of the first zone by name, which has the cluster record.
  */
 export interface Platform extends OnKubernetes {
-    /** Identifies the Kubernetes cluster: an update with another value is refused. Left out if the platform creates it. */
-    readonly identity?: () => pulumi.Output<KubernetesIdentity>;
+    /** Whether the platform creates the Kubernetes cluster. Otherwise an update that leads to another one is refused. */
+    readonly isCreated?: boolean;
     /** Layout `cluster-per-zone`: zone -> its Kubernetes cluster. */
     readonly clusters?: Readonly<Record<string, ZoneCluster>>;
     /** The machines for members of a zone. They are created before the members and deleted after them. */
     readonly machinesOf: (zone: string) => readonly pulumi.Resource[];
     /** How members are reached from outside of Kubernetes. Default: as the specification says. */
     readonly surroundings?: Surroundings;
-    /** How the program itself reads from Kubernetes: the running state, and the progress of an update. Default: it reads nothing. */
-    readonly client?: pulumi.Output<ClientSettings>;
+    /** How the program itself reads from Kubernetes: the running state, and the progress of an update.  */
+    readonly client: pulumi.Output<ClientSettings>;
     /** For kubectl, where the platform creates the cluster. It contains no secret. */
     readonly kubeconfig?: pulumi.Output<string>;
     /** Monthly cost, where it is known before anything is created. */

@@ -2,6 +2,7 @@
 // same functions. All comply with the restricted pod security profile, unless the specification asks for `privileged`.
 
 import type * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
 import type { PodSpec } from "../specification/spec";
 import type { PodFacts } from "../plan/facts";
 import { objectNames, ZONE_LABEL } from "../plan/names";
@@ -42,11 +43,13 @@ export const LOST_NODE = ["not-ready", "unreachable"].map((state) => ({
  * job's pod would never end. Members do not need it, because they encrypt their traffic themselves.
  */
 export const podMetadata = (
+    { pod }: Pick<PodSpec, "pod">,
     labels: Readonly<Record<string, string>>,
     annotations: Readonly<Record<string, string>> = {},
 ) => ({
-    labels: { ...labels, "sidecar.istio.io/inject": "false" },
+    labels: { ...pod.labels, ...labels, "sidecar.istio.io/inject": "false" },
     annotations: {
+        ...pod.annotations,
         ...annotations,
         "linkerd.io/inject": "disabled",
         "consul.hashicorp.com/connect-inject": "false",
@@ -95,6 +98,20 @@ export const RESTRICTED: k8s.types.input.core.v1.SecurityContext = {
     capabilities: { drop: ["ALL"] },
 };
 
+/**
+ * Environment variables. The provider drops an empty value, but not in a preview that lacks another value of the object. The update would
+ * then violate a saved plan.
+ */
+export const variables = (
+    values: Readonly<Record<string, pulumi.Input<string>>> = {},
+): k8s.types.input.core.v1.EnvVar[] =>
+    Object.entries(values).map(([name, value]) => ({
+        name,
+        value: pulumi.Output.isInstance<string>(value)
+            ? (value.apply((text) => text || undefined) as pulumi.Output<string>)
+            : value || undefined,
+    }));
+
 /** One container. Default image: that of the plan, or else that of the members. */
 export function container(
     { engine, facts: { spec, image: members } }: PodSource,
@@ -107,7 +124,7 @@ export function container(
         imagePullPolicy: spec.imagePullPolicy,
         command: [...plan.command],
         env: [
-            ...Object.entries(plan.env ?? {}).map(([name, value]) => ({ name, value })),
+            ...variables(plan.env),
             { name: "QUORUM_POD_IP", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } },
         ],
         ...(plan.ports && {

@@ -1,10 +1,11 @@
 // The cluster record, its mirrors in other Kubernetes clusters, and the ConfigMap with the result of the last completed update.
 
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import type { Engine } from "../engines/engine";
 import { type Reached, type Running, writeReached } from "../running/running";
+import { unknownText } from "../running/update";
 import { recordOf } from "../rules/reality";
 import type { Cluster } from "./cluster";
 import { isKept } from "./namespace";
@@ -33,11 +34,13 @@ export const leaderService = ({ services }: Engine) =>
 export function registerRecord(
     cluster: Cluster,
     newest: Newest,
-    running: Promise<Running | undefined>,
+    { running, isLater }: { readonly running: Running | undefined; readonly isLater: boolean },
 ): k8s.discovery.v1.EndpointSlice {
-    const own = running.then((found) => found && recordOf(found, cluster.spec));
-    const made = own.then((record) => record?.made);
-    const formed = own.then((record) => record?.formed);
+    const own = running && recordOf(running, cluster.spec);
+    // A saved plan must not have the preview's time.
+    const now = () => (pulumi.runtime.isDryRun() ? unknownText() : new Date().toISOString());
+    const made = own || isLater ? (own?.made ?? now()) : undefined;
+    const formed = own?.formed;
     const annotations = Object.fromEntries(
         Object.entries({ ...newest, made, formed }).map(([name, value]) => [
             `quorum.dev/${name}`,
@@ -45,8 +48,7 @@ export function registerRecord(
         ]),
     ) as Record<string, pulumi.Input<string>>;
     return registerSlice(cluster, annotations, {
-        // An unknown time replaces nothing. The SDK accepts null for that, and not undefined.
-        replacementTrigger: made.then((time) => time ?? null),
+        replacementTrigger: own && made,
         deleteBeforeReplace: true,
     });
 }
@@ -94,6 +96,7 @@ function registerSlice(
 export function registerReached(
     { spec, named, metadata, options, keeper }: Cluster,
     reached: Reached,
+    hooks?: pulumi.ResourceHookBinding,
 ): void {
     const name = objectNames(spec).reached;
     new k8s.core.v1.ConfigMap(
@@ -106,6 +109,6 @@ export function registerReached(
             },
             data: writeReached(reached),
         },
-        { ...options, retainOnDelete: isKept(spec), provider: keeper },
+        { ...options, retainOnDelete: isKept(spec), provider: keeper, hooks },
     );
 }

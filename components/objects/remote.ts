@@ -46,7 +46,8 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         credentials: Passwords,
     ) {
         const { engine, spec, parent } = home;
-        const { options: onZone, keeper } = clusters[zone]!;
+        const onZone = clusters[zone]!.options;
+        const keeper = spec.adopt ? clusters[zone]!.keeper?.() : undefined;
         const name = home.named(`${spec.name}-${zone}`);
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);
@@ -107,7 +108,7 @@ function registerJobsToken(cluster: Cluster): AccountToken {
 export function registerRemoteClusters(
     home: Cluster,
     credentials: Passwords,
-    platform: Platform | undefined,
+    platform: Platform,
 ): { clusters: RemoteCluster[]; foundation: pulumi.Resource[] } {
     const { facts, spec } = home;
     // These include zones without members, where the membership job removes what retired members have left.
@@ -115,7 +116,7 @@ export function registerRemoteClusters(
     if (zones.length === 0) {
         return { clusters: [], foundation: [] };
     }
-    const clusters = platform?.clusters ?? {};
+    const clusters = platform.clusters ?? {};
     const missing = spec.zones.filter((zone) => !Object.hasOwn(clusters, zone));
     if (missing.length > 0) {
         const reason =

@@ -2,7 +2,7 @@
 // whether the other members are present and have caught up. Before an upgrade, it also checks what the engine's documents require. It
 // fails if a restart would do harm. Before the database cluster is formed, there is nothing to check.
 
-import type * as pulumi from "@pulumi/pulumi";
+import type * as k8s from "@pulumi/kubernetes";
 import { allowedBy } from "../specification/allowances";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
@@ -21,7 +21,7 @@ const mayBeAway = ({ allowChanges }: CompleteSpec): string =>
         : allowedBy("membersAway", allowChanges).join(",");
 
 /** Registers the job, which members wait for. It runs again when their pods or the environment of its plan change. */
-export function registerUpgradeCheck(cluster: Cluster): pulumi.Resource[] {
+export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job[] {
     const { engine, facts, files, spec } = cluster;
     if (!engine.upgradeCheck) {
         return [];

@@ -96,3 +96,13 @@ export const HOST_LABEL = "kubernetes.io/hostname";
 export const cloudLabels = ({ name }: Pick<ClusterSpec, "name">): Record<string, string> => ({
     "quorum-cluster": name,
 });
+
+/** The namespace that every Kubernetes cluster has. */
+export const SYSTEM_NAMESPACE = "kube-system";
+
+/** The namespace whose UID identifies the Kubernetes cluster. A login for a single namespace may read no other. */
+export const identifyingNamespace = ({
+    createNamespace,
+    namespace,
+}: Pick<ClusterSpec, "createNamespace" | "namespace">): string =>
+    createNamespace ? SYSTEM_NAMESPACE : namespace;

@@ -2,7 +2,7 @@
 
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { type Given, isStandIn } from "../specification/late";
+import { isPlaceholder } from "../specification/late";
 import type { ClusterSpec } from "../specification/spec";
 import type { JobFacts } from "./facts";
 import { MAIN_ROLE, type Member } from "./topology";
@@ -24,20 +24,14 @@ export interface Surroundings {
     readonly nodeRanges: readonly string[];
     /** Layout `cluster-per-zone`: networks of the nodes and pods of all Kubernetes clusters. Otherwise empty. */
     readonly peerRanges: readonly string[];
-    /** Resolves the outputs that a program gave as addresses and annotations. */
-    readonly given: Given;
 }
 
 /** Reads the surroundings from the specification. */
-export const surroundingsOf = (
-    { access, platform }: Pick<ClusterSpec, "access" | "platform">,
-    given: Given = (text) => text,
-): Surroundings => ({
-    given,
-    addressOf: ({ name }) => {
-        const address = access.members.addresses[name];
-        return address === undefined ? undefined : given(address);
-    },
+export const surroundingsOf = ({
+    access,
+    platform,
+}: Pick<ClusterSpec, "access" | "platform">): Surroundings => ({
+    addressOf: ({ name }) => access.members.addresses[name],
     nodeRanges: policySeesNodes(platform) ? access.nodeRanges : [],
     peerRanges: access.peerRanges,
 });
@@ -74,13 +68,13 @@ export const externalName = (
  */
 export const certifiedOutside = (
     { spec, ofRole }: Pick<JobFacts, "spec" | "ofRole">,
-    { addressOf, given }: Surroundings,
+    { addressOf }: Surroundings,
 ): pulumi.Output<string> =>
     pulumi
         .all([
             ...(spec.names.domain === undefined ? [] : [`*.${spec.names.domain}`]),
             ...ofRole(MAIN_ROLE).flatMap((member) => addressOf(member) ?? []),
-            ...Object.values(spec.access.clients.addresses).sort().map(given),
+            ...Object.values(spec.access.clients.addresses).sort(),
         ])
         .apply((names) => names.join(","));
 
@@ -111,7 +105,9 @@ export function mayBeOnTheInternet(spec: Pick<ClusterSpec, "platform">, door: Do
     const asks = Object.entries(annotations).some(
         ([key, value]) =>
             // A value that is not known yet does not count as a request.
-            value !== "false" && !isStandIn(value) && ASKS_FOR_INTERNAL.test(`${key}: ${value}`),
+            value !== "false" &&
+            !isPlaceholder(value) &&
+            ASKS_FOR_INTERNAL.test(`${key}: ${value}`),
     );
     return door.type === "LoadBalancer" && !(door.internal && asks);
 }
@@ -133,13 +129,10 @@ export interface Entrance {
 export function entranceOf(
     platform: Pick<ClusterSpec, "platform">,
     door: Door,
-    { given, peerRanges }: Pick<Surroundings, "given" | "peerRanges">,
+    { peerRanges }: Pick<Surroundings, "peerRanges">,
     fixed: { readonly address?: pulumi.Input<string>; readonly hostname?: string } = {},
 ): Entrance {
-    const { type } = door;
-    const annotations = Object.fromEntries(
-        Object.entries(door.annotations).map(([key, value]) => [key, given(value)]),
-    );
+    const { type, annotations } = door;
     const sourceRanges =
         door.sourceRanges.length > 0 ? [...new Set([...door.sourceRanges, ...peerRanges])] : [];
     if (type !== "LoadBalancer") {

@@ -4,7 +4,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 
 /**
- * The identity of a Kubernetes cluster, which is the UID of its namespace `kube-system`. For several clusters: zone ->
+ * The identity of a Kubernetes cluster, which is the UID of a namespace (`identifyingNamespace`). For several clusters: zone ->
  * identity.
  */
 export type KubernetesIdentity = string | Readonly<Record<string, string>>;
@@ -18,6 +18,8 @@ export type Naming = (object: string) => string;
 /**
  * Makes the names of all Pulumi resources. They begin with the name of the user's component, and not with that of the database
  * cluster. So one program can have two database clusters `orders` in two namespaces.
+ *
+ * The name of a resource must also begin with that of its parent. Only then does Pulumi pass an alias on to it, so that a rename deletes nothing.
  */
 export const namedAfter =
     (instance: string, { name }: Pick<ClusterSpec, "name">): Naming =>

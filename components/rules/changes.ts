@@ -132,8 +132,8 @@ const kubernetesRule: Rule = ({ kubernetes: before }, { kubernetes: after }) => 
 
 function otherKubernetes(old: string, wanted: string, which: string, keys: string): Finding[] {
     const reason =
-        `another Kubernetes cluster than the one${which} on which the database was created. The UID of its namespace kube-system ` +
-        `is ${wanted}, not ${old}. Check ${keys} and the current context.`;
+        `another Kubernetes cluster than the one${which} on which the database was created. The UID of the namespace that identifies it ` +
+        `is ${wanted}, not ${old}. Check ${keys} and the current context. Then run pulumi up, before any destroy or refresh: those would use this cluster.`;
     return found(
         old !== wanted && {
             severity: "refused",
@@ -653,6 +653,9 @@ export const RULES: RulesOf<Key> = {
     ...GKE_RULES,
     "resources.cpu": [RESTARTS, restarting("resources.cpu")],
     "resources.memory": [RESTARTS, memoryRule],
+    "pod.labels": [RESTARTS, restarting("pod.labels")],
+    "pod.annotations": [RESTARTS, restarting("pod.annotations")],
+    "pod.serviceAccountAnnotations": ["in place; no member is restarted"],
     "pod.imagePullSecrets": [RESTARTS, restarting("pod.imagePullSecrets")],
     "pod.tolerations": [RESTARTS, restarting("pod.tolerations")],
     "pod.nodeSelector": [

@@ -1,12 +1,12 @@
 // Rules for Secrets and clusters of other namespaces: a specification can name any of them, so each must consent.
 
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import { consentCommand, fullName, type Read, readsOf, type SecretName } from "../plan/reads";
 import type { Connection } from "../running/connection";
 import { type Consent, readConsent } from "../running/consent";
-import { knowsHooks } from "../running/hooks";
+import { hookOfUpdate, knowsHooks, uniqueInUpdate } from "../running/update";
 import type { Running } from "../running/running";
 import type { Circumstances, Finding } from "./rule";
 
@@ -19,8 +19,8 @@ function reasonOf(consent: Exclude<Consent, "given">, secret: SecretName, reader
             return `Secret ${name} does not exist. When it does, its owner lets namespace ${reader} read it with: ${command}`;
         case "unknown":
             return (
-                `Secret ${name} could not be asked whether namespace ${reader} may read it. Kubernetes must answer, the login must ` +
-                "be allowed to get that Secret, and a component needs the argument `kubernetes`. A Secret in the cluster's own " +
+                `Secret ${name} could not be asked whether namespace ${reader} may read it. Kubernetes must answer, and the login must ` +
+                "be allowed to get that Secret. A Secret in the cluster's own " +
                 "namespace needs none of this."
             );
     }
@@ -64,7 +64,7 @@ export function consentHooks(
     connection: Connection | undefined,
 ): pulumi.ResourceHookBinding | undefined {
     if (!knowsHooks()) return undefined;
-    const hook = new pulumi.ResourceHook(name, async () => {
+    const hook = hookOfUpdate(uniqueInUpdate(name), async () => {
         for (const secret of secrets) {
             const ask = () => connection?.ask((config) => readConsent(config, secret, reader));
             // After a failure the connection logs in again. Its login may have expired during a long update.

@@ -2,15 +2,23 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout } from "timers/promises";
+import { isDeepStrictEqual } from "util";
 import { allowance, type Override } from "../specification/allowances";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { ClusterSpecInput } from "../specification/spec";
 import { inConfiguration, type Wording } from "../specification/wording";
+import { objectNames } from "../plan/names";
 import { engineOf } from "../engines";
-import { knowsHooks } from "../running/hooks";
+import {
+    hookOfUpdate,
+    knowsHooks,
+    storedOutputs,
+    uniqueInUpdate,
+    valueIfKnown,
+} from "../running/update";
 import type { Running } from "../running/running";
-import { type AcceptedSpec, reviveSpec } from "./accept";
+import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
@@ -19,7 +27,7 @@ import { dumpsOf } from "./addons/backup";
 import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
-import { driftOf, occupied, startOf, unadoptedMembers } from "./reality";
+import { awayRule, driftOf, occupied, startOf, unadoptedMembers } from "./reality";
 import { shortages } from "./room";
 import type { Circumstances, Compared, Finding } from "./rule";
 
@@ -304,16 +312,16 @@ export function guardPlatform(
         }
     };
     return {
-        beforeUpdate: [new pulumi.ResourceHook(`${name}-change-rules`, judge, { onDryRun: true })],
+        beforeUpdate: [hookOfUpdate(`${name}-change-rules`, judge, { onDryRun: true })],
     };
 }
 
-interface GuardArgs extends Omit<ChangeContext, "running"> {
-    /** Name of the component. */
-    readonly name: string;
-    /** The new specification, as far as it is known now. */
+/** What the guard knows about an update. */
+export interface GuardContext extends ChangeContext {
+    /** The new specification, with placeholders for values that a preview does not know. */
     readonly wanted: Compared;
-    readonly running: Promise<Running | undefined>;
+    /** The inputs of the component. */
+    readonly inputs: Readonly<Record<string, unknown>>;
     /** Reads the running state again. */
     readonly look: () => Promise<Running | undefined>;
 }
@@ -332,70 +340,170 @@ const waitsForMembers = (remarks: readonly Remark[]): boolean => {
     );
 };
 
-/** The hooks of the guard. */
-export interface Guard {
-    /** For the component: stops the update before any of its children is planned. */
-    readonly ofCluster?: pulumi.ResourceHookBinding;
-    /**
-     * For each member, because an update of single resources (`--target`) skips the component and its hook. The new
-     * specification is then compared with that of the last completed update.
-     */
-    readonly ofMembers?: pulumi.ResourceHookBinding;
-    /** The running state, available after the warnings about changes by hand. */
-    readonly running: Promise<Running | undefined>;
-}
+/** The hooks that ask the change rules, in preview and in update. */
+export class Guard {
+    /** For the component: compares the specification of the last attempted update with the new one, before any child is planned. */
+    public readonly ofCluster: pulumi.ResourceHookBinding = {};
 
-/**
- * Creates the hooks. They run in preview and in update, and compare the specification of the last attempted update with the new
- * one.
- */
-export function guardChanges({ name, wanted, running, look, ...context }: GuardArgs): Guard {
-    const told = running.then(async (found) => {
-        await tell(remarksOnDrift(wanted, { ...context, running: found }));
-        return found;
-    });
-    if (!knowsHooks()) {
-        return { running: told };
-    }
-    let judged: Promise<void> | undefined;
-    const judge = async (change: RecordedChange) => {
+    private readonly context: Promise<GuardContext>;
+    private judged: Promise<void> | undefined;
+    private hasRefused = false;
+    private readonly restarted: string[] = [];
+
+    /** `name` is that of the component. */
+    public constructor(
+        private readonly name: string,
+        context: Promise<GuardContext>,
+    ) {
         // A change by hand may be the cause of a refusal, so it is reported first.
-        let found = await told;
-        let remarks = remarksOn(change, { ...context, running: found });
+        this.context = context.then(async (found) => {
+            await tell(remarksOnDrift(found.wanted, found));
+            return found;
+        });
+        // The component reports why there is no context.
+        this.context.catch(() => undefined);
+        if (!knowsHooks()) return;
+        const ofChange = (change: RecordedChange) => (this.judged = this.judgeChange(change));
+        this.ofCluster = {
+            beforeCreate: [this.hook("openings", ofChange)],
+            beforeUpdate: [this.hook("change-rules", ofChange)],
+        };
+    }
+
+    /** Creates a hook that may refuse its step. */
+    public hook(
+        moment: string,
+        check: (args: pulumi.ResourceHookArgs) => Promise<void>,
+    ): pulumi.ResourceHook {
+        const run = (args: pulumi.ResourceHookArgs) =>
+            check(args).catch((error: unknown) => {
+                this.hasRefused = true;
+                throw error;
+            });
+        return hookOfUpdate(uniqueInUpdate(`${this.name}-${moment}`), run, {
+            onDryRun: true,
+        });
+    }
+
+    /**
+     * Resolves when the component is registered, and the change rules accept the update. Pulumi runs no hook if the component's inputs
+     * are the same, or if `--target` or `--exclude` leaves it out. The rules then compare with the last completed update.
+     *
+     * @throws Refusal, because `--continue-on-error` goes on after a failed hook.
+     */
+    public async accept(component: pulumi.Resource): Promise<void> {
+        const { running, wanted, inputs } = await this.context;
+        const urn = (await valueIfKnown(component.urn))!;
+        this.checkAccepted();
+        if (this.judged || !running) return;
+        // With other values of these, the look has not found the database of the stack's state.
+        const { namespace, credentials, kubernetes } = await storedOutputs(urn);
+        const place = [
+            wanted.namespace,
+            objectNames(wanted).credentials,
+            kubernetes && inputs["kubernetes"],
+        ];
+        if (
+            namespace !== undefined &&
+            !isDeepStrictEqual(
+                [namespace, credentials, kubernetes],
+                asKnown(place, [namespace, credentials, kubernetes]),
+            )
+        ) {
+            throw new Refusal(
+                `${this.name}: the name, the namespace and the Kubernetes cluster of a database cannot change. Set them back.`,
+            );
+        }
+        if (!running.reached) return;
+        const change = {
+            oldInputs: running.reached.specification,
+            newInputs: wanted,
+            oldOutputs: { endpoints: {} },
+        };
+        await this.judgeChange(change, { isQuiet: true });
+    }
+
+    /** Runs before a member is created. Pulumi would delete a replaced StatefulSet without any check, and after its successor. */
+    public async judgeCreation(member: string): Promise<void> {
+        const { running, wanted, look } = await this.context;
+        const has = (found: Running | undefined) =>
+            found?.members.some(({ name }) => name === member) === true;
+        // An update that was killed may have created a new member without storing it.
+        const isOld =
+            running?.reached &&
+            membersOf(running.reached.specification).some(({ name }) => name === member);
+        if (isOld && has(running) && has(await look())) {
+            const kubectl = `kubectl --namespace ${wanted.namespace}`;
+            throw new Refusal(
+                `${wanted.name}: StatefulSet ${member} exists, and cannot be replaced. While all other members are ready, restart it with: ` +
+                    `${kubectl} rollout restart statefulset ${member}. To recreate it, delete it (its data stays), and run pulumi up --refresh.`,
+            );
+        }
+    }
+
+    /** Runs before a restart that the specification does not explain. Its usual cause is a transform. */
+    public async judgeRestart(member: string): Promise<void> {
+        const { wanted, wording = inConfiguration(), running, look } = await this.context;
+        const isPreview = pulumi.runtime.isDryRun();
+        // In an update, the members before this one are back already.
+        this.restarted.splice(0, isPreview ? 0 : Infinity);
+        this.restarted.push(member);
+        const pods = Object.fromEntries(this.restarted.map((name) => [name, "changed"]));
+        const side = planned({ ...wanted, pods: { ...wanted.pods, ...pods } });
+        const said = speaker(wanted, wording);
+        await this.judge(isPreview ? running : ((await look()) ?? running), (found) => {
+            const refused = refusals(awayRule(side, side, { running: found }), wanted.allowChanges);
+            return refused.length > 0
+                ? refused.map((finding) => said("error", describe(finding), finding))
+                : [
+                      said(
+                          "info",
+                          `${member} is restarted, because a transform or a refresh changes its pod. Members restart one by one.`,
+                      ),
+                  ];
+        });
+    }
+
+    /** @throws Refusal if a hook has refused a step. */
+    public checkAccepted(): void {
+        if (this.hasRefused)
+            throw new Refusal(
+                `${this.name}: a change was refused, so this update deletes nothing.`,
+            );
+    }
+
+    private async judgeChange(
+        { oldInputs, newInputs, oldOutputs }: RecordedChange,
+        { isQuiet = false } = {},
+    ): Promise<void> {
+        const context = await this.context;
+        const change = {
+            oldInputs,
+            oldOutputs,
+            newInputs: asKnown(newInputs, oldInputs, context.wanted),
+        };
+        await this.judge(context.running, (running) =>
+            remarksOn(change, { ...context, running }).filter(
+                ({ severity }) => !isQuiet || severity === "error",
+            ),
+        );
+    }
+
+    /** Reports the remarks on the running state, or throws their refusal. An update waits for members that are down. */
+    private async judge(
+        first: Running | undefined,
+        remarksOf: (running: Running | undefined) => Remark[],
+    ): Promise<void> {
+        const { look } = await this.context;
+        let [running, remarks] = [first, remarksOf(first)];
         const end = Date.now() + PATIENCE;
         while (!pulumi.runtime.isDryRun() && waitsForMembers(remarks) && Date.now() < end) {
             await setTimeout(INTERVAL);
-            found = (await look()) ?? found;
-            remarks = remarksOn(change, { ...context, running: found });
+            running = (await look()) ?? running;
+            remarks = remarksOf(running);
         }
         const refusal = refusalOf(remarks);
-        if (refusal) {
-            throw refusal;
-        }
+        if (refusal) throw refusal;
         await tell(remarks);
-    };
-    const judgeReached = async () => {
-        const reached = (await running)?.reached;
-        return (
-            reached &&
-            judge({
-                oldInputs: reached.specification,
-                newInputs: wanted,
-                oldOutputs: { endpoints: {} },
-            })
-        );
-    };
-    const hook = (moment: string, ask: (change: RecordedChange) => Promise<void>) => [
-        new pulumi.ResourceHook(`${name}-${moment}`, ask, { onDryRun: true }),
-    ];
-    const ofChange = (change: RecordedChange) => (judged = judge(change));
-    const ofMember = hook("members", () => (judged ??= judgeReached()));
-    return {
-        ofCluster: {
-            beforeCreate: hook("openings", ofChange),
-            beforeUpdate: hook("change-rules", ofChange),
-        },
-        ofMembers: { beforeCreate: ofMember, beforeUpdate: ofMember },
-        running: told,
-    };
+    }
 }

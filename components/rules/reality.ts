@@ -10,8 +10,9 @@ import { objectNames } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Running } from "../running/running";
+import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
-import type { Circumstances, Compared, Rule, Side } from "./rule";
+import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { STORAGE_DRIVERS } from "./storage";
 
 /** The starting point of an update. */
@@ -74,7 +75,11 @@ const list = (names: Iterable<string>): string => [...names].join(", ");
  * Refuses a restart while another member is down. A member that this update restarts before is not counted: the restart may be
  * what it needs, and it is ready again by then.
  */
-export const awayRule: Rule = (_, wanted, { running }) => {
+export const awayRule = (
+    _: Side,
+    wanted: Side,
+    { running }: Pick<Circumstances, "running">,
+): Finding[] => {
     const { chain } = wanted.plan;
     // The members may be down because of the version that this update takes back.
     if (!running?.record?.["cluster-id"] || allowedBy("version", wanted.allowChanges).length > 0) {
@@ -172,21 +177,21 @@ const hasOnlyRecord = ({ record, members, claims }: Running, spec: CompleteSpec)
     !STORAGE_DRIVERS[spec.storage.driver].bindsAtOnce;
 
 /**
- * The values with which an update writes the cluster record. `made` is the time of its creation; a record that was deleted gets
- * a new time, and so is recreated. `formed` says that there was a cluster when the record was lost, so that no second one is
+ * The values with which an update writes the cluster record. `made` is the time of its creation, and is left out for a record that must be
+ * created. `formed` says that there was a cluster when the record was lost, so that no second one is
  * formed beside it.
  */
 export function recordOf(
     running: Running,
     spec: CompleteSpec,
-): { made: string; formed?: string; closing?: string } {
+): { made?: string; formed?: string; closing?: string } {
     const { claims, members, reached } = running;
     const record = hasOnlyRecord(running, spec) ? undefined : running.record;
     const hasServed = reached !== undefined || members.some(({ isReady }) => isReady);
     const isLost = record === undefined && hasServed && claims.some(({ isBound }) => isBound);
     const formed = isLost ? "true" : record?.["formed"];
     return {
-        made: record?.["made"] ?? new Date().toISOString(),
+        ...(record?.["made"] !== undefined && { made: record["made"] }),
         ...(formed !== undefined && { formed }),
         ...(record?.["closing"] !== undefined && { closing: record["closing"] }),
     };
@@ -390,15 +395,14 @@ export function stepsAtOnce(running: Running, { engine, plan }: AcceptedSpec): n
 }
 
 /**
- * Stops an update that would wait for itself. Pulumi's runner tells a program the number of parallel steps; a program that runs
- * elsewhere does not know it.
+ * Stops an update that would wait for itself.
  *
  * @throws Refusal with what to do.
  */
 export function checkParallel(
     running: Running | undefined,
     accepted: AcceptedSpec,
-    parallel = Number(process.env["PULUMI_NODEJS_PARALLEL"] ?? Infinity),
+    parallel = parallelSteps(),
 ): void {
     const needed = running ? stepsAtOnce(running, accepted) : 1;
     if (parallel < needed) {
@@ -415,14 +419,14 @@ export function checkParallel(
  * Running.reached}.
  */
 export function occupied(
-    { namespace, isEnding, members, reached, claims, leftovers = [] }: Running,
+    { namespace, isNamespaceExpected, isEnding, members, reached, claims, leftovers = [] }: Running,
     wanted: CompleteSpec,
     self = "",
 ): string | undefined {
     if (namespace === undefined) {
-        return wanted.createNamespace
+        return wanted.createNamespace || isNamespaceExpected
             ? undefined
-            : `namespace ${wanted.namespace} is not there, or this login may not see it: take quorum:createNamespace out, or name another.`;
+            : `namespace ${wanted.namespace} is not there, or this login may not see it: take quorum:createNamespace out, or name another. If the same program creates it, add it to dependsOn.`;
     }
     if (isEnding) {
         return (
@@ -434,7 +438,7 @@ export function occupied(
     const where = `${wanted.name} in namespace ${wanted.namespace}`;
     if (members.length > 0) {
         return reached !== undefined && reached.stack === self
-            ? `${where} runs already. This stack has created it, but its state no longer knows it. Restore the state from a backup ` +
+            ? `${where} runs already. This stack has created it, but its state no longer knows it. If the component was renamed or moved, give it the option aliases. Otherwise restore the state from a backup ` +
                   "(pulumi stack import), or bring the objects back with pulumi import."
             : `${where} runs already${reached ? `, of stack ${reached.stack}` : ""}: two stacks would each undo what the other ` +
                   "does. Choose another quorum:name, or another Kubernetes.";

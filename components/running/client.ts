@@ -1,10 +1,11 @@
-// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads.
+// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts.
 
 import type { KubeConfig } from "@kubernetes/client-node";
 import type * as pulumi from "@pulumi/pulumi";
 import { existsSync } from "fs";
 import { homedir } from "os";
 import * as path from "path";
+import { valueIfKnown } from "./update";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
 export interface ClientSettings {
@@ -12,15 +13,17 @@ export interface ClientSettings {
     readonly kubeconfig?: string | undefined;
     /** Context in the kubeconfig. Default: its current context. */
     readonly context?: string | undefined;
+    /** Cluster in the kubeconfig. Default: that of the context. */
+    readonly cluster?: string | undefined;
     /** A list of files, as in `KUBECONFIG`. Default: `KUBECONFIG`, otherwise ~/.kube/config. */
     readonly files?: string | undefined;
 }
 
 /**
- * Timeout of a request, in milliseconds. A running API server answers at once. The login before it has no timeout, because
+ * Timeout of a request, in milliseconds. It includes the time that a busy machine needs to read the answer. The login before it has no timeout, because
  * users may need time for it.
  */
-const TIMEOUT = 5000;
+const TIMEOUT = 30_000;
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
@@ -74,6 +77,9 @@ export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     }
     if (settings.context) {
         config.setCurrentContext(settings.context);
+    }
+    if (settings.cluster) {
+        config.contexts = config.contexts.map((each) => ({ ...each, cluster: settings.cluster! }));
     }
     const cluster = config.getCurrentCluster();
     if (cluster === null) {
@@ -136,16 +142,6 @@ export async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefine
         }
         throw error;
     }
-}
-
-/** The value of an output; `undefined` while a preview does not know it. */
-export async function valueIfKnown<T>(output: pulumi.Output<T>): Promise<T | undefined> {
-    // These two fields are internal to the SDK. `apply` is no alternative: it never calls its function for an unknown value.
-    const { isKnown, promise } = output as unknown as {
-        readonly isKnown: Promise<boolean>;
-        readonly promise: () => Promise<T>;
-    };
-    return (await isKnown) ? promise() : undefined;
 }
 
 /** The settings of a connection; `undefined` if they are not known yet, or if there is no kubeconfig. */

@@ -2,8 +2,9 @@
 // names. Pulumi shows the newest line of a member and drops the others.
 
 import * as pulumi from "@pulumi/pulumi";
+import { AsyncResource } from "async_hooks";
 import type { Connection } from "./connection";
-import { knowsHooks } from "./hooks";
+import { knowsHooks, repeating } from "./update";
 
 /** Time between two reads of the job's log, in milliseconds. A job that ends before the first read needs no progress lines. */
 const INTERVAL = 2000;
@@ -26,7 +27,7 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
     if (pulumi.runtime.isDryRun() || !knowsHooks()) {
         return undefined;
     }
-    let timer: NodeJS.Timeout | undefined;
+
     let told = 0;
     let lastObstacle: string | undefined;
     const tell = async () => {
@@ -37,24 +38,18 @@ export function progressHooks(args: ProgressArgs): pulumi.ResourceHookBinding | 
         }
         told = Math.max(told, lines.length);
         lastObstacle = obstacle;
-        if (timer !== undefined) {
-            lookLater();
-        }
     };
-    const lookLater = () => {
-        // The timer must not keep the program running after its resources are registered.
-        timer = setTimeout(() => void tell(), INTERVAL).unref();
-    };
+    const { start, stop } = repeating(INTERVAL, tell);
+    // Bound for the same reason as in `hookOfUpdate`. The SDK chooses the names of these hooks.
     return {
-        beforeCreate: [lookLater],
+        beforeCreate: [AsyncResource.bind(start)],
         afterCreate: [
-            async () => {
-                clearTimeout(timer);
-                timer = undefined;
+            AsyncResource.bind(async () => {
+                stop();
                 const last =
                     args.keepsLastLine && (await lookAtJob(args, "Succeeded"))?.lines.at(-1);
                 if (last) await pulumi.log.info(last, args.placeOf(last)).catch(() => undefined);
-            },
+            }),
         ],
     };
 }

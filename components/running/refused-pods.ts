@@ -3,7 +3,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "./connection";
-import { knowsHooks } from "./hooks";
+import { knowsHooks, repeating } from "./update";
 
 /** Time between two reads of the events, in milliseconds. */
 const INTERVAL = 10_000;
@@ -24,10 +24,10 @@ export interface RefusedPodsArgs {
     readonly prefixes: readonly string[];
 }
 
-/** Warns once for each object, as long as the program runs. There are no warnings if the login may not read events. */
-export function tellRefusedPods({ connection, namespace, prefixes }: RefusedPodsArgs): void {
+/** Warns once for each object, until the returned function is called or the update ends. There are no warnings if the login may not read events. */
+export function tellRefusedPods({ connection, namespace, prefixes }: RefusedPodsArgs): () => void {
     if (pulumi.runtime.isDryRun() || !knowsHooks()) {
-        return;
+        return () => undefined;
     }
     const told = new Set<string>();
     let before: readonly RefusalEvent[] | undefined;
@@ -41,9 +41,10 @@ export function tellRefusedPods({ connection, namespace, prefixes }: RefusedPods
             }
         }
         before ??= events;
-        setTimeout(() => void look(), INTERVAL).unref();
     };
-    void look();
+    const { start, stop } = repeating(INTERVAL, look);
+    void look().then(start);
+    return stop;
 }
 
 const refusals = (connection: Connection, namespace: string): Promise<RefusalEvent[] | undefined> =>

@@ -12,17 +12,22 @@ import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
-import { objectNames } from "../plan/names";
+import { identifyingNamespace, objectNames, SYSTEM_NAMESPACE } from "../plan/names";
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../engines/archive/status";
 import { backupNames, followerStatus } from "../engines/archive/task";
-import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
+import { type ClientSettings, connect, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
 import { missingRights } from "./rights";
+import { sharedInUpdate } from "./update";
 
 /** The objects of a database cluster in Kubernetes. */
 export interface Running {
+    /** The UID of the namespace that identifies the Kubernetes cluster; left out if it cannot be read. */
+    readonly identity?: string;
+    /** Whether the same update may still create the namespace. Only in a preview. */
+    readonly isNamespaceExpected?: true;
     /** Labels of the cluster's namespace; left out if the namespace does not exist. */
     readonly namespace?: Readonly<Record<string, string>>;
     /** Whether the namespace is being deleted, with everything in it. */
@@ -122,54 +127,59 @@ export const POD_ANNOTATION = "quorum.dev/pod";
 const PREFIX = "quorum.dev/";
 
 /**
- * Reads the running state of a cluster, through the kubeconfig of its provider.
+ * Reads the running state of a cluster, with a second try. Looks of one update that name the same `moment` log in and read the inventory
+ * only once.
  *
- * @returns `undefined` if Kubernetes cannot be asked: it does not exist yet, does not answer, or refuses the login. The last
- * two cases are logged.
+ * @throws Error with a short reason if Kubernetes does not answer, or refuses the login.
  */
 export async function lookAt(
-    { client }: { readonly client?: pulumi.Output<ClientSettings> },
+    settings: ClientSettings,
     spec: CompleteSpec,
-): Promise<Running | undefined> {
-    const settings = await usableSettings(client);
-    if (settings === undefined) {
-        return undefined;
-    }
-    try {
-        return await readRunning(settings, spec).catch(() => readRunning(settings, spec));
-    } catch (error) {
-        const text =
-            `${spec.name}: the running database could not be read from Kubernetes (${reasonOf(error)}). ` +
-            "Changes are compared with the stack's state only.";
-        await pulumi.log.warn(text);
-        return undefined;
-    }
+    moment?: string,
+): Promise<Running> {
+    const own = () => readKubernetes(settings);
+    const first =
+        moment === undefined ? own() : sharedInUpdate(JSON.stringify([settings, moment]), own);
+    return readRunning(first, spec)
+        .catch(() => readRunning(own(), spec))
+        .catch((error: unknown) => {
+            throw new Error(reasonOf(error));
+        });
 }
 
-/**
- * Reads the running state of a cluster.
- *
- * @throws Error of the first request that fails.
- */
-export async function readRunning(settings: ClientSettings, spec: CompleteSpec): Promise<Running> {
+/** Logs in, and reads what is the same for all databases. */
+async function readKubernetes(settings: ClientSettings) {
     const config = await connect(settings);
+    const { CoreV1Api } = await import("@kubernetes/client-node");
+    const [system, takesPolicies, inventory] = await Promise.all([
+        unlessRefused(config.makeApiClient(CoreV1Api).readNamespace({ name: SYSTEM_NAMESPACE })),
+        mayMakePolicy(config),
+        readInventory(config),
+    ]);
+    return { config, system, takesPolicies, inventory };
+}
+
+async function readRunning(
+    kubernetes: ReturnType<typeof readKubernetes>,
+    spec: CompleteSpec,
+): Promise<Running> {
+    const { config, system, takesPolicies, inventory } = await kubernetes;
     const { AppsV1Api, BatchV1Api, CoreV1Api, DiscoveryV1Api } =
         await import("@kubernetes/client-node");
     const core = config.makeApiClient(CoreV1Api);
     const { record, reached, credentials } = objectNames(spec);
     const { namespace } = spec;
     const ours = { namespace, labelSelector: `app.kubernetes.io/instance=${spec.name}` };
-    const [home, takesPolicies, inventory, ...answers] = await Promise.all([
+    const [home, ...answers] = await Promise.all([
         unlessRefused(core.readNamespace({ name: namespace })),
-        mayMakePolicy(config),
-        readInventory(config),
         ...foreignReadsOf(spec).map(
             async ({ secret }) =>
                 [fullName(secret), await readConsent(config, secret, namespace)] as const,
         ),
     ]);
     const consents = answers.length > 0 && { consents: Object.fromEntries(answers) };
-    const common = { takesPolicies, inventory, ...consents };
+    const identity = (identifyingNamespace(spec) === namespace ? home : system)?.metadata?.uid;
+    const common = { identity, takesPolicies, inventory, ...consents };
     if (home === undefined) {
         const rights = await missingRights(config, spec);
         return { members: [], claims: [], jobs: [], missingRights: rights, ...common };
@@ -315,7 +325,11 @@ async function mayMakePolicy(config: KubeConfig): Promise<boolean> {
         .createValidatingAdmissionPolicy({ body, dryRun: "All" })
         .then(
             () => true,
-            () => false,
+            (error: unknown) => {
+                // Only an answer means "no".
+                if (((error as { code?: number }).code ?? 500) < 429) return false;
+                throw error;
+            },
         );
 }
 

@@ -94,7 +94,7 @@ export function plainProblems(
     const kind: unknown = Object.getPrototypeOf(value);
     if (!Array.isArray(value) && kind !== Object.prototype && kind !== null) {
         return refuse(
-            "must be plain data, known before anything runs: an output of a resource is known too late",
+            "must be plain data, known before anything runs: an output of a resource is known too late. Write the value itself, and add that resource to dependsOn",
         );
     }
     if (Object.hasOwn(value, "__proto__")) {

@@ -1,6 +1,6 @@
-// Outputs in a specification. Other resources of the program may provide a StorageClass, a reserved address or a load
-// balancer's annotation, because none of them decides which resources exist. While the specification is checked, a placeholder
-// text replaces each output; the registered objects get the output itself.
+// Outputs in a specification. Other resources of the program may provide names, addresses, labels and annotations, because none of them
+// decides which members exist. The component waits for their values. Until then, and in a preview that does not know a value, a
+// placeholder is checked in its place.
 
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpecInput } from "./spec";
@@ -9,106 +9,126 @@ import type { ClusterSpecInput } from "./spec";
 export type SpecWithOutputs = With<
     ClusterSpecInput,
     {
-        storage: With<Part<"storage">, { className: pulumi.Input<string> }>;
+        storage: With<Part<"storage">, { className: Text }>;
         access: With<Part<"access">, { members: Door<"members">; clients: Door<"clients"> }>;
+        pod: With<
+            Part<"pod">,
+            Record<"labels" | "annotations" | "serviceAccountAnnotations", Texts> & {
+                imagePullSecrets: readonly Text[];
+            }
+        >;
+        licence: With<Part<"licence">, { secret: Text }>;
+        backup: With<Part<"backup">, { store: Store }>;
+        origin: With<
+            Part<"origin">,
+            {
+                store: Store;
+                server: With<NonNullable<Part<"origin">["server"]>, { host: Text; secret: Text }>;
+            }
+        >;
     }
 >;
 type Part<K extends keyof ClusterSpecInput> = NonNullable<ClusterSpecInput[K]>;
 type Door<K extends "members" | "clients"> = With<
     NonNullable<Part<"access">[K]>,
-    { addresses: Record<string, pulumi.Input<string>>; annotations: Texts }
+    { addresses: Record<string, Text>; annotations: Texts }
 >;
-type Texts = Readonly<Record<string, pulumi.Input<string> | number | boolean>>;
+type Store = With<Part<"backup">["store"], { bucket: Text; secret: Text }>;
+type Text = pulumi.Input<string>;
+type Texts = Readonly<Record<string, Text | number | boolean>>;
 /**
  * The same keys, with other types for some of them. A mapped type keeps the comment of each key; `Omit` and `&` would lose it.
  */
 type With<T, Others> = { readonly [K in keyof T]: K extends keyof Others ? Others[K] : T[K] };
 
-/** Replaces the placeholder of an output by the output. Other texts stay as they are. */
-export type Given = (text: string) => pulumi.Input<string>;
+/** Matches the keys that take outputs. Of lists and maps, the values may be outputs. */
+export const LATE_KEYS = new RegExp(
+    `^(${[
+        "storage.className",
+        "access.(members|clients).(addresses|annotations)",
+        "pod.(labels|annotations|serviceAccountAnnotations|imagePullSecrets)",
+        "licence.secret",
+        "(backup|origin).store.(bucket|secret)",
+        "origin.server.(host|secret)",
+    ].join("|")})(\\.|$)`,
+);
 
-/** The keys that take outputs, each with the placeholder for the output of a given number. `*` matches every key. */
-const PLACES: readonly { readonly path: readonly string[]; readonly standIn: StandIn }[] = [
-    { path: ["storage", "className"], standIn: (number) => `later-${number}` },
-    ...["members", "clients"].flatMap((door) => [
-        // The network of RFC 2544: no load balancer has an address in it.
-        {
-            path: ["access", door, "addresses", "*"],
-            standIn: (number: number) => `198.18.0.${number}`,
-        },
-        {
-            path: ["access", door, "annotations", "*"],
-            standIn: (number: number) => `later-${number}`,
-        },
-    ]),
-];
-type StandIn = (number: number) => string;
+/** An output in a specification. */
+export interface Late {
+    readonly path: string;
+    readonly output: pulumi.Output<unknown>;
+    readonly placeholder: string;
+}
 
-/** Whether a text is the placeholder of an output. Addresses have other placeholders, which this does not detect. */
-export const isStandIn = (text: string): boolean => /^later-\d+$/.test(text);
+/** Addresses are in the network of RFC 2544, where no load balancer has one. */
+const placeholderOf = (path: string, number: number): string =>
+    /^access\.\w+\.addresses\./.test(path) ? `198.18.0.${number}` : `known-later-${number}`;
 
-/**
- * Replaces the outputs in a specification by placeholders. Outputs at other keys stay, and are refused later because they are
- * known too late.
- */
-export function takeOutputs<T>(input: T): { readonly plain: T; readonly given: Given } {
-    const outputs = new Map<string, pulumi.Output<string>>();
-    const take = (value: unknown, path: readonly string[]): unknown => {
-        if (pulumi.Output.isInstance(value)) {
-            const place = PLACES.find((each) => matches(each.path, path));
-            const text = place?.standIn(outputs.size + 1);
-            return text === undefined
-                ? value
-                : (outputs.set(text, value as pulumi.Output<string>), text);
+/** Whether a text is the placeholder of an output that is no address. */
+export const isPlaceholder = (text: string): boolean => /^known-later-\d+$/.test(text);
+
+/** Replaces each output by the result of a function. Outputs at other keys stay, and are refused because they are known too late. */
+export function replaceOutputs<T>(input: T, replace: (late: Late) => unknown): T {
+    let count = 0;
+    const walk = (value: unknown, keys: readonly string[]): unknown => {
+        const path = keys.join(".");
+        if (!pulumi.Output.isInstance(value) && !(value instanceof Promise)) {
+            // No key is deeper, and a value may contain itself.
+            return keys.length < 4
+                ? mapParts(value, (part, key) => walk(part, [...keys, key]))
+                : value;
         }
-        return isRecord(value) && PLACES.some((each) => begins(each.path, path))
-            ? mapValues(value, (part, key) => take(part, [...path, key]))
+        return LATE_KEYS.test(path)
+            ? replace({
+                  path,
+                  output: pulumi.output(value),
+                  placeholder: placeholderOf(path, ++count),
+              })
             : value;
     };
-    const plain = take(input, []) as T;
-    return { plain, given: (text) => outputs.get(text) ?? text };
+    return walk(input, []) as T;
 }
 
-/** Puts the outputs back in place of their placeholders. */
-export const withOutputs = (value: unknown, given: Given): unknown =>
-    typeof value === "string"
-        ? given(value)
-        : Array.isArray(value)
-          ? value.map((part) => withOutputs(part, given))
-          : isRecord(value)
-            ? mapValues(value, (part) => withOutputs(part, given))
-            : value;
+/** The outputs in a specification. */
+export function outputsIn(input: unknown): Late[] {
+    const found: Late[] = [];
+    replaceOutputs(input, (late) => found.push(late));
+    return found;
+}
 
-/**
- * The specification that a hook compares. Secrets, and values that a preview does not know yet, are assumed to be unchanged.
- */
-export function asKnown(value: unknown, before: unknown): unknown {
+/** Replaces every text that contains one of these by a value that a preview does not know. */
+export function withUnknown<T>(value: T, texts: readonly string[]): T {
+    const walk = (part: unknown): unknown => {
+        if (pulumi.Output.isInstance(part)) return part.apply(walk);
+        if (typeof part !== "string") return mapParts(part, walk);
+        return texts.some((text) => part.includes(text)) ? pulumi.output(pulumi.unknown) : part;
+    };
+    return texts.length === 0 ? value : (walk(value) as T);
+}
+
+/** The inputs that a hook compares. Secrets, and values that a preview does not know, are taken from the first of `others` that has them. */
+export function asKnown(value: unknown, ...others: readonly unknown[]): unknown {
     if (pulumi.isUnknown(value) || pulumi.Output.isInstance(value)) {
-        return before;
+        return others.find((other) => other !== undefined);
     }
-    return isRecord(value)
-        ? mapValues(value, (part, key) => asKnown(part, isRecord(before) ? before[key] : undefined))
-        : value;
+    return mapParts(value, (part, key) =>
+        asKnown(part, ...others.map((other) => (Object(other) as Record<string, unknown>)[key])),
+    );
 }
 
-const matches = (pattern: readonly string[], path: readonly string[]): boolean =>
-    pattern.length === path.length && begins(pattern, path);
-
-const begins = (pattern: readonly string[], path: readonly string[]): boolean =>
-    path.every((key, at) => pattern[at] === "*" || pattern[at] === key);
-
-/** Whether a value is a plain object. Everything else is left as it is, and refused later. */
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-    typeof value === "object" &&
-    value !== null &&
-    Object.getPrototypeOf(value) === Object.prototype;
-
-const mapValues = (
-    record: Record<string, unknown>,
-    change: (value: unknown, key: string) => unknown,
-): Record<string, unknown> =>
-    Object.fromEntries(
-        Object.entries(record)
-            .map(([key, value]) => [key, change(value, key)] as const)
-            .filter(([, value]) => value !== undefined),
+/** Changes the parts of a list or a plain object, and leaves out keys that lose their value. Everything else stays as it is. */
+function mapParts(value: unknown, change: (part: unknown, key: string) => unknown): unknown {
+    if (Array.isArray(value)) return value.map((part, at) => change(part, `${at}`));
+    if (
+        typeof value !== "object" ||
+        value === null ||
+        Object.getPrototypeOf(value) !== Object.prototype
+    ) {
+        return value;
+    }
+    return Object.fromEntries(
+        Object.entries(value)
+            .map(([key, part]) => [key, change(part, key)] as const)
+            .filter(([key, part]) => part !== undefined || Reflect.get(value, key) === undefined),
     );
+}

@@ -21,6 +21,7 @@ export const OTHER_TOOLS: OtherWords = {
         "storage.className": "storageType volumeType",
         "storage.onDelete": "terminationPolicy reclaimPolicy",
         "machines.type": "machineType nodeType",
+        "pod.serviceAccountAnnotations": "serviceAccount",
         "pod.priorityClass": "priorityClassName podPriorityClassName",
         "access.clients.sourceRanges": "allowedSourceRanges loadBalancerSourceRanges",
     },
@@ -66,7 +67,7 @@ export const OTHER_TOOLS: OtherWords = {
             "There always is a disruption budget: quorum:maxUnavailable says how many members may be down",
         "maintenanceWindow nodeMaintenanceWindow autoMinorVersionUpgrade upgradeOptions":
             "A database changes only when you run pulumi up",
-        "env extraEnvVars sidecars initContainers extraVolumes labels podLabels podAnnotations tags schedulerName serviceAccount":
+        "env extraEnvVars sidecars initContainers extraVolumes tags schedulerName":
             "To change something that has no key, use a transform in your own program: docs/library.md",
         "storageEncrypted encryption kmsKeyId":
             "The StorageClass decides whether disks are encrypted: quorum:storage.className. On platform gke, " +

@@ -7,13 +7,11 @@ import type { Cluster } from "../objects/cluster";
 import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 
 export function openDynamic(cluster: Cluster): Storage {
-    const { spec, surroundings, keeper } = cluster;
+    const { spec, keeper } = cluster;
     const { storage } = spec;
     const made = registerClass(cluster);
     // Plain text: if the StorageClass is recreated, the claims stay.
-    const className = made
-        ? objectNames(spec).storageClass
-        : storage.className && surroundings.given(storage.className);
+    const className = made ? objectNames(spec).storageClass : storage.className;
     return {
         diskOf: (member, component) => {
             const { named, metadata, options } = cluster

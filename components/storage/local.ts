@@ -88,7 +88,7 @@ function registerDirectory(
                 backoffLimit: 3,
                 activeDeadlineSeconds: 300,
                 template: {
-                    metadata: podMetadata(labels()),
+                    metadata: podMetadata(spec, labels()),
                     spec: {
                         restartPolicy: "Never",
                         ...placement(spec, { nodeSelector: { [HOST_LABEL]: node } }),

@@ -55,7 +55,7 @@ export class MemberDisks extends pulumi.ComponentResource {
                 instance: name,
                 parent: this,
                 dependsOn: [namespace],
-                keeper: kubernetes?.keeper,
+                keeper: spec.adopt ? kubernetes?.keeper?.() : undefined,
             }),
         );
         this.claims = Object.fromEntries(

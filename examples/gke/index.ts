@@ -2,7 +2,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { acceptSpec, DatabaseCluster, openPlatform, type ClusterSpecInput } from "../../components";
+import { DatabaseCluster, openPlatform, type ClusterSpecInput } from "../../components";
 
 const project = new pulumi.Config("gcp").require("project");
 const wanted: ClusterSpecInput = {
@@ -15,20 +15,25 @@ const wanted: ClusterSpecInput = {
     storage: { size: "50Gi" },
 };
 
-// The platform: network, Kubernetes and node pools. Other programs may pass a provider of their own instead.
-const kubernetes = openPlatform("kubernetes", acceptSpec(wanted));
-const database = new DatabaseCluster("database", { ...wanted, kubernetes });
+export = async () => {
+    // The platform: network, Kubernetes and node pools. Other programs may pass a provider of their own instead.
+    const kubernetes = await openPlatform("kubernetes", wanted);
+    const database = new DatabaseCluster("database", { ...wanted, kubernetes });
 
-// For the application: the URL, and the CA certificate that the URL refers to. Its pods mount this Secret at /bindings/orders.
-const shop = new k8s.core.v1.Namespace("shop", { metadata: { name: "shop" } }, kubernetes.options);
-new k8s.core.v1.Secret(
-    "shop-database",
-    {
-        metadata: { name: "database", namespace: shop.metadata.name },
-        stringData: { url: database.connection, "ca.crt": database.binding.ca! },
-    },
-    kubernetes.options,
-);
+    // For the application: the URL, and the CA certificate that the URL refers to. Its pods mount this Secret at /bindings/orders.
+    const shop = new k8s.core.v1.Namespace(
+        "shop",
+        { metadata: { name: "shop" } },
+        kubernetes.options,
+    );
+    new k8s.core.v1.Secret(
+        "shop-database",
+        {
+            metadata: { name: "database", namespace: shop.metadata.name },
+            stringData: { url: database.connection, "ca.crt": database.binding.ca! },
+        },
+        kubernetes.options,
+    );
 
-export const cost = kubernetes.cost?.total;
-export const kubeconfig = kubernetes.kubeconfig;
+    return { cost: kubernetes.cost?.total, kubeconfig: kubernetes.kubeconfig };
+};

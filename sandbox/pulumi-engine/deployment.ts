@@ -254,7 +254,8 @@ export class Deployment {
         const metadata: PropertyMap = {
             name: name!,
             namespace: namespace ?? null,
-            uid: `uid-of-${registration.id}`,
+            // There is no Kubernetes cluster that the UID of a namespace could identify.
+            ...(!registration.type.endsWith(":Namespace") && { uid: `uid-of-${registration.id}` }),
         };
         // The values of the existing resource override those of the program.
         registration.outputs = {

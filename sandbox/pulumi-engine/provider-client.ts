@@ -59,7 +59,7 @@ function partialIn(error: grpc.ServiceError): Partial | undefined {
 
 type Done<Response> = (error: grpc.ServiceError | null, response: Response) => void;
 
-export function ask<Response>(call: (done: Done<Response>) => unknown): Promise<Response> {
+function ask<Response>(call: (done: Done<Response>) => unknown): Promise<Response> {
     return new Promise((resolve, reject) => {
         call((error, response) => {
             if (error === null) resolve(response);

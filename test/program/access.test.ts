@@ -227,7 +227,7 @@ test("the members' certificate has the fixed addresses and the names outside, an
         ) as { name: string; value: string }[];
     const told = (result: RunResult) => jobOf(result).find(({ name }) => name === "OUTSIDE")!.value;
     const shut = await runProgram({ config: cockroachdb });
-    expect(told(shut)).toBe("");
+    expect(told(shut)).toBeUndefined();
     const access = JSON.stringify({
         members: {
             ...MEMBERS,

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { DatabaseCluster, existingPlatform } from "../../components/index.js";
 import type { EngineName } from "../../components/specification/spec.js";
 import type { Running } from "../../components/running/running.js";
+import { see } from "./seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
 
@@ -10,10 +11,11 @@ const NOTHING: Running = { members: [], claims: [], jobs: [] };
 
 async function policies(engine: EngineName, running: Running | undefined) {
     const { resources } = await registerHere(() => {
+        see(running);
         const kubernetes = existingPlatform("kubernetes");
         new DatabaseCluster("database", {
             ...{ name: "orders", namespace: "shop", engine, zones: ["a", "b", "c"] },
-            ...{ kubernetes, running },
+            kubernetes,
         });
     });
     return resources

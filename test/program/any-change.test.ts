@@ -13,6 +13,7 @@ import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges, refusals } from "../../components/rules/changes.js";
 import type { Running } from "../../components/running/running.js";
 import { ENGINE_NAMES, type EngineName } from "../../components/specification/spec.js";
+import { see } from "./seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import type { RunResult } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, planBetween, type PlannedStep } from "../../sandbox/pulumi-engine/plan.js";
@@ -123,8 +124,8 @@ function specOf(engine: EngineName, over: object): ClusterSpecInput | undefined 
 
 const register = (input: ClusterSpecInput, previous?: RunResult, running?: Running) =>
     registerHere(() => {
-        const kubernetes = existingPlatform("kubernetes", { adopt: input.adopt ?? false });
-        new DatabaseCluster("database", { ...input, kubernetes, running });
+        see(running);
+        new DatabaseCluster("database", { ...input, kubernetes: existingPlatform("kubernetes") });
     }, previous);
 
 const made = new Map<string, Promise<RunResult>>();

@@ -66,31 +66,31 @@ describe("each Kubernetes cluster", () => {
                 .sort();
         expect(objects(first).filter((each) => zoneOf(each) === "none")).toEqual([]);
         expect(inZone("b")).toEqual([
-            "ConfigMap database-configuration-b",
-            "ConfigMap database-scripts-b",
-            "EndpointSlice database-write-b",
-            "Namespace database-namespace-b",
-            "Namespace kubernetes-b",
-            "NetworkPolicy database-egress-b",
-            "NetworkPolicy database-ingress-b",
+            "ConfigMap database-b-configuration",
+            "ConfigMap database-b-scripts",
+            "EndpointSlice database-b-write",
+            "Namespace database-b-namespace",
+            "Namespace database-quorum-b",
+            "NetworkPolicy database-b-egress",
+            "NetworkPolicy database-b-ingress",
             "PersistentVolumeClaim database-b-0-disk",
-            "PodDisruptionBudget database-budget-b",
+            "PodDisruptionBudget database-b-budget",
             "Role database-b-0-role",
-            "Role database-membership-role-b",
+            "Role database-b-membership-role",
             "RoleBinding database-b-0-role",
-            "RoleBinding database-membership-role-b",
-            "Secret database-binding-b",
-            "Secret database-certificates-b",
-            "Secret database-credentials-b",
-            "Secret database-membership-token-b",
-            "Secret database-record-access-b",
+            "RoleBinding database-b-membership-role",
+            "Secret database-b-binding",
+            "Secret database-b-certificates",
+            "Secret database-b-credentials",
+            "Secret database-b-membership-token",
+            "Secret database-b-record-access",
             "Service database-b-0-external",
             "Service database-b-0-service",
-            "Service database-clients-b",
-            "Service database-peers-b",
-            "Service database-read-clients-b",
+            "Service database-b-clients",
+            "Service database-b-peers",
+            "Service database-b-read-clients",
             "ServiceAccount database-b-0-account",
-            "ServiceAccount database-membership-account-b",
+            "ServiceAccount database-b-membership-account",
             "StatefulSet database-b-0",
         ]);
         const letters = (zone: string) =>
@@ -141,7 +141,7 @@ describe("each Kubernetes cluster", () => {
     });
 
     test("admits the members of the others at every port, and clients at the clients' ports", () => {
-        const { inputs } = named(first, "NetworkPolicy", "database-ingress-b");
+        const { inputs } = named(first, "NetworkPolicy", "database-b-ingress");
         const [clients, peers] = valueAt(inputs, ["spec", "ingress"]) as { from: unknown[] }[];
         const blocks = ACCESS.peerRanges.map((cidr) => ({ ipBlock: { cidr } }));
         expect(peers!.from).toEqual([
@@ -187,7 +187,7 @@ describe("the record", () => {
             expect(mountedIn("b-0")).toContain("/quorum/record-access");
             expect(mountedIn("a-0")).not.toContain("/quorum/record-access");
         }
-        expect(dataOf("database-record-access-b")).toEqual({
+        expect(dataOf("database-b-record-access")).toEqual({
             server: "https://10.0.0.1:6443",
             token: "an account's token",
             "ca.crt": "a CA",
@@ -227,7 +227,7 @@ describe("the record", () => {
             ),
         );
         expect(
-            valueAt(named(first, "Role", "database-membership-role-b").inputs, ["rules"]),
+            valueAt(named(first, "Role", "database-b-membership-role").inputs, ["rules"]),
         ).toEqual([
             {
                 apiGroups: [""],

@@ -53,8 +53,8 @@ describe("a new cluster", () => {
             ({ type, name }) => `${type.split(":").at(-1)!} ${name}`,
         );
         expect(byKind.sort()).toEqual([
-            "Access database-access",
-            "Certificates database-certificates",
+            "Access database",
+            "Certificates database",
             "ClientPod database-client",
             "ConfigMap database-certificates",
             "ConfigMap database-certificates-shown",
@@ -73,13 +73,14 @@ describe("a new cluster", () => {
             "Member database-c-0",
             "Membership database-membership",
             "Namespace database-namespace",
-            "Namespace kubernetes",
+            "Namespace database-quorum",
             "NetworkPolicy database-egress",
             "NetworkPolicy database-ingress",
             "PersistentVolumeClaim database-a-0-disk",
             "PersistentVolumeClaim database-b-0-disk",
             "PersistentVolumeClaim database-c-0-disk",
             "PodDisruptionBudget database-budget",
+            "Protection database",
             "RandomPassword database-admin-password",
             "RandomPassword database-app-password",
             "RandomPassword database-clone-password",
@@ -308,7 +309,8 @@ describe("a new cluster", () => {
             "kubectl --namespace orders wait job/$job --for=jsonpath='{.status.ready}'=1 --timeout=2m",
             "kubectl --namespace orders",
         ].join(" && ");
-        const { binding, connection, members, ...rest } = first.outputs;
+        const { binding, connection, members, readme, ...rest } = first.outputs;
+        expect(readme).toMatch(/^# orders\n/);
         expect(binding).toHaveProperty("uri.secret");
         expect(connection).toHaveProperty("secret");
         expect(members).toHaveLength(3);

@@ -92,11 +92,11 @@ test("Pulumi reaches control planes by name, and pods of the other clusters reac
     const peers = ["10.64.0.0/20", ...PODS];
     expect(blocks).toEqual(peers.map((cidrBlock) => ({ cidrBlock })));
     const address = valueAt(outputs, ["privateClusterConfig", "privateEndpoint"]) as string;
-    const secret = named(first, "Secret", "database-record-access-europe-west1-c");
+    const secret = named(first, "Secret", "database-europe-west1-c-record-access");
     expect(withoutSecrets(valueAt(secret.inputs, ["stringData", "server"])!)).toBe(
         `https://${address}`,
     );
-    const policy = named(first, "NetworkPolicy", "database-ingress-europe-west1-c");
+    const policy = named(first, "NetworkPolicy", "database-europe-west1-c-ingress");
     expect(valueAt(policy.inputs, ["spec", "ingress", 1, "from"])).toEqual([
         { podSelector: { matchLabels: { "app.kubernetes.io/instance": "orders" } } },
         ...peers.map((cidr) => ({ ipBlock: { cidr } })),

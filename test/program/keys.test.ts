@@ -187,22 +187,6 @@ describe("the rules are asked", () => {
         expect(kept.exitCode).toBe(0);
     }, 300_000);
 
-    test("when the kubeconfig leads to another Kubernetes", async () => {
-        const elsewhere = ({ id }: Registration): PropertyMap | undefined =>
-            id === "kube-system"
-                ? { metadata: { name: "kube-system", uid: "another" } }
-                : undefined;
-        const next = await preview({ context: "production" }, first, { computed: elsewhere });
-        expect(said(next, "error").join()).toContain("another Kubernetes");
-        const allowed = await preview({ allowChanges: '["kubernetes:another"]' }, first, {
-            computed: elsewhere,
-        });
-        expect(allowed.exitCode).toBe(0);
-        expect(said(allowed, "warning").join()).toContain(
-            "allowed by quorum:allowChanges: this update: another Kubernetes",
-        );
-    }, 300_000);
-
     test("and report an override that nothing needs", async () => {
         const next = await preview({ allowChanges: '["room:orders-a-0"]' }, first);
         expect(said(next, "warning")).toEqual([

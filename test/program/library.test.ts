@@ -86,14 +86,42 @@ describe("messages name the keys that the caller uses", () => {
     });
 });
 
-test("the default provider is refused if it would delete objects that change under running members", async () => {
-    const refused = await run({ provider: "default" });
-    expect(errorsOf(refused).join()).toContain(
-        "set kubernetes:enableConfigMapMutable and kubernetes:enableSecretMutable to true",
-    );
-    const settings = {
-        "kubernetes:enableConfigMapMutable": "true",
-        "kubernetes:enableSecretMutable": "true",
+test("the default provider's Kubernetes is used with the settings that a database needs, unless the stack forbids that provider", async () => {
+    const made = await run({ provider: "default", "kubernetes:context": "staging" });
+    expect(errorsOf(made)).toEqual([]);
+    expect(inputsOf(made, "kubernetes", "orders-quorum")).toMatchObject({
+        context: "staging",
+        enableSecretMutable: "true",
+    });
+    const refused = await run({
+        provider: "default",
+        "pulumi:disable-default-providers": '["kubernetes"]',
+        alone: "true",
+    });
+    expect(errorsOf(refused).join()).toContain("Pass a provider in its options");
+    const rendering = await run({
+        provider: "default",
+        "kubernetes:renderYamlToDirectory": "yaml",
+    });
+    expect(errorsOf(rendering).join()).toContain("A database cannot be rendered");
+});
+
+test("a secret in the configuration is refused without its value, except for a kubeconfig's keys", async () => {
+    const config = {
+        engine: "postgresql",
+        zones: '["a"]',
+        settings: '{"archive_command":"hunter2"}',
+        context: "production",
     };
-    expect(errorsOf(await run({ provider: "default", ...settings }))).toEqual([]);
+    const result = await runProgram({ config, secretKeys: ["settings", "context"] });
+    expect(errorsOf(result).join()).toMatch(
+        /^The configuration has 1 problem.*quorum:settings = "...": is a secret/s,
+    );
+    expect(JSON.stringify(result.resources) + errorsOf(result).join()).not.toContain("hunter2");
+});
+
+test("an update that does not know an argument, because its resource has failed, registers nothing", async () => {
+    const result = await run({ unknown: "true" });
+    expect(errorsOf(result).join()).toContain("a resource that the database depends on has failed");
+    expect(result.resources.filter(({ name }) => name.startsWith("unknown"))).toEqual([]);
 });

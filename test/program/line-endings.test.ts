@@ -26,7 +26,7 @@ test.each(ENGINE_NAMES)("%s", async (engine) => {
         const { resources } = await registerHere(() => {
             const input = { name: "orders", engine, zones: ["a", "b", "c"], ...ADDONS[engine] };
             const kubernetes = existingPlatform("kubernetes");
-            new DatabaseCluster("database", { ...input, kubernetes, running: undefined });
+            new DatabaseCluster("database", { ...input, kubernetes });
         });
         expect(lines.read).toBeGreaterThan(0);
         return Object.fromEntries(resources.map(({ urn, inputs }) => [urn, inputs]));

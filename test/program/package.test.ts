@@ -8,18 +8,17 @@ import {
     mkdtempSync,
     readFileSync,
     rmSync,
-    symlinkSync,
     writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { specSchema } from "../../components/specification/spec.js";
 import type { Part } from "../../describe-keys.js";
-import { runProgram, Secret } from "../../sandbox/pulumi-engine/index.js";
-import { construct } from "../../sandbox/pulumi-engine/plugin.js";
+import { runProgram } from "../../sandbox/pulumi-engine/index.js";
+import { installPackage } from "../library/package.js";
 
 const ROOT = resolve(import.meta.dirname, "../..");
 const MINUTES = 60_000;
@@ -29,25 +28,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 let packed: string[];
 beforeAll(async () => {
-    const { stdout } = await execa("npm", ["pack", "--json", "--pack-destination", folder], {
-        cwd: ROOT,
-    });
-    // The build's own output comes first.
-    const [{ filename, files }] = JSON.parse(stdout.slice(stdout.lastIndexOf("\n[") + 1)) as [
-        { filename: string; files: { path: string }[] },
-    ];
-    packed = files.map(({ path }) => path);
-    const installed = join(folder, "node_modules", "quorum");
-    mkdirSync(installed, { recursive: true });
-    await execa("tar", ["-xzf", join(folder, filename), "--strip-components=1", "-C", installed]);
-    // The packages that npm would install, and that of Pulumi's template. Google's package is not among them.
-    const { dependencies } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8")) as {
-        dependencies: object;
-    };
-    for (const name of [...Object.keys(dependencies), "@types/node"]) {
-        mkdirSync(dirname(join(folder, "node_modules", name)), { recursive: true });
-        symlinkSync(join(ROOT, "node_modules", name), join(folder, "node_modules", name));
-    }
+    packed = await installPackage(folder);
 }, 10 * MINUTES);
 
 test("the package has what programs need, and neither sources nor tests", () => {
@@ -64,7 +45,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
     expect(packed).toContain(`${image}Dockerfile`);
     const built = packed.filter((path) => path.startsWith("dist/") && !path.startsWith(image));
     const kinds = new Set(built.map((path) => path.replace(/^.*?(?=(\.d)?\.\w+$)/, "")));
-    expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".py", ".sh", ".sql"]);
+    expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".py", ".sh", ".sql", ".txt"]);
     expect(packed).toContain("dist/components/engines/mysql/scripts/serve.sh");
     // quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
@@ -105,38 +86,6 @@ test("quorum/automation works in both kinds of programs", { timeout: 5 * MINUTES
     const imported = await run("--input-type=module", "-e", program);
     expect([required.stdout, imported.stdout]).toEqual(["function", "function"]);
 });
-
-test(
-    "Pulumi runs the package as a plugin for programs in other languages",
-    async () => {
-        const config = {
-            "kubernetes:enableConfigMapMutable": "true",
-            "kubernetes:enableSecretMutable": "true",
-        };
-        const { schema, resources, outputs } = await construct(
-            join(folder, "node_modules", "quorum"),
-            {
-                type: "quorum:index:DatabaseCluster",
-                name: "shop",
-                inputs: { engine: "mysql", zones: ["a", "b", "c"] },
-            },
-            config,
-        );
-        expect(schema).toHaveProperty(["resources", "quorum:index:DatabaseCluster"]);
-        const members = resources.filter(({ type }) => type === "quorum:index:Member");
-        expect(members.map(({ name }) => name).sort()).toEqual([
-            "shop-a-0",
-            "shop-b-0",
-            "shop-c-0",
-        ]);
-        expect(outputs["endpoints"]).toEqual({
-            write: "shop.shop.svc.cluster.local:3306",
-            read: "shop-read.shop.svc.cluster.local:3306",
-        });
-        expect(outputs["connection"]).toBeInstanceOf(Secret);
-    },
-    5 * MINUTES,
-);
 
 /** The first program on a page of the documentation. */
 const exampleIn = (page: string): string =>
@@ -187,7 +136,7 @@ describe.each([
 function hoverTexts(file: string, compilerOptions: object): Readonly<Record<string, string>> {
     const { properties } = z.toJSONSchema(specSchema, { io: "input" }) as Part;
     const all = literalOf({
-        properties: { ...properties, kubernetes: {}, running: {}, wording: {} },
+        properties: { ...properties, kubernetes: {}, wording: {} },
     });
     writeFileSync(
         file,

@@ -8,10 +8,11 @@ import {
 } from "../../components/index.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { usableNodes } from "../../components/rules/room.js";
-import { readRunning } from "../../components/running/running.js";
+import { lookAt } from "../../components/running/running.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
 import { documentedRole } from "../cluster/documented-role.js";
 import { eventually } from "../cluster/kubernetes.js";
+import { see } from "../program/seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
 import {
@@ -58,11 +59,10 @@ interface Manifest extends TreeObject {
 /** The objects of a cluster. */
 async function manifestsOf(input: ClusterSpecInput, takesPolicies: boolean): Promise<Manifest[]> {
     const { resources } = await registerHere(() => {
-        const running = { members: [], claims: [], jobs: [], takesPolicies };
+        see({ members: [], claims: [], jobs: [], takesPolicies });
         new DatabaseCluster("database", {
             ...input,
             kubernetes: existingPlatform("kubernetes"),
-            running,
         });
     });
     return resources
@@ -284,7 +284,7 @@ test("the Role in docs/namespace.md is enough for a login with access to one nam
 
 test("a login that cannot create policies is detected, and the existing policy is kept", async () => {
     const { spec } = acceptSpec(ORDERS);
-    const admin = await readRunning({ kubeconfig: plane.kubeconfig }, spec);
+    const admin = await lookAt({ kubeconfig: plane.kubeconfig }, spec);
     expect(admin.takesPolicies).toBe(true);
     const metadata = { name: "viewer" };
     const rules = [{ apiGroups: ["*"], resources: ["*"], verbs: ["get", "list"] }];
@@ -307,7 +307,7 @@ test("a login that cannot create policies is detected, and the existing policy i
     });
     const { token } = status as { token: string };
     const kubeconfig = plane.kubeconfig.replace(/"token":"[^"]*"/, `"token":"${token}"`);
-    const viewer = await readRunning({ kubeconfig }, spec);
+    const viewer = await lookAt({ kubeconfig }, spec);
     expect([viewer.takesPolicies, viewer.record?.["policy"]]).toEqual([false, "made"]);
 });
 
@@ -319,7 +319,7 @@ test("a StorageClass is reported without its driver until the driver is installe
     await make("storageclasses", { metadata, provisioner: "kubernetes.io/aws-ebs" });
     const { spec } = acceptSpec(ORDERS);
     const look = async () =>
-        (await readRunning({ kubeconfig: plane.kubeconfig }, spec)).inventory?.classes;
+        (await lookAt({ kubeconfig: plane.kubeconfig }, spec)).inventory?.classes;
     // A class without a volumeBindingMode creates disks at once.
     const gp2 = { name: "gp2", isDefault: false, canGrow: false, choosesZone: "ebs.csi.aws.com" };
     expect(await look()).toEqual([{ ...gp2, missingDriver: "ebs.csi.aws.com" }]);
@@ -335,7 +335,7 @@ test("a node that is not ready yet counts, and a cordoned node does not", async 
     await make("new", "node.kubernetes.io/not-ready");
     await make("cordoned", "node.kubernetes.io/unschedulable");
     const { spec } = acceptSpec(ORDERS);
-    const { inventory } = await readRunning({ kubeconfig: plane.kubeconfig }, spec);
+    const { inventory } = await lookAt({ kubeconfig: plane.kubeconfig }, spec);
     expect(usableNodes(inventory!.nodes!, spec).map(({ name }) => name)).toEqual(["new"]);
 });
 
@@ -366,7 +366,7 @@ test("manual changes of pods, missing Services and the rest of a quota are detec
     await patch(`${quotas}/team/status`, {
         status: { hard: { memory: "1Gi" }, used: { memory: "768Mi" } },
     });
-    const look = () => readRunning({ kubeconfig: plane.kubeconfig }, spec);
+    const look = () => lookAt({ kubeconfig: plane.kubeconfig }, spec);
     const before = await look();
     expect(before.members[0]!.editedBy).toBeUndefined();
     expect(before.services).toEqual(["edited-read"]);

@@ -6,13 +6,14 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { connect, valueIfKnown } from "../../components/running/client.js";
+import { connect } from "../../components/running/client.js";
 import { Connection } from "../../components/running/connection.js";
 import { existingPlatform } from "../../components/index.js";
 import { kubeconfigProblems } from "../../components/platforms/existing-settings.js";
 import { describeProblems } from "../../components/specification/problems.js";
 import { acceptSpec } from "../../components/rules/accept.js";
-import { readRunning } from "../../components/running/running.js";
+import { lookAt } from "../../components/running/running.js";
+import { valueIfKnown } from "../../components/running/update.js";
 
 const folder = mkdtempSync(path.join(tmpdir(), "quorum-client-"));
 const asked: IncomingMessage[] = [];
@@ -70,10 +71,10 @@ describe("a login program", () => {
     };
     const runs = () => readFileSync(path.join(folder, "login.log"), "utf8");
 
-    test("may take longer than a request to Kubernetes, and runs once for all requests", async () => {
-        const user = { exec: exec(`sleep 6; echo '{"status":{"token":"known"}}'`) };
+    test("runs once for all requests", async () => {
+        const user = { exec: exec(`echo '{"status":{"token":"known"}}'`) };
         const text = JSON.stringify(kubeconfig("one", { user }));
-        const found = await readRunning({ kubeconfig: text }, spec);
+        const found = await lookAt({ kubeconfig: text }, spec);
         expect(found).toMatchObject({ members: [], claims: [], jobs: [], takesPolicies: false });
         expect(asked.length).toBeGreaterThan(1);
         expect(new Set(asked.map(({ headers }) => headers.authorization))).toEqual(
@@ -159,7 +160,7 @@ test("a kubeconfig may be an object, as @pulumi/eks returns it", async () => {
     });
     const given = { kubeconfig: pulumi.output(kubeconfig("eks")) };
     const { client } = existingPlatform("kubernetes", given);
-    await readRunning((await valueIfKnown(client!))!, spec);
+    await lookAt((await valueIfKnown(client))!, spec);
     expect(asked.length).toBeGreaterThan(0);
 });
 

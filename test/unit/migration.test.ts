@@ -126,7 +126,7 @@ describe("a cutover", () => {
                 { tables, checksums: rows("b") },
             );
             vi.useRealTimers();
-            expect(refusal ?? proof!.notes.join()).toMatch(text);
+            expect(refusal ?? proof.notes.join()).toMatch(text);
         },
     );
 

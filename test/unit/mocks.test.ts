@@ -1,6 +1,7 @@
 // Programs that use the components can be tested with Pulumi's own mocks. Mocks run no hooks, so no change rule is checked.
 import * as pulumi from "@pulumi/pulumi";
 import { beforeAll, expect, test } from "vitest";
+import { see } from "../program/seeing.js";
 
 const registered: string[] = [];
 /** Name of each resource -> the id that it is imported by; empty if it is created. */
@@ -27,7 +28,9 @@ test("a cluster is registered under Pulumi's mocks", async () => {
         write: "orders.orders.svc.cluster.local:3306",
         read: "orders-read.orders.svc.cluster.local:3306",
     });
-    expect(await valueOf(orders.members[0]!.statefulSet.metadata.name)).toBe("orders-a-0");
+    expect(await valueOf(orders.members.apply(([first]) => first!.statefulSet.metadata.name))).toBe(
+        "orders-a-0",
+    );
     expect(registered).toContain("StatefulSet orders-a-0");
 });
 
@@ -52,12 +55,12 @@ test.each([
 ])("the Secret with the passwords %s", async (name, hasPasswords, adopt, separator) => {
     const { DatabaseCluster, existingPlatform } = await import("../../components/index.js");
     const instance = `secret-${name.length}`;
+    see({ members: [], claims: [], jobs: [], hasPasswords });
     const cluster = new DatabaseCluster(instance, {
         engine: "mysql",
         zones: ["a"],
         adopt,
         kubernetes: existingPlatform(`${instance}-kubernetes`),
-        running: { members: [], claims: [], jobs: [], hasPasswords },
     });
     await valueOf(cluster.endpoints);
     const id = separator && `${instance}${separator}${instance}-credentials`;

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { z } from "zod";
+import { LATE_KEYS } from "../../components/specification/late.js";
 import { specSchema } from "../../components/specification/spec.js";
 import { describeKeys, type Part } from "../../describe-keys.js";
 
@@ -10,9 +11,6 @@ const ROOT = resolve(import.meta.dirname, "../..");
 
 /** A property of Pulumi's schema. */
 type Property = Record<string, unknown>;
-
-/** Keys whose values may come from other resources (components/specification/late.ts). All others are plain. */
-const OUTPUTS = /^(storage\.className|access\.(members|clients)\.(addresses|annotations))$/;
 
 const text = { type: "string" };
 const texts = { type: "object", additionalProperties: text };
@@ -48,6 +46,44 @@ const PROPERTIES: Record<string, Property> = {
         ...texts,
         description: "Command lines for a client, the members' state and a port-forward.",
     },
+    addons: {
+        type: "object",
+        additionalProperties: texts,
+        description: "Outputs of the add-ons, by the add-on's name.",
+    },
+    readme: { ...text, description: "A page about the database in Markdown, without a secret." },
+};
+
+/** The outputs that only platform gke has. */
+const OF_GKE: Record<string, Property> = {
+    cost: {
+        type: "object",
+        additionalProperties: { $ref: "pulumi.json#/Any" },
+        description: "Platform gke: the monthly cost.",
+    },
+    kubeconfig: {
+        ...text,
+        description: "Platform gke: a kubeconfig of the cluster. It contains no secret.",
+    },
+};
+
+/** The arguments that name the Kubernetes cluster, in place of a provider. */
+const PLACES: Record<string, Property> = {
+    kubeconfig: {
+        ...text,
+        // SDKs return an argument as the output of the same name, if the plugin gives that output no value.
+        secret: true,
+        description:
+            "Path or content of a kubeconfig. Default: that of the provider in the options.",
+    },
+    context: { ...text, description: "Context in the kubeconfig. Default: its current context." },
+    clusters: {
+        type: "object",
+        additionalProperties: { ...texts, plain: true },
+        plain: true,
+        description:
+            "Layout cluster-per-zone: zone -> `server`, and `kubeconfig` or `context` of its Kubernetes cluster.",
+    },
 };
 
 export function pluginSchema(): object {
@@ -61,7 +97,7 @@ export function pluginSchema(): object {
         Object.fromEntries(
             Object.entries(properties).map(([key, part]) => {
                 const place = [...path, key];
-                const isPlain = !OUTPUTS.test(place.join("."));
+                const isPlain = !LATE_KEYS.test(place.join("."));
                 const [comment, ...more] = texts.get(place.join("."))!;
                 const description = [comment, choicesOf(part), ...more].filter(Boolean).join(" ");
                 return [key, { ...propertyOf(part, place, isPlain), description }];
@@ -69,7 +105,8 @@ export function pluginSchema(): object {
         );
 
     const propertyOf = (part: Part, path: readonly string[], isPlain: boolean): Property => {
-        const plain = isPlain && { plain: true };
+        // Of lists and maps, only the values may be outputs.
+        const plain = (isPlain || part.type !== "string") && { plain: true };
         if (part.properties) {
             const token = `${name}:index:${path.map(capitalised).join("")}`;
             types[token] = {
@@ -96,7 +133,7 @@ export function pluginSchema(): object {
     };
 
     const whole = z.toJSONSchema(specSchema, { io: "input" }) as Part;
-    const inputProperties = propertiesOf(whole, []);
+    const inputProperties = { ...propertiesOf(whole, []), ...PLACES };
     return {
         name,
         version,
@@ -108,7 +145,7 @@ export function pluginSchema(): object {
                 inputProperties,
                 // The name is optional, because it defaults to the component's name.
                 requiredInputs: (whole.required ?? []).filter((key) => key !== "name"),
-                properties: PROPERTIES,
+                properties: { ...PROPERTIES, ...OF_GKE },
                 required: Object.keys(PROPERTIES),
             },
         },

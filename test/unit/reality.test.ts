@@ -99,7 +99,7 @@ describe("the cluster record", () => {
         for (const running of [healthy, stopped]) {
             const now = recordOf(deleted(running), spec);
             expect(now.formed).toBe("true");
-            expect(now.made > made).toBe(true);
+            expect(now.made).toBeUndefined();
         }
     });
     test("of a new cluster says that there is none", () => {
@@ -110,7 +110,7 @@ describe("the cluster record", () => {
     });
     test("is recreated if the cluster's data was deleted, because members would wait for that data forever", () => {
         const now = recordOf(hollow, spec);
-        expect(now.made > made).toBe(true);
+        expect(now.made).toBeUndefined();
         expect(now.formed).toBeUndefined();
         const wanted = specOf(base);
         expect(texts(remarksOnDrift(wanted, { running: hollow }))).toEqual([
@@ -326,7 +326,7 @@ describe("a new stack", () => {
             { input: base, running: healthy, stack: "quorum/prod" },
         );
         expect(remark!.text).toContain(
-            "its state no longer knows it. Restore the state from a backup",
+            "its state no longer knows it. If the component was renamed or moved, give it the option aliases. Otherwise restore the state",
         );
     });
     test("is refused while the namespace is being deleted: nothing is left to take over", () => {

@@ -77,6 +77,7 @@ export function gkePlatform(name: string, accepted: AcceptedSpec): Platform {
     const kubeconfig = mergedKubeconfig(several.map((each) => each.kubeconfig));
     return {
         options: { provider: made.first.provider },
+        isCreated: true,
         ...(several.length > 1 && { clusters: zoneClusters(made) }),
         machinesOf: (zone) => made.clusters.get(zone)?.pools.of(zone) ?? [],
         surroundings: made.surroundings,

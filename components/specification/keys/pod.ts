@@ -59,7 +59,45 @@ const toleration = z
         error: 'has a value, which operator "Exists" does not compare: leave one of them out',
     });
 
+const labelValue = z
+    .string()
+    .regex(/^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/, "must be the value of a label");
+
+/** Matches all labels and annotations except those that Quorum, an engine or Kubernetes sets on pods, or that Pulumi obeys. */
+const NOT_OWN_METADATA =
+    /^(?!(app\.kubernetes\.io\/(name|instance|component|part-of|managed-by)|(quorum\.dev|pulumi\.com|(batch|statefulset|apps)\.kubernetes\.io)\/.*|role|cluster-name|status|job-name|controller-uid|controller-revision-hash|pod-template-hash|(sidecar\.istio|linkerd)\.io\/inject|consul\.hashicorp\.com\/connect-inject)$)/;
+
+const metadataOf = (what: string, value: z.ZodString) =>
+    z
+        .record(
+            z
+                .string()
+                .regex(QUALIFIED_NAME, `must be the key of ${what}`)
+                .regex(NOT_OWN_METADATA, "is reserved by Quorum or Kubernetes: choose another key"),
+            mapValue(value),
+        )
+        .default({});
+
 export const podSchema = z.strictObject({
+    /**
+     * Labels of every pod, in addition to Quorum's own.
+     *
+     * @example { team: "payments" }
+     */
+    labels: metadataOf("a label", labelValue),
+    /**
+     * Annotations of every pod, in addition to Quorum's own.
+     *
+     * @example { "karpenter.sh/do-not-disrupt": "true" }
+     */
+    annotations: metadataOf("an annotation", z.string()),
+    /**
+     * Annotations of every service account, for example for a cloud's workload identity. Let the cloud trust only the accounts that need it,
+     * by their names. A running pod keeps the identity with which it started.
+     *
+     * @example { "eks.amazonaws.com/role-arn": "arn:aws:iam::111122223333:role/backups" }
+     */
+    serviceAccountAnnotations: metadataOf("an annotation", z.string()),
     /**
      * Names of Secrets for pulling images from a private registry. Create them in the cluster's namespace; with driver `local`
      * also in the namespace `<namespace>-storage`. Pods wait until the Secrets exist.
@@ -85,14 +123,7 @@ export const podSchema = z.strictObject({
                 .string()
                 .regex(QUALIFIED_NAME, "must be the key of a label")
                 .regex(NOT_OWN_LABELS, "is set by Quorum itself, from zones and disks"),
-            mapValue(
-                z
-                    .string()
-                    .regex(
-                        /^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/,
-                        "must be the value of a label",
-                    ),
-            ),
+            mapValue(labelValue),
         )
         .default({}),
     /**

@@ -252,7 +252,6 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-                value: ""
             image: cockroachdb/cockroach:v26.2.2
             imagePullPolicy: IfNotPresent
             name: certificates
@@ -417,7 +416,6 @@ Job database-membership:
               - name: SEEDS
                 value: orders-a-0,orders-b-0,orders-c-0
               - name: LICENCE_ORGANIZATION
-                value: ""
               - name: MEMBERS
                 value: orders-b-0,orders-c-0,orders-a-0
               - name: FORMS
@@ -429,11 +427,8 @@ Job database-membership:
               - name: DELETE_CLAIMS
                 value: "true"
               - name: FINALIZE
-                value: ""
               - name: MAY_LEAVE
-                value: ""
               - name: GIVEN_UP
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -443,9 +438,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
-                value: ""
               - name: CLOSING
-                value: ""
             image: cockroachdb/cockroach:v26.2.2
             imagePullPolicy: IfNotPresent
             name: membership
@@ -639,7 +632,6 @@ Job database-membership-upgrade:
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

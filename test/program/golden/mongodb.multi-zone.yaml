@@ -253,7 +253,6 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-                value: ""
             image: mongo:8.0.26
             imagePullPolicy: IfNotPresent
             name: certificates
@@ -428,11 +427,8 @@ Job database-membership:
               - name: DELETE_CLAIMS
                 value: "true"
               - name: FINALIZE
-                value: ""
               - name: MAY_LEAVE
-                value: ""
               - name: GIVEN_UP
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -442,9 +438,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
-                value: ""
               - name: CLOSING
-                value: ""
             image: mongo:8.0.26
             imagePullPolicy: IfNotPresent
             name: membership
@@ -632,7 +626,6 @@ Job database-membership-upgrade:
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

@@ -64,7 +64,6 @@ CronJob database-certificates:
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
                   - name: OUTSIDE
-                    value: ""
                 image: mysql:9.7.1
                 imagePullPolicy: IfNotPresent
                 name: certificates
@@ -463,7 +462,6 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-                value: ""
             image: mysql:9.7.1
             imagePullPolicy: IfNotPresent
             name: certificates
@@ -636,9 +634,7 @@ Job database-membership:
               - name: DELETE_CLAIMS
                 value: "true"
               - name: MAY_LEAVE
-                value: ""
               - name: GIVEN_UP
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -648,9 +644,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
-                value: ""
               - name: CLOSING
-                value: ""
             image: mysql:9.7.1
             imagePullPolicy: IfNotPresent
             name: membership
@@ -864,7 +858,6 @@ Job database-membership-upgrade:
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

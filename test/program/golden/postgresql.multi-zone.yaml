@@ -64,7 +64,6 @@ CronJob database-certificates:
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
                   - name: OUTSIDE
-                    value: ""
                 image: ghcr.io/zalando/spilo-18:4.1-p2
                 imagePullPolicy: IfNotPresent
                 name: certificates
@@ -471,7 +470,6 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-                value: ""
             image: ghcr.io/zalando/spilo-18:4.1-p2
             imagePullPolicy: IfNotPresent
             name: certificates
@@ -646,9 +644,7 @@ Job database-membership:
               - name: DELETE_CLAIMS
                 value: "true"
               - name: MAY_LEAVE
-                value: ""
               - name: GIVEN_UP
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -658,9 +654,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
-                value: ""
               - name: CLOSING
-                value: ""
             image: ghcr.io/zalando/spilo-18:4.1-p2
             imagePullPolicy: IfNotPresent
             name: membership
@@ -892,7 +886,6 @@ Job database-membership-upgrade:
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

@@ -199,7 +199,6 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-                value: ""
             image: yugabytedb/yugabyte:2026.1.0.1-b1
             imagePullPolicy: IfNotPresent
             name: certificates
@@ -378,11 +377,8 @@ Job database-membership:
               - name: DELETE_CLAIMS
                 value: "true"
               - name: FINALIZE
-                value: ""
               - name: MAY_LEAVE
-                value: ""
               - name: GIVEN_UP
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -392,9 +388,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
-                value: ""
               - name: CLOSING
-                value: ""
             image: yugabytedb/yugabyte:2026.1.0.1-b1
             imagePullPolicy: IfNotPresent
             name: membership
@@ -586,7 +580,6 @@ Job database-membership-upgrade:
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
-                value: ""
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

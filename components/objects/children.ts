@@ -1,0 +1,98 @@
+// What the options of a database cluster mean for its resources.
+
+import * as pulumi from "@pulumi/pulumi";
+import { withUnknown } from "../specification/late";
+import { unknownText, valueIfKnown } from "../running/update";
+import type { Cluster } from "./cluster";
+import type { Platform } from "./platform";
+
+interface Circumstances {
+    readonly kubernetes: Platform;
+    /** A preview does not know the values that contain one of these texts. */
+    readonly unknownTexts: readonly string[];
+    /** Whether this is a preview that does not know the kubeconfig. */
+    readonly isLater: boolean;
+}
+
+/**
+ * Adjusts the resources that a database cluster registers, and lists them. Resources that a program adds below the component stay as
+ * they are.
+ */
+export class Children {
+    private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
+    private readonly all: pulumi.Resource[] = [];
+
+    /** For the component's options. */
+    public readonly transformation: pulumi.ResourceTransformation = ({
+        resource,
+        type,
+        name,
+        props,
+        opts,
+    }) => {
+        if (!this.current) return undefined;
+        const {
+            cluster: { instance, parent },
+            kubernetes,
+            unknownTexts,
+            isLater,
+        } = this.current;
+        // Without its kubeconfig, the provider generates no name. A saved plan must leave room for one.
+        const unnamed = isLater &&
+            type === "kubernetes:batch/v1:Job" && { metadata: unknownText() };
+        // Updates replace or delete everything else: jobs, members that leave with their claims, add-ons.
+        const isPermanent = [`${instance}-namespace`, `${instance}-credentials`].includes(name);
+        this.all.push(resource);
+        return {
+            props: { ...withUnknown(asPlanned(props), unknownTexts), ...unnamed },
+            opts: {
+                ...opts,
+                // The component itself keeps the provider of its caller, for resources that the caller adds below it.
+                ...(opts.parent === parent && { providers: [kubernetes.options.provider!] }),
+                ...(!isPermanent && { protect: false }),
+                // `false` would cancel the option of a component above.
+                retainOnDelete: opts.retainOnDelete === true || undefined,
+            },
+        };
+    };
+
+    /** Runs a function that registers the resources.  */
+    public register<T>(cluster: Cluster, circumstances: Circumstances, registerAll: () => T) {
+        this.current = { ...circumstances, cluster };
+        try {
+            return registerAll();
+        } finally {
+            this.current = undefined;
+        }
+    }
+
+    /**
+     * Registers a resource without an object that depends on all others, and inherits `protect`. So Pulumi deletes it first, and a
+     * `destroy` of a protected database stops before it has deleted anything: also with `--skip-preview` or `--exclude-protected`.
+     */
+    public registerProtection({ instance, parent }: Cluster): pulumi.Resource {
+        const dependsOn = this.all.filter((each) => pulumi.CustomResource.isInstance(each));
+        return new pulumi.ComponentResource(
+            "quorum:index:Protection",
+            instance,
+            {},
+            { parent, dependsOn },
+        );
+    }
+}
+
+/**
+ * The provider moves a Secret's `stringData` to `data`, but only once it is known. So a preview must plan unknown `data`, or the update
+ * would violate a saved plan.
+ */
+function asPlanned(props: pulumi.Inputs): pulumi.Inputs {
+    const given: unknown = props["stringData"];
+    if (given === undefined || !pulumi.runtime.isDryRun()) return props;
+    const whole = pulumi.output([given]);
+    const isKnown = valueIfKnown(whole).then((known) => known !== undefined);
+    return {
+        ...props,
+        stringData: isKnown.then((known) => (known ? given : undefined)),
+        data: isKnown.then((known) => (known ? undefined : pulumi.secret(whole.apply(() => ({}))))),
+    };
+}

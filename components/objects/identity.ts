@@ -1,0 +1,60 @@
+// UIDs as Pulumi's provider sees them: of objects, and of the namespace that identifies a Kubernetes cluster.
+
+import * as pulumi from "@pulumi/pulumi";
+import type { KubernetesIdentity } from "../plan/site";
+import { unknownText } from "../running/update";
+import type { Platform } from "./platform";
+
+/** The UID of an object. For a new object, a preview has that of a dry run, which the update would not repeat. So it is unknown there. */
+export const uidOf = (
+    object: pulumi.CustomResource & { readonly metadata: pulumi.Output<{ uid: string }> },
+): pulumi.Output<string> => pulumi.all([object.id, object.metadata]).apply(([, { uid }]) => uid);
+
+/**
+ * An existing namespace, which Pulumi reads and never changes or deletes.
+ *
+ * `Namespace.get` would show a change after every refresh: the provider stores everything that it reads as inputs, and fewer of them after
+ * each refresh. This resource has only the inputs below.
+ */
+class KnownNamespace extends pulumi.CustomResource {
+    declare public readonly metadata: pulumi.Output<{ uid?: string } | undefined>;
+
+    public constructor(name: string, namespace: string, options: pulumi.CustomResourceOptions) {
+        const known = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
+        super("kubernetes:core/v1:Namespace", name, known, { id: namespace, ...options });
+    }
+}
+
+export interface IdentityArgs {
+    readonly namespace: string;
+    /** Whether this preview cannot read it. The identity is unknown then. */
+    readonly isSkipped?: boolean;
+    readonly parent?: pulumi.Resource;
+}
+
+/** Reads the identity of each Kubernetes cluster of a platform. `first` is that of the one with the cluster record. */
+export function readIdentity(
+    name: string,
+    { options, clusters }: Platform,
+    { namespace, isSkipped, parent }: IdentityArgs,
+): {
+    first: pulumi.Output<string | undefined>;
+    all: pulumi.Output<KubernetesIdentity | undefined>;
+} {
+    const read = (suffix: string, { provider }: pulumi.ResourceOptions) => {
+        const options = { parent, provider, ...(isSkipped && { id: unknownText() }) };
+        const { metadata } = new KnownNamespace(`${name}-quorum${suffix}`, namespace, options);
+        return isSkipped ? unknownText() : metadata.apply((found) => found?.uid);
+    };
+    if (!clusters) {
+        const first = read("", options);
+        return { first, all: first };
+    }
+    const zones = Object.keys(clusters)
+        .sort()
+        .map((zone) => [zone, read(`-${zone}`, clusters[zone]!.options)] as const);
+    return {
+        first: zones[0]![1],
+        all: pulumi.output(Object.fromEntries(zones)) as pulumi.Output<KubernetesIdentity>,
+    };
+}

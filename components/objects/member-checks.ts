@@ -1,0 +1,177 @@
+// Checks of what really happens to members. Transforms change a StatefulSet after Quorum has described it, and Pulumi's flags skip steps.
+// The change rules see neither.
+
+import type * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { isDeepStrictEqual } from "util";
+import { at } from "../specification/input";
+import { asKnown } from "../specification/late";
+import { Refusal } from "../specification/refusal";
+import { rerunJob } from "../running/rerun";
+import { POD_ANNOTATION, type Running } from "../running/running";
+import { knowsHooks, revealed, valueIfKnown } from "../running/update";
+import { membersOf } from "../rules/accept";
+import type { Guard } from "../rules/guard";
+import { forgottenBy } from "../rules/reality";
+import type { Cluster } from "./cluster";
+import type { MemberResource } from "./member";
+import { membershipHash } from "./membership";
+
+type Job = k8s.batch.v1.Job;
+
+type Inputs = Record<string, unknown> | undefined;
+
+const WHOLE_UPDATE = "Run it without --target, --exclude and --continue-on-error.";
+
+export interface MemberChecksArgs {
+    readonly guard: Guard;
+
+    /** The check before a restart, if the engine has one. */
+    readonly check: Job | undefined;
+}
+
+/** The hooks of the members' StatefulSets. They see the inputs after all transforms. */
+export function memberHooks(
+    cluster: Cluster,
+    { guard, check }: MemberChecksArgs,
+): pulumi.ResourceHookBinding | undefined {
+    if (!knowsHooks()) return undefined;
+    const { spec, facts, files, connection } = cluster;
+    let rerun: Promise<void> | undefined;
+    const checkAgain = async () => {
+        if (!check || !connection || pulumi.runtime.isDryRun()) return;
+        const name = (await valueIfKnown(check.metadata.name))!;
+        const failure = await rerunJob(connection, { namespace: spec.namespace, name });
+        if (failure)
+            throw new Refusal(
+                `${spec.name}: no member was restarted, because the check before a restart failed. ${failure}`,
+            );
+    };
+    const memberOf = (name: string) =>
+        facts.members.find((each) => cluster.ofMember(each).named(each.name) === name)!.name;
+    const beforeCreate = guard.hook("new-members", async ({ name, newInputs }) => {
+        checkIdentity(cluster, memberOf(name), asKnown(await revealed(newInputs)) as Inputs);
+        await guard.judgeCreation(memberOf(name));
+    });
+    const beforeUpdate = guard.hook("members", async (step) => {
+        const [member, oldInputs] = [memberOf(step.name), await revealed(step.oldInputs)];
+        const inputs = asKnown(await revealed(step.newInputs), oldInputs) as Inputs;
+        const differs = (...path: string[]) =>
+            !isDeepStrictEqual(asKnown(at(oldInputs, path)), at(inputs, path));
+        checkIdentity(cluster, member, inputs);
+        if (differs("metadata", "annotations", POD_ANNOTATION)) {
+            if (check && !(await hasRun(check, { QUORUM_PLAN: `pods=${files.roles}` }))) {
+                throw new Refusal(
+                    `${spec.name}: this update would restart ${member} without the check before it. ${WHOLE_UPDATE}`,
+                );
+            }
+        } else if (differs("spec", "template")) {
+            await guard.judgeRestart(member);
+            await (rerun ??= checkAgain());
+        }
+    });
+    return { beforeCreate: [beforeCreate], beforeUpdate: [beforeUpdate] };
+}
+
+/** The hooks of the record of a completed update. The next update trusts it, so no member may have been left out. */
+export function reachedHooks(
+    { spec, files }: Cluster,
+    guard: Guard,
+    members: readonly MemberResource[],
+): pulumi.ResourceHookBinding | undefined {
+    if (!knowsHooks()) return undefined;
+    const hook = guard.hook("reached", async () => {
+        for (const { member, statefulSet } of members) {
+            const pod = at(await valueIfKnown(statefulSet.metadata), [
+                "annotations",
+                POD_ANNOTATION,
+            ]);
+            if (pod !== undefined && pod !== files.pods[member.name]) {
+                throw new Refusal(
+                    `${spec.name}: this update leaves ${member.name} out, so it is not complete. ${WHOLE_UPDATE}`,
+                );
+            }
+        }
+    });
+    return { beforeUpdate: [hook] };
+}
+
+/** Refuses a transform that makes a StatefulSet another member, or gives it another disk. */
+function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void {
+    const volumes = (at(inputs, ["spec", "template", "spec", "volumes"]) ??
+        []) as readonly object[];
+    const data = volumes.find((volume) => at(volume, ["name"]) === "data");
+    const claim = at(data, ["persistentVolumeClaim"]);
+    const changed = Object.entries({
+        name: at(inputs, ["metadata", "name"]) === member,
+        namespace: at(inputs, ["metadata", "namespace"]) === spec.namespace,
+        "number of pods": at(inputs, ["spec", "replicas"]) === 1,
+        // A preview may not know the name of a new claim.
+        disk: claim !== undefined && (at(claim, ["claimName"]) ?? member) === member,
+    }).flatMap(([what, isKept]) => (isKept ? [] : what));
+    if (changed.length > 0) {
+        throw new Refusal(
+            `${spec.name}: a transform changes the ${changed.join(" and ")} of member ${member}, which can lose its data. Take that out.`,
+        );
+    }
+}
+
+/** Whether a job has succeeded with these variables, or will run in the update that a preview shows. A skipped job has its old outputs. */
+async function hasRun(job: Job, variables: Readonly<Record<string, string>>): Promise<boolean> {
+    if ((await valueIfKnown(job.id)) === undefined) return pulumi.runtime.isDryRun();
+    const [spec, status] = [await valueIfKnown(job.spec), await valueIfKnown(job.status)];
+    if (spec === undefined) return pulumi.runtime.isDryRun();
+    const { env } = spec.template.spec.containers[0]!;
+    const hasPlan = Object.entries(variables).every(
+        ([key, wanted]) => (env.find(({ name }) => name === key)?.value ?? "") === wanted,
+    );
+    return hasPlan && (status === undefined || status.succeeded > 0);
+}
+
+/** Sees to it that no member joins or leaves without the membership job. Each of its promises fails with a Refusal. */
+export class MembershipWatch {
+    /** For the job. */
+    public readonly hooks: pulumi.ResourceHookBinding = {};
+    private readonly started: Promise<void>;
+
+    public constructor(
+        private readonly cluster: Cluster,
+        private readonly running: Running | undefined,
+        guard: Guard,
+    ) {
+        let start: () => void;
+        this.started = new Promise((resolve) => (start = resolve));
+        if (!knowsHooks()) return;
+        const hook = guard.hook("membership", () => Promise.resolve().then(start));
+        this.hooks = { beforeCreate: [hook], beforeUpdate: [hook] };
+    }
+
+    /** Members wait until the job has `started`, and Pulumi's deletions until it has `ended`. */
+    public watch(job: Job): { readonly started: Promise<void>; readonly ended: Promise<void> } {
+        const { cluster, running } = this;
+        const { spec, facts } = cluster;
+        const namesOf = (members: readonly { readonly name: string }[]) =>
+            members.map(({ name }) => name);
+        const planned = namesOf(facts.members);
+        const reached = running?.reached
+            ? namesOf(membersOf(running.reached.specification))
+            : planned;
+        const all = new Set([...planned, ...reached, ...namesOf(running?.members ?? [])]);
+        const changed = [...all].filter(
+            (name) => !planned.includes(name) || !reached.includes(name),
+        );
+        if (!running || changed.length === 0)
+            return { started: Promise.resolve(), ended: Promise.resolve() };
+        const variables = {
+            QUORUM_PLAN: `plan=${membershipHash(cluster)}`,
+            FORGOTTEN: forgottenBy(running, spec).join(","),
+        };
+        const ended = hasRun(job, variables).then((isDone) => {
+            if (isDone) return;
+            throw new Refusal(
+                `${spec.name}: ${changed.join(", ")} cannot join or leave without the membership job, so this update deletes nothing. ${WHOLE_UPDATE}`,
+            );
+        });
+        return { started: Promise.race([this.started, ended]), ended };
+    }
+}

@@ -1,0 +1,51 @@
+// The output `readme`: a page about one database, in Markdown. Pulumi Cloud shows a stack's output of this name as the stack's page.
+
+import type { CostOutput } from "../rules/gke/cost-table";
+import { objectNames } from "../plan/names";
+import type { Cluster } from "./cluster";
+import type { MemberOutput } from "./outputs";
+
+/** What the page shows. None of it is a secret. */
+export interface ReadmeParts {
+    readonly members: readonly MemberOutput[];
+    readonly endpoints: Readonly<Record<string, string>>;
+    readonly commands: Readonly<Record<string, string>>;
+    /** Where the add-on backup has its archive. */
+    readonly archive?: string | undefined;
+    readonly cost?: CostOutput | undefined;
+}
+
+const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+    [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+
+export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string {
+    const { members, endpoints, commands, archive, cost } = parts;
+    const zones = [...new Set(members.map(({ zone }) => zone))].sort();
+    const namesIn = (zone: string) =>
+        members.filter((member) => member.zone === zone).map(({ name }) => name);
+    return [
+        `# ${spec.name}`,
+        `${engine.title} with the image \`${spec.image}\`, in namespace \`${spec.namespace}\`. Each member has a disk of ${spec.storage.size}.`,
+        "## Members",
+        table(
+            ["Zone", "Members"],
+            zones.map((zone) => [spec.zones.length > 0 ? zone : "any", namesIn(zone).join(", ")]),
+        ),
+        "## Connect",
+        table(
+            ["Endpoint", "Address"],
+            Object.entries(endpoints).map(([name, address]) => [name, `\`${address}\``]),
+        ),
+        `The database and its user are called \`${spec.database}\`. The Secret \`${objectNames(spec).binding}\` has the password.`,
+        "## Commands",
+        ...Object.entries(commands).map(([name, line]) => `${name}:\n\n\`\`\`sh\n${line}\n\`\`\``),
+        "## Backups",
+        spec.backup && archive !== undefined
+            ? `The archive is \`${archive}\`. Backups start on the schedule \`${spec.backup.schedule}\` (UTC), and are kept for ${spec.backup.keepDays} days.`
+            : "**This database has no backups.** The add-on `backup` takes them.",
+        "## Cost",
+        cost
+            ? cost.total
+            : `Each member requests ${spec.resources.cpu} CPU and ${spec.resources.memory} of memory. Quorum has no prices for this Kubernetes cluster.`,
+    ].join("\n\n");
+}

@@ -1,0 +1,193 @@
+// Registers the resources of a database cluster, in the order of their dependencies.
+
+import * as pulumi from "@pulumi/pulumi";
+import type { Member } from "./plan/topology";
+import { Connection } from "./running/connection";
+import { memberIn } from "./running/progress";
+import { tellRefusedPods } from "./running/refused-pods";
+import { withPlainStacks } from "./running/stack-traces";
+import { reserveSteps } from "./running/steps";
+import { valueIfKnown } from "./running/update";
+import type { Guard } from "./rules/guard";
+import { stepsAtOnce } from "./rules/reality";
+import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
+import type { Children } from "./objects/children";
+import { ClientPod } from "./objects/client-pod";
+import { type Cluster, clusterOf } from "./objects/cluster";
+import { layFoundation } from "./objects/foundation";
+import { type MemberArgs, MemberResource } from "./objects/member";
+import { memberHooks, MembershipWatch, reachedHooks } from "./objects/member-checks";
+import { Membership } from "./objects/membership";
+import { inNamespace } from "./objects/namespace";
+import { commandsOf, endpointsOf, memberOutputs } from "./objects/outputs";
+import { readmeOf } from "./objects/readme";
+import { registerReached } from "./objects/record";
+import { type Place, placeOf } from "./objects/remote";
+import { registerRotation } from "./objects/rotation";
+import { openStorage } from "./storage";
+import { ADDONS } from "./addons";
+import type { AddonOutputs } from "./addons/outputs";
+import { withBackupCommands } from "./addons/backup";
+import { registerFollower, withFollowerCommand } from "./addons/follower";
+import { registerOrigin } from "./addons/origin";
+import type { Request } from "./request";
+import { uidOf } from "./objects/identity";
+
+/** The component that gets the resources. */
+export interface Component {
+    readonly parent: pulumi.Resource;
+    readonly children: Children;
+    readonly guard: Guard;
+}
+
+export type Registered = Awaited<ReturnType<typeof registerDatabase>>;
+
+/**
+ * Registers all resources, as soon as other databases leave enough of Pulumi's parallel steps. Resolves to the outputs, and to
+ * the promise that the resources are `completed`.
+ */
+export async function registerDatabase(request: Request, { parent, children, guard }: Component) {
+    const { name, accepted, kubernetes, running } = request;
+    const { spec } = accepted;
+    await guard.accept(parent);
+    const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
+    // A single step waits for no other.
+    const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
+    const connection = new Connection(kubernetes.client);
+    const keeper = spec.adopt ? kubernetes.keeper?.() : undefined;
+    // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.
+    const cluster = clusterOf({ ...request.parts, instance: name, parent, keeper, connection });
+    const { outputs, job, ready } = children.register(cluster, request, () =>
+        withPlainStacks(() => registerResources(inNamespace(cluster), request, guard)),
+    );
+    const protection = children.registerProtection(cluster);
+
+    const stopTelling = tellRefusedPods({
+        connection,
+        namespace: spec.namespace,
+        prefixes: [spec.name, name],
+    });
+    void valueIfKnown(ready).then(freeSteps, freeSteps);
+    // With --continue-on-error or --target, Pulumi goes on to its deletions after a failed or skipped step. Only a failed program stops it.
+    const checkResult = async () => {
+        await Promise.all([job.started, job.ended]);
+        await valueIfKnown(protection.urn);
+        guard.checkAccepted();
+    };
+    return {
+        ...outputs,
+        identity: request.inputs["kubernetes"],
+        completed: checkResult().finally(stopTelling),
+    };
+}
+
+function registerResources(cluster: Cluster, request: Request, guard: Guard) {
+    const { engine, facts, spec, connection } = cluster;
+    const { kubernetes, running, stack, input } = request;
+    const { founded, places, record, ...foundation } = layFoundation(cluster, request);
+    const served = { record: uidOf(record), connection };
+    const origin = registerOrigin(founded, running, served);
+    const filled = founded.after(origin ? [origin.first] : []);
+    const watch = new MembershipWatch(cluster, running, guard);
+    const membership: Membership = new Membership(filled, {
+        record,
+        running,
+        hooks: watch.hooks,
+        connection,
+        placeOf: (line) => members.get(memberIn(line, facts.members)!) ?? membership,
+    });
+    const hooks = memberHooks(cluster, { guard, check: membership.check[0] });
+    const job = watch.watch(membership.job);
+    const members = registerMembers(
+        filled,
+        places,
+        { check: membership.check, hooks, accepted: job.started },
+        request,
+    );
+
+    // Everything that uses a password is registered after the job that changes passwords.
+    const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
+    const formed = [membership, ...members.values(), ...loaded];
+    const rotation = registerRotation(founded.after(formed));
+    const database = [...formed, ...(rotation ? [rotation] : [])];
+    const passwords = rotation?.values ?? foundation.passwords;
+    kubernetes.vault?.keep(passwords, cluster);
+    const binding = bindingOf(cluster, passwords, foundation.authority);
+    for (const place of places) {
+        registerBinding(place.cluster.after(database), binding);
+    }
+    const client = new ClientPod(founded.after(database));
+    const listed = facts.members.map((member) => members.get(member)!);
+    registerReached(
+        founded.after([...database, client]),
+        {
+            stack,
+            asked: input,
+            specification: spec,
+        },
+        reachedHooks(cluster, guard, listed),
+    );
+    registerFollower(founded, { ...served, database });
+    const addons: AddonOutputs = Object.fromEntries(
+        spec.addons.map((addon) => [addon, ADDONS[addon](founded, { ...served, database })]),
+    );
+
+    // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
+    const ready = pulumi.all(
+        [membership.job, ...loaded, ...listed.map(({ statefulSet }) => statefulSet)].map(
+            ({ id }) => id,
+        ),
+    );
+    const memberDetails = ready.apply(() => memberOutputs(listed, places));
+    const endpoints = ready.apply(() => endpointsOf(cluster, foundation.access));
+    const commands = client.template.id.apply(() =>
+        withBackupCommands(cluster, withFollowerCommand(cluster, commandsOf(engine, facts))),
+    );
+    const readme = pulumi
+        .output({ members: memberDetails, endpoints, commands, archive: addons.backup?.url })
+        .apply((parts) => readmeOf(cluster, { ...parts, cost: kubernetes.cost }));
+    const uri = connectionOf(cluster, binding);
+    const outputs = {
+        spec,
+        members: listed,
+        memberDetails,
+        endpoints,
+        binding,
+        connection: uri,
+        commands,
+        addons,
+        readme,
+    };
+    return { outputs, job, ready };
+}
+
+/** Registers the members in the order in which an update changes them. */
+function registerMembers(
+    founded: Cluster,
+    places: readonly Place[],
+    { check, ...args }: Pick<Membership, "check"> & Pick<MemberArgs, "hooks" | "accepted">,
+    { kubernetes, running }: Request,
+): ReadonlyMap<Member, MemberResource> {
+    const { facts } = founded;
+    const members = new Map<Member, MemberResource>();
+    const storages = new Map(places.map((place) => [place, openStorage(place.cluster)]));
+    // If Kubernetes does not say what runs, assume that every member runs.
+    const isThere = (member: Member) =>
+        running?.members.some(({ name }) => name === member.name) ?? true;
+    for (const member of facts.chain) {
+        const place = placeOf(member, places);
+        const needed = [
+            ...founded.options.dependsOn,
+            ...check,
+            ...place.foundation,
+            ...kubernetes.machinesOf(member.zone),
+        ];
+        const resource = new MemberResource(place.cluster.after(needed), member, {
+            storage: storages.get(place)!,
+            previous: facts.before(member, isThere).map((earlier) => members.get(earlier)!),
+            ...args,
+        });
+        members.set(member, resource);
+    }
+    return members;
+}

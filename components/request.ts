@@ -1,0 +1,193 @@
+// Everything that a database cluster must know before it registers a resource: the values of its arguments, and what runs already.
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Late, outputsIn, replaceOutputs, withUnknown } from "./specification/late";
+import { SpecError } from "./specification/problems";
+import { Refusal } from "./specification/refusal";
+import type { ClusterSpecInput, CompleteSpec } from "./specification/spec";
+import type { Wording } from "./specification/wording";
+import { factsOf } from "./plan/facts";
+import { identifyingNamespace } from "./plan/names";
+import { surroundingsOf } from "./plan/outside";
+
+import { lookAt, type Running } from "./running/running";
+import { lookThrough, type Sight } from "./running/sight";
+import { awaitDependencies, knowsHooks, unknownText, valueIfKnown } from "./running/update";
+import { acceptSpec } from "./rules/accept";
+import { acceptPlaced } from "./rules/places";
+import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
+import { hasPolicy } from "./objects/admission-policy";
+import { filesOf } from "./objects/files";
+import { readIdentity } from "./objects/identity";
+import type { Platform } from "./objects/platform";
+import { kubeconfigProblems } from "./platforms/existing-settings";
+
+/** The arguments and options of a component. */
+export interface Asked {
+    readonly name: string;
+    /** Returns the component. It exists only after the first `await`. */
+    readonly component: () => pulumi.Resource;
+    /** The specification, with its outputs. */
+    readonly keys: unknown;
+    readonly wording: Wording;
+    readonly kubernetes: Platform;
+    readonly opts: Pick<pulumi.ResourceOptions, "dependsOn" | "parent">;
+}
+
+export type Request = Awaited<ReturnType<typeof requestOf>>;
+
+/**
+ * Waits for the component's dependencies, looks at the running cluster, and accepts the specification with what it has found.
+ *
+ * @throws SpecError or another Refusal. Then nothing was changed.
+ */
+export async function requestOf(asked: Asked) {
+    const { name, wording, kubernetes } = asked;
+    const { input, unknown } = await valuesOf(asked);
+    const checked = acceptSpec(input, [], wording).spec;
+    const { urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
+    const sight = await lookThrough(kubernetes.client, checked, urns.join());
+    // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
+    if (!pulumi.runtime.isDryRun() && (sight.isLater || unknown.length > 0)) {
+        throw new Refusal(
+            `${checked.name}: a resource that the database depends on has failed or was left out, so nothing was changed.`,
+        );
+    }
+    // Rights come first, because the provider's read would fail without them.
+    const running = sight.running && isPending ? withoutForecast(sight.running) : sight.running;
+    checkRights(running, checked, wording);
+    const identity = await identify(asked, checked, { ...sight, isPending });
+    const accepted = acceptPlaced(input, sight.running, wording);
+    const { spec, engine, plan } = accepted;
+    checkPasswords(running, spec, wording);
+    checkOriginJob(running, spec);
+    checkParallel(running, accepted);
+
+    if (sight.isLater || isPending) {
+        const what = sight.isLater
+            ? "the running database"
+            : "the namespace, the rights and the room for new members";
+        await pulumi.log.info(
+            `${spec.name}: the update checks ${what}, after it has changed the resources that the database depends on.`,
+        );
+    }
+
+    const facts = factsOf(spec, plan);
+    const files = filesOf(engine, facts);
+    const wanted = { ...spec, pods: files.pods };
+    const hashes = unknown.some(({ path }) => path.startsWith("pod."))
+        ? [files.roles, ...Object.values(files.pods)]
+        : [];
+    const unknownTexts = [...unknown.map(({ placeholder }) => placeholder), ...hashes];
+    const stack = `${pulumi.getProject()}/${pulumi.getStack()}`;
+    const { settings } = sight;
+    return {
+        ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
+        isLater: sight.isLater,
+        // Whoever creates a Kubernetes cluster may also create policies in it.
+        isPoliced: running ? hasPolicy(running) : sight.isLater || settings !== undefined,
+        look: async () => settings && lookAt(settings, spec).catch(() => undefined),
+        parts: {
+            engine,
+            facts,
+            files,
+            surroundings: kubernetes.surroundings ?? surroundingsOf(spec),
+        },
+        /** The component's inputs. Pulumi stores them, and the change rules compare the next update's inputs with them. */
+        inputs: { ...withUnknown(wanted, unknownTexts), kubernetes: identity } as Record<
+            string,
+            unknown
+        >,
+    };
+}
+
+/** Waits for the outputs in a specification. Those that a preview does not know keep their placeholders. */
+async function valuesOf({ keys, wording }: Asked) {
+    const values = new Map<string, unknown>();
+    const [unknown, secrets]: [Late[], Late[]] = [[], []];
+    for (const late of outputsIn(keys)) {
+        // In a list, `undefined` differs from a value that is not known.
+        const known = await valueIfKnown(late.output.apply((value) => [value]));
+        if (await pulumi.isSecret(late.output)) secrets.push(late);
+        if (!known) unknown.push(late);
+        values.set(late.path, known ? known[0] : late.placeholder);
+    }
+    if (secrets.length > 0) {
+        const reason =
+            "is a secret, and Kubernetes would store it in clear. If it is not confidential, pass it through pulumi.unsecret";
+        throw new SpecError(
+            secrets.map(({ path }) => ({ path, value: "...", reason })),
+            wording,
+        );
+    }
+    return {
+        input: replaceOutputs(keys, ({ path }) => values.get(path)) as ClusterSpecInput,
+        unknown,
+    };
+}
+
+/** The running state without the parts that resources of the same update may still provide. */
+const withoutForecast = ({ consents = {}, ...running }: Running): Running => ({
+    ...running,
+
+    inventory: undefined,
+    quotas: [],
+    missingRights: [],
+    isNamespaceExpected: true,
+    consents: Object.fromEntries(
+        Object.entries(consents).filter(([, consent]) => consent !== "no Secret"),
+    ),
+});
+
+/** An identity that no Kubernetes cluster has. The change rules refuse it. */
+const NO_NAMESPACE = "none";
+
+const INLINE =
+    "An inline program does not get the envVars of its workspace, as the provider does: name the kubeconfig in the provider, or in existingPlatform.";
+
+/**
+ * Reads the identity of Kubernetes through the provider, and checks that the look has seen the same cluster. Resolves to the identity that
+ * the change rules compare.
+ */
+async function identify(
+    { name, wording, kubernetes, opts }: Asked,
+    spec: CompleteSpec,
+    sight: Sight & { readonly isPending: boolean },
+) {
+    const { running, failure = "", isLater, isPending } = sight;
+    const namespace = identifyingNamespace(spec);
+    // The provider's own message for a wrong context advises to delete the state's resources.
+    const problems = sight.settings && !running ? kubeconfigProblems({}, sight.settings) : [];
+    if (problems.length > 0) throw new SpecError(problems, wording);
+    const isMissing = running !== undefined && !spec.createNamespace && !running.namespace;
+    if (isMissing && !isPending) return NO_NAMESPACE;
+    // A preview must be able to plan the change of a platform that lets this machine in.
+    const isOptional = kubernetes.isCreated && pulumi.runtime.isDryRun();
+    if (isOptional && !running && !isLater) {
+        await pulumi.log.warn(
+            `${spec.name}: the running database could not be read from Kubernetes (${failure}).`,
+        );
+    }
+    const { first, all } = readIdentity(name, kubernetes, {
+        namespace,
+        isSkipped: isMissing || isLater || isOptional,
+        parent: opts.parent,
+    });
+    // Only a provider that reaches a real cluster reads a UID.
+    const uid = knowsHooks() ? await valueIfKnown(first) : undefined;
+    if (uid !== undefined && !running) {
+        throw new Refusal(
+            `${spec.name}: the running database could not be read from Kubernetes (${failure}), so nothing was changed.${sight.settings ? " Run the update again when Kubernetes answers." : ` ${INLINE}`}`,
+        );
+    }
+    if (uid !== undefined && uid !== running?.identity) {
+        throw new Refusal(
+            `${spec.name}: this program reads another Kubernetes cluster than its provider changes, so nothing was changed. The UID of namespace ${namespace} is ` +
+                `${running?.identity ?? "unknown"} for the program, and ${uid} for the provider. ${INLINE}`,
+        );
+    }
+    if (kubernetes.isCreated) return undefined;
+    // A plain value, because a saved plan must have the same dependencies as its update.
+    const known = await valueIfKnown(pulumi.output([all]));
+    return known ? known[0] : unknownText();
+}

@@ -1,0 +1,112 @@
+// One table of rules and protections, through every way to a database. The kubelets are an imitation (kubelets.ts).
+import { writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
+import type * as automation from "../../automation/index.js";
+import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
+import { ScriptedCluster } from "./kubelets.js";
+import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
+
+let cluster: ScriptedCluster;
+let other: ControlPlane;
+beforeAll(async () => {
+    [cluster, other] = await Promise.all([ScriptedCluster.start(), startControlPlane()]);
+});
+afterAll(() => Promise.all([cluster.stop(), other.stop()]));
+
+describe.each(ENTRIES)("through %s", (entry) => {
+    const name = entry.toLowerCase();
+    let stack: Stack;
+    let objects: string[];
+    /** The update must be refused, and must leave every object as it is. */
+    async function refusalOf(...update: Parameters<Stack["up"]>): Promise<string> {
+        const text = refused(await stack.up(...update));
+        expect(await cluster.objectsOf(name)).toEqual(objects);
+        return text;
+    }
+
+    test("a new database gets the zones of the nodes, and its admission policy", async () => {
+        // With `delete`, a wrong deletion would show.
+        stack = await Stack.create(cluster, name, {
+            entry,
+            args: { zones: undefined, storage: { onDelete: "delete" } },
+        });
+        expect(succeeded(await stack.up())).toContain(
+            "members are spread over the nodes of zones a, b, c",
+        );
+        expect(
+            (await stack.resources()).filter(({ urn }) =>
+                urn.includes(":ValidatingAdmissionPolicy::"),
+            ),
+        ).toHaveLength(1);
+        objects = await cluster.objectsOf(name);
+    });
+
+    test("a second stack on the same database is refused", async () => {
+        const second = await Stack.create(cluster, "second", { entry, args: { name } });
+        expect(refused(await second.preview())).toContain(`runs already, of stack quorum/${name}`);
+    });
+
+    test("a smaller disk is refused, and so is a restart while a member is down", async () => {
+        await cluster.setDown(name, `${name}-a-0`, true);
+        const text = await refusalOf({
+            args: { storage: { onDelete: "delete", size: "5Gi" }, resources: { memory: "2Gi" } },
+        });
+        await cluster.setDown(name, `${name}-a-0`, false);
+        expect(text).toContain('storage.size "10Gi" -> "5Gi": a disk cannot shrink');
+        expect(text).toContain(`${name}-a-0 is down or has not caught up`);
+        expect(text).toContain(`${name}-a-0 is down, and the restart of`);
+    });
+
+    test("another Kubernetes cluster is refused", async () => {
+        expect(
+            await refusalOf({ kubeconfig: other.kubeconfig, args: { zones: ["a", "b", "c"] } }),
+        ).toContain("another Kubernetes cluster than the one");
+    });
+
+    test("an unchanged update changes nothing", async () => {
+        const ended = cluster.ended.length;
+        succeeded(await stack.up());
+        expect([await cluster.objectsOf(name), cluster.ended.length]).toEqual([objects, ended]);
+    });
+
+    if (entry === "inline") {
+        test("a process that reads another Kubernetes cluster than its workspace, or none, changes nothing", async () => {
+            const file = join(stack.folder, "other");
+            const args = { zones: ["a", "b", "c"] };
+            expect(await refusalOf({ args, environment: { KUBECONFIG: file } })).toContain(
+                "this process has no kubeconfig",
+            );
+            writeFileSync(file, other.kubeconfig);
+            expect(await refusalOf({ args, environment: { KUBECONFIG: file } })).toContain(
+                "reads another Kubernetes cluster than its provider",
+            );
+            writeFileSync(file, other.kubeconfig.replace(/:\d+"/, ':1"'));
+            expect(await refusalOf({ environment: { KUBECONFIG: file } })).toContain(
+                "could not be read from Kubernetes",
+            );
+        });
+    }
+
+    test("a refresh does not restore old passwords after their Secret was deleted", async () => {
+        await cluster.delete("secrets", name, `${name}-credentials`);
+        objects = await cluster.objectsOf(name);
+        expect(await refusalOf({}, "--refresh")).toContain(`Secret ${name}-credentials is gone`);
+    });
+});
+
+test("quorum/automation refreshes, and so recreates a deleted Service", async () => {
+    const { environment } = await Stack.create(cluster, "unused", { entry: "program" });
+    const { deploy } = createRequire(join(inject("installation"), "service.js"))(
+        "quorum/automation",
+    ) as typeof automation;
+    // The Automation API finds the CLI on PATH.
+    vi.stubEnv("PATH", environment["PATH"]);
+    const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
+    await deploy({ environment }, request);
+    await cluster.delete("services", "called", "called-read");
+    const { outputs } = await deploy({ environment }, request, { refresh: true });
+    expect(await cluster.names("services", "called")).toContain("called-read");
+    expect(outputs.readme).toContain("# called");
+});

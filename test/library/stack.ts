@@ -1,0 +1,205 @@
+// A stack of somebody who has installed the package: the real CLI and Pulumi's Kubernetes provider, on a scripted cluster.
+import { execa } from "execa";
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, inject } from "vitest";
+import { parse, stringify } from "yaml";
+import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
+import { type ScriptedCluster, ZONES } from "./kubelets.js";
+
+/** The ways to a database: Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */
+export const ENTRIES = ["program", "existingPlatform", "providers", "inline"] as const;
+
+/** What a program contains (fixtures/program.js). Quorum's own program takes only `args` and `kubeconfig`. */
+export interface Scenario {
+    readonly entry: (typeof ENTRIES)[number];
+    readonly args?: object;
+    readonly kubeconfig?: string;
+    /** The name of the component, and how many there are. */
+    readonly component?: string;
+    readonly count?: number;
+    readonly options?: object;
+    /** Arguments of the program's own provider. */
+    readonly provider?: object;
+    /** Options of a component above the database. */
+    readonly parent?: object;
+    /** A transform of the whole stack: it adds a label or a secret variable to the members' pods, or a suffix to the names of their StatefulSets. */
+    readonly transform?: {
+        readonly label?: string;
+        readonly secret?: string;
+        readonly name?: string;
+    };
+    readonly hook?: boolean;
+    /** The database depends on its parent, or on a component whose child needs the database. */
+    readonly dependency?: "parent" | "circle";
+    /** Whether the program adds a ConfigMap below the component. */
+    readonly child?: boolean;
+    /** Whether there is a second component of the same name, below another parent. */
+    readonly twin?: boolean;
+    /** Whether the program creates the namespace and a StorageClass. */
+    readonly foundation?: boolean;
+    /** Whether the kubeconfig of the program's own provider is an output. */
+    readonly newKubernetes?: boolean;
+    /** A secret annotation. */
+    readonly secret?: string;
+    /** The value of a ConfigMap that depends on the database. */
+    readonly application?: string;
+    readonly outputs?: boolean;
+    readonly environment?: Readonly<Record<string, string>>;
+}
+
+/** Time limit of a command, in milliseconds. */
+const TIMEOUT = process.env["QUORUM_LONG"] === "1" ? 850_000 : 240_000;
+
+export interface Result {
+    readonly isOk: boolean;
+    /** All output, without the project's name before keys. */
+    readonly text: string;
+}
+
+export class Stack {
+    private constructor(
+        public readonly name: string,
+        public readonly folder: string,
+        private readonly prepared: PreparedPulumi,
+        /** What every command begins with. */
+        public base: Scenario,
+    ) {}
+
+    /** The stack's database has its name, three members of PostgreSQL, and a namespace of that name. */
+    public static async create(
+        cluster: ScriptedCluster,
+        name: string,
+        base: Scenario,
+    ): Promise<Stack> {
+        const folder = mkdtempSync(join(inject("installation"), `${name}-`));
+        cpSync(join(import.meta.dirname, "fixtures"), folder, { recursive: true });
+        const main = base.entry === "program" ? "../node_modules/quorum/dist/index.js" : "index.js";
+        const runtime = { name: "nodejs", options: { typescript: false } };
+        writeFileSync(join(folder, "Pulumi.yaml"), stringify({ name: "quorum", main, runtime }));
+        writeFileSync(join(folder, "package.json"), "{}");
+        writeFileSync(join(folder, "kubeconfig"), cluster.plane.kubeconfig);
+        const stack = new Stack(
+            name,
+            folder,
+            await preparePulumi({ stateDir: join(folder, "state") }),
+            base,
+        );
+        succeeded(await stack.pulumi({}, "stack", "init", name));
+        return stack;
+    }
+
+    public readonly up = (change: Partial<Scenario> = {}, ...flags: string[]) =>
+        this.run("up", change, flags);
+    public readonly preview = (change: Partial<Scenario> = {}, ...flags: string[]) =>
+        this.run("preview", change, flags);
+    public readonly destroy = (...flags: string[]) =>
+        this.pulumi({}, "destroy", "--yes", "--skip-preview", ...flags);
+
+    /** The environment of the CLI. */
+    public get environment(): Record<string, string> {
+        return { ...this.prepared.env, KUBECONFIG: join(this.folder, "kubeconfig") };
+    }
+
+    /** Runs any command of the CLI. */
+    public pulumi(change: Partial<Scenario>, ...args: string[]): Promise<Result> {
+        return this.execute(
+            this.prepared.pulumi,
+            [...args, "--non-interactive", "--color=never"],
+            change,
+        );
+    }
+
+    /** The resources in the state. */
+    public async resources(): Promise<
+        { urn: string; protect?: boolean; retainOnDelete?: boolean }[]
+    > {
+        const { stdout } = await execa(this.prepared.pulumi, ["stack", "export"], {
+            cwd: this.folder,
+            env: this.prepared.env,
+        });
+        return (
+            (JSON.parse(stdout) as { deployment: { resources?: [] } }).deployment.resources ?? []
+        );
+    }
+
+    private run(command: string, change: Partial<Scenario>, flags: string[]): Promise<Result> {
+        const { entry, args, kubeconfig } = this.scenarioOf(change);
+        if (entry === "inline")
+            return this.execute("node", ["inline.js", this.name, command, ...flags], change);
+        if (entry === "program") this.configure({ ...args, kubeconfig });
+        return this.pulumi(
+            change,
+            command,
+            ...(command === "up" ? ["--yes", "--skip-preview"] : []),
+            ...flags,
+        );
+    }
+
+    private configure(keys: object): void {
+        const file = join(this.folder, `Pulumi.${this.name}.yaml`);
+        const config = Object.fromEntries(
+            Object.entries(keys).map(([key, value]) => [`quorum:${key}`, value as unknown]),
+        );
+        writeFileSync(
+            file,
+            stringify({ ...(parse(readFileSync(file, "utf8")) as object), config }),
+        );
+    }
+
+    private scenarioOf(change: Partial<Scenario>): Scenario {
+        const args = {
+            name: this.name,
+            engine: "postgresql",
+            zones: ZONES,
+            ...this.base.args,
+            ...change.args,
+        };
+        return { ...this.base, ...change, args };
+    }
+
+    private async execute(
+        file: string,
+        args: string[],
+        change: Partial<Scenario>,
+    ): Promise<Result> {
+        const scenario = this.scenarioOf(change);
+        const kubeconfig = join(this.folder, "kubeconfig");
+        const env = {
+            ...this.prepared.env,
+            ...{
+                SCENARIO: JSON.stringify(scenario),
+                KUBECONFIG: kubeconfig,
+                WORKSPACE_KUBECONFIG: kubeconfig,
+            },
+            ...scenario.environment,
+        };
+        const { exitCode, all } = await execa(file, args, {
+            cwd: this.folder,
+            env,
+            all: true,
+            reject: false,
+            timeout: TIMEOUT,
+        });
+        return {
+            isOk: exitCode === 0,
+            text: all.replaceAll(/(?<![\w:/])quorum:(?!index)(?=[a-z])/g, ""),
+        };
+    }
+}
+
+const summaryOf = (text: string) =>
+    text
+        .slice(Math.max(0, text.indexOf("Diagnostics:")))
+        .replaceAll(/^(.{1500}).+/gm, "$1 ...")
+        .slice(-6000);
+
+export function succeeded({ isOk, text }: Result): string {
+    expect(isOk, summaryOf(text)).toBe(true);
+    return text;
+}
+
+export function refused({ isOk, text }: Result): string {
+    expect(isOk, summaryOf(text)).toBe(false);
+    return text;
+}
