@@ -42,6 +42,35 @@ ${["auto", "bind", "errors", "forward", "health", "kubernetes", "template"]
 func main() { coremain.Run() }
 `;
 
+/** Pulumi's generator of Python SDKs, without the language host around it. It reads a schema, and prints the files as JSON. */
+const PYTHON_SDK = `package main
+
+import (
+	"encoding/json"
+	"log"
+	"os"
+
+	"github.com/pulumi/pulumi/pkg/v3/codegen/python"
+	"github.com/pulumi/pulumi/pkg/v3/codegen/schema"
+)
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func main() {
+	var spec schema.PackageSpec
+	check(json.NewDecoder(os.Stdin).Decode(&spec))
+	pkg, err := schema.ImportSpec(spec, nil, schema.NewNullLoader(), schema.ValidationOptions{})
+	check(err)
+	files, err := python.GeneratePackage("quorum", pkg, nil, nil)
+	check(err)
+	check(json.NewEncoder(os.Stdout).Encode(files))
+}
+`;
+
 /** Quorum's own Kine for YugabyteDB. */
 const KINE_YUGABYTEDB = join(programDirectory, "components/engines/yugabytedb/kine");
 
@@ -49,6 +78,7 @@ export type ToolName =
     | "etcd"
     | "kubernetes"
     | "pulumi"
+    | "pulumi-python-sdk"
     | "pulumi-kubernetes"
     | "coredns"
     | "kine"
@@ -142,6 +172,17 @@ const TOOLS: readonly Tool[] = [
             "github.com/pulumi/pulumi/sdk/v3/go/common/version.Version": `v${PULUMI_VERSION}`,
         },
         usually: "5.5 min",
+    },
+    {
+        name: "pulumi-python-sdk",
+        version: PULUMI_VERSION,
+        binaries: { "pulumi-python-sdk": "." },
+        requires: [
+            `github.com/pulumi/pulumi/pkg/v3@v${PULUMI_VERSION}`,
+            `github.com/pulumi/pulumi/sdk/v3@v${PULUMI_VERSION}`,
+        ],
+        main: PYTHON_SDK,
+        usually: "5 s after pulumi",
     },
     {
         // Built only where the CLI cannot download the provider (pulumi/home.ts).

@@ -9,6 +9,8 @@ import type {
     GetRequiredPluginsRequest,
     LanguageHandshakeRequest,
     ProgramInfo,
+    RunPluginRequest,
+    RunPluginResponse,
     RunRequest,
 } from "@pulumi/pulumi/proto/language_pb.js";
 import { handler, PluginError, unsupported } from "../grpc-handler.js";
@@ -101,6 +103,27 @@ async function run(runner: ProgramRunner, engine: string, request: RunRequest) {
     return response;
 }
 
+/** Runs a plugin, and streams its output to the CLI. The CLI ends the plugin by cancelling the call. */
+function runPlugin(
+    runner: ProgramRunner,
+    call: grpc.ServerWritableStream<RunPluginRequest, RunPluginResponse>,
+): void {
+    const { request } = call;
+    const child = runner.startPlugin({
+        programDirectory: request.getInfo()!.getProgramDirectory(),
+        workingDirectory: request.getPwd(),
+        arguments: request.getArgsList(),
+        environment: request.getEnvList(),
+        options: parseOptions(optionsOf(request.getInfo())),
+    });
+    const response = () => new languagePb.RunPluginResponse();
+    child.stdout.on("data", (data: Buffer) => call.write(response().setStdout(data)));
+    child.stderr.on("data", (data: Buffer) => call.write(response().setStderr(data)));
+    child.on("error", (error) => call.destroy(error));
+    child.on("close", (code) => call.end(response().setExitcode(code ?? 1)));
+    call.on("cancelled", () => child.kill("SIGKILL"));
+}
+
 export function nodejsLanguageHost(
     version: string,
     runner: ProgramRunner,
@@ -130,9 +153,7 @@ export function nodejsLanguageHost(
             runner.cancel();
             return new emptyPb.Empty();
         }),
-        runPlugin: unsupported(
-            "The sandbox's stand-in for the Node.js language host runs programs, no plugins.",
-        ),
+        runPlugin: runPlugin.bind(undefined, runner),
         generateProgram: unsupported(noCode),
         generateProject: unsupported(noCode),
         generatePackage: unsupported(noCode),

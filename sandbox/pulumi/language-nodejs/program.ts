@@ -1,6 +1,6 @@
-// One run of a program: a Node.js process with the SDK's own runner, cmd/run.
+// One run of a program or of a plugin: a Node.js process with the SDK's own runner, cmd/run or cmd/run-plugin.
 
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { PluginError } from "../grpc-handler.js";
@@ -29,6 +29,12 @@ export interface ProgramRun {
     readonly options: RuntimeOptions;
 }
 
+export interface PluginRun extends Pick<ProgramRun, "programDirectory" | "arguments" | "options"> {
+    readonly workingDirectory: string;
+    /** Additional variables, each as NAME=VALUE. */
+    readonly environment: readonly string[];
+}
+
 export interface ProgramEnd {
     /** Empty if the program succeeded, or has already shown its error to the user. */
     readonly error: string;
@@ -36,9 +42,11 @@ export interface ProgramEnd {
 }
 
 /** The runner of the SDK that the program uses, not of the one next to this script. */
-function sdkRunner(programDirectory: string): string {
+function sdkRunner(programDirectory: string, name: "run" | "run-plugin"): string {
     try {
-        return createRequire(join(programDirectory, "noop.js")).resolve("@pulumi/pulumi/cmd/run");
+        return createRequire(join(programDirectory, "noop.js")).resolve(
+            `@pulumi/pulumi/cmd/${name}`,
+        );
     } catch {
         throw new PluginError(
             `It looks like the Pulumi SDK has not been installed: ` +
@@ -99,7 +107,7 @@ export class ProgramRunner {
     readonly #children = new Set<ChildProcess>();
 
     async run(run: ProgramRun): Promise<ProgramEnd> {
-        const runner = sdkRunner(run.programDirectory);
+        const runner = sdkRunner(run.programDirectory, "run");
         const child = spawn(
             process.execPath,
             [...run.options.nodeArguments, runner, ...argumentsOf(run)],
@@ -117,6 +125,24 @@ export class ProgramRunner {
         } finally {
             this.#children.delete(child);
         }
+    }
+
+    /** Starts a plugin. It runs until its caller kills it, or until this process ends. */
+    startPlugin(run: PluginRun): ChildProcessWithoutNullStreams {
+        const runner = sdkRunner(run.programDirectory, "run-plugin");
+        const env = { ...process.env };
+        for (const variable of run.environment) {
+            const [name, ...value] = variable.split("=");
+            env[name!] = value.join("=");
+        }
+        if (run.options.typescript) env["PULUMI_NODEJS_TYPESCRIPT"] = "true";
+        const child = spawn(
+            process.execPath,
+            [...run.options.nodeArguments, runner, run.programDirectory, ...run.arguments],
+            { env, cwd: run.workingDirectory },
+        );
+        this.#children.add(child);
+        return child.on("close", () => this.#children.delete(child));
     }
 
     /** Asks every running program to stop and kills those that do not. */
