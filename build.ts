@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
 import { ARCHIVE_FILE, archiveProgram } from "./components/engines/archive/bundle";
 import { AGENT_FILE, agentProgram } from "./components/engines/mysql/agent-program";
+import { bundleClient } from "./bundle-client";
 import { withComments } from "./describe-keys";
 
 const ENGINES = join("components", "engines");
@@ -42,6 +43,7 @@ cpSync("components", join(values.outDir, "components"), {
             file,
         ),
 });
+bundleClient(join(values.outDir, "components", "running"));
 writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
 for (const folder of BACKED_UP) {
     writeFileSync(join(values.outDir, folder, ARCHIVE_FILE), archiveProgram(resolve(folder)));

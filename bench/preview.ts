@@ -1,26 +1,39 @@
-// Benchmark: processor time of Quorum's program in a preview, compared with a hand-written program that registers the same resources and
-// with an empty one. It also shows whether each cluster costs more when one program has many.
-import { mkdtempSync, writeFileSync } from "node:fs";
+// Benchmark: processor time of a program with Quorum's packed package in a preview, compared with a hand-written program that registers
+// the same resources. The component looks at a real API server, as it does for every user.
+import { transformSync } from "esbuild";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { stringify } from "yaml";
 import { mapWithoutSecrets, runProgram, type RunResult } from "../sandbox/pulumi-engine/index.js";
-import { compare, median, seconds, type Run, type Section } from "./measure.js";
-import { EMPTY, HAND_WRITTEN, MANY, QUORUM } from "./program.js";
+import { ScriptedCluster } from "../test/library/kubelets.js";
+import { installPackage } from "../test/library/package.js";
+import { compare, type Section } from "./measure.js";
+import { HAND_WRITTEN, MANY } from "./program.js";
 
-const CONFIG = { name: "orders", engine: "mysql", zones: '["a","b","c"]' };
-/** Numbers of clusters in one program. Each cluster has five members. */
-const GROWTH = [1, 10, 50];
-const PATIENCE_MILLISECONDS = 600_000;
+/** Numbers of databases in one program. */
+const COUNTS = [1, 10];
 
-/** A program with its configuration and environment. */
+/** A program with its environment. */
 interface Program {
     readonly program: string;
-    readonly config?: Readonly<Record<string, string>>;
-    readonly environment?: Readonly<Record<string, string>>;
+    readonly environment: Readonly<Record<string, string>>;
 }
 
-const OURS: Program = { program: QUORUM, config: CONFIG };
+/** Writes a program as JavaScript beside the installed package, so that no side pays for a compiler. Returns its folder. */
+function compile(source: string, installation: string): string {
+    const folder = join(installation, basename(source));
+    const { code } = transformSync(readFileSync(join(source, "index.ts"), "utf8"), {
+        loader: "ts",
+        format: "cjs",
+    });
+    const runtime = { name: "nodejs", options: { typescript: false } };
+    mkdirSync(folder);
+    writeFileSync(join(folder, "index.js"), code.replace('"../../components"', '"quorum"'));
+    writeFileSync(join(folder, "Pulumi.yaml"), stringify({ name: "bench", runtime }));
+    return folder;
+}
 
 async function run(program: Program, preview: boolean): Promise<RunResult> {
     const result = await runProgram({
@@ -29,7 +42,6 @@ async function run(program: Program, preview: boolean): Promise<RunResult> {
         preview,
         report: true,
         asInstalled: true,
-        timeout: PATIENCE_MILLISECONDS,
     });
     if (result.exitCode !== 0) {
         const said = result.messages.map(({ text }) => text).join("\n");
@@ -38,76 +50,63 @@ async function run(program: Program, preview: boolean): Promise<RunResult> {
     return result;
 }
 
-/** Measures the processor time of the program's own process. */
-const side = (name: string, program: Program) => ({
-    name,
-    measure: async () => (await run(program, true)).process!.cpu,
-});
-
-/** Writes the resources of Quorum's program to a file, for the hand-written one. */
-async function writeResources(file: string): Promise<void> {
-    const { resources } = await run(OURS, false);
-    const made = resources
-        .filter(({ managed, type }) => managed && type !== "pulumi:pulumi:Stack")
+/** The resources of a run, without its stack and its providers. */
+const resourcesOf = ({ resources }: RunResult) =>
+    resources
+        .filter(({ managed, type }) => managed && !type.startsWith("pulumi:"))
         .map(({ type, name, inputs }) => ({ type, name, inputs: mapWithoutSecrets(inputs) }));
-    writeFileSync(file, JSON.stringify(made));
-}
 
-/** Measures one program with this number of clusters. */
-async function measureMany(clusters: number, { rounds, signal }: Run) {
-    const program = { program: MANY, environment: { QUORUM_BENCH_CLUSTERS: `${clusters}` } };
-    const results: RunResult[] = [];
-    while (results.length < rounds) {
-        signal.throwIfAborted();
-        results.push(await run(program, true));
-    }
-    return {
-        resources: results[0]!.resources.length,
-        cpu: median(results.map(({ process }) => process!.cpu)),
-        memory: median(results.map(({ process }) => process!.memory)),
-    };
-}
-
-/** Measures programs with more and more clusters. Prints the cost of each resource that the previous program did not have. */
-async function grow(run: Run): Promise<void> {
-    let before = { resources: 0, cpu: 0, memory: 0 };
-    for (const clusters of GROWTH) {
-        const now = await measureMany(clusters, run);
-        const more = now.resources - before.resources;
-        const each = `${((now.cpu - before.cpu) / more).toFixed(1)} ms, ${(((now.memory - before.memory) * 1024) / more).toFixed(0)} KiB`;
-        run.print(
-            `clusters: ${clusters}, resources: ${now.resources}, ${seconds(now.cpu)}, ${now.memory.toFixed(0)} MiB` +
-                (before.resources > 0 ? `; each further resource ${each}` : ""),
-        );
-        before = now;
-    }
-}
+/** Measures the processor time of the program's own process, and checks that the program has done all of its work. */
+const side = (name: string, program: Program, expected: number) => ({
+    name,
+    measure: async () => {
+        const result = await run(program, true);
+        const resources = resourcesOf(result);
+        if (resources.length !== expected) {
+            throw new Error(`${name} has registered ${resources.length} of ${expected} resources.`);
+        }
+        // The component plans this policy only if Kubernetes has answered.
+        if (!resources.some(({ type }) => type.endsWith(":ValidatingAdmissionPolicy"))) {
+            throw new Error("The component has not looked at Kubernetes.");
+        }
+        return result.process!.cpu;
+    },
+});
 
 export const preview: Section = {
     name: "preview",
-    title: "Preview: processor time of Quorum's program against a hand-written one",
+    title: "Preview: processor time of a program with Quorum's package against a hand-written one",
     needsSandbox: false,
     includes: [
-        "all: the program's own process, started as the Pulumi CLI starts it, against the tests' engine; no CLI, no provider",
-        "Quorum: the whole program, a cluster of three MySQL members",
-        "hand-written: a program of twenty lines that registers the same resources with the same inputs",
-        "empty: a program without a resource",
+        "both: the program's own process, in JavaScript, started as the Pulumi CLI starts it, against the tests' engine; no CLI, no provider",
+        "Quorum: the packed package, new databases of three MySQL members, and the component's look at a real API server",
+        "hand-written: the same resources with the same inputs; no look, no checks, no dependencies between the resources",
     ],
-    run: async (run, atEnd) => {
+    run: async (options, atEnd) => {
         const folder = mkdtempSync(join(tmpdir(), "quorum-bench-"));
         atEnd(() => rm(folder, { recursive: true }));
-        const resources = join(folder, "resources.json");
-        await writeResources(resources);
-        await compare(
-            run,
-            side("Quorum", OURS),
-            side("hand-written", {
-                program: HAND_WRITTEN,
-                environment: { QUORUM_BENCH_RESOURCES: resources },
-            }),
-            side("empty", { program: EMPTY }),
-        );
-        run.print("growth: one program with several clusters of five MySQL members:");
-        await grow(run);
+        await installPackage(folder);
+        const cluster = await ScriptedCluster.start();
+        atEnd(() => cluster.stop());
+        const [kubeconfig, file] = [join(folder, "kubeconfig"), join(folder, "resources.json")];
+        writeFileSync(kubeconfig, cluster.plane.kubeconfig);
+        const many = compile(MANY, folder);
+        const handWritten = {
+            program: compile(HAND_WRITTEN, folder),
+            environment: { KUBECONFIG: kubeconfig, QUORUM_BENCH_RESOURCES: file },
+        };
+        for (const count of COUNTS) {
+            const environment = { KUBECONFIG: kubeconfig, QUORUM_BENCH_CLUSTERS: `${count}` };
+            const ours = { program: many, environment };
+            // Only an update knows all inputs. The tests' engine creates nothing in Kubernetes.
+            const resources = resourcesOf(await run(ours, false));
+            writeFileSync(file, JSON.stringify(resources));
+            options.print(`databases: ${count}, resources: ${resources.length}`);
+            await compare(
+                options,
+                side("Quorum", ours, resources.length),
+                side("hand-written", handWritten, resources.length),
+            );
+        }
     },
 };

@@ -6,8 +6,6 @@ import { preparePulumi } from "../sandbox/index.js";
 
 /** Quorum's program. */
 export const QUORUM = resolve(import.meta.dirname, "..");
-/** An empty program. */
-export const EMPTY = resolve(import.meta.dirname, "empty");
 /** A program that registers the resources that a file lists. */
 export const HAND_WRITTEN = resolve(import.meta.dirname, "hand-written");
 /** A program with a given number of clusters. */

@@ -1,7 +1,0 @@
-name: quorum-bench-empty
-description: An empty Pulumi program
-main: index.ts
-runtime:
-  name: nodejs
-  options:
-    typescript: true

@@ -1,2 +1,0 @@
-// Empty: its time is what the CLI, the language host and the backend need by themselves.
-export {};
