@@ -151,6 +151,8 @@ async function notesOnData(old: Session) {
             (names) =>
                 `from PostgreSQL 17 on, REFRESH, REINDEX and ANALYZE run the functions ${names} without a search_path: if they name objects without a schema, ALTER FUNCTION ... SET search_path`,
         ),
+        (await old.value("SHOW server_encoding")).startsWith("EUC_") &&
+            "text is copied and compared as UTF-8, so a character with two codes in this database's encoding gets one of them",
         about(
             await relations(old, HAS_XML),
             (names) =>

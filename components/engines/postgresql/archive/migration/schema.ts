@@ -164,6 +164,14 @@ const EXACT = [
         WHERE deptype = 'e' AND relkind IN ('r', 'p')`,
     `SELECT key || ': source', concat_ws(' ', prosrc, prosecdef, provolatile, proconfig) FROM objects o
         JOIN pg_proc p ON (catalog::oid, o.oid) = (p.tableoid, p.oid)`,
+    // A dump cannot name the operator of JOIN USING, IS DISTINCT FROM, CASE or NULLIF. So its load may take that of `text` for that of `citext`.
+    `SELECT type || ' ' || identity || ': use of the operator ' || refobjid::regoperator, '' FROM (SELECT DISTINCT classid, objid, refobjid FROM pg_depend d
+            WHERE refclassid = 'pg_operator'::regclass AND refobjid >= 16384 AND classid = ANY ('{pg_policy,pg_rewrite,pg_constraint,pg_proc,pg_trigger}'::regclass[])
+                AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (d.classid, d.objid, 'e'))
+                AND NOT EXISTS (SELECT FROM pg_rewrite w JOIN pg_depend ON (classid, objid, deptype) = ('pg_class'::regclass::oid, ev_class, 'e')
+                    WHERE (w.tableoid, w.oid) = (d.classid, d.objid))
+                AND NOT EXISTS (SELECT FROM pg_constraint c WHERE (c.tableoid, c.oid) = (d.classid, d.objid) AND contype <> 'c')) AS uses,
+        pg_identify_object(classid, objid, 0) WHERE identity !~ 'pg_temp'`,
     // Rights on objects of the system and of extensions, as far as they differ from their first ones.
     `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name, string_agg(DISTINCT privilege_type, ', ') FROM others,
         LATERAL (SELECT 'granted' AS change, * FROM (${listed("rights")} EXCEPT ${listed("first")}) AS granted
