@@ -125,7 +125,7 @@ function registerResources(cluster: Cluster, request: Request, guard: Guard) {
             asked: input,
             specification: spec,
         },
-        reachedHooks(cluster, guard, listed),
+        reachedHooks(cluster, guard, listed, membership.job),
     );
     registerFollower(founded, { ...served, database });
     const addons: AddonOutputs = Object.fromEntries(

@@ -75,12 +75,19 @@ export function memberHooks(
 
 /** The hooks of the record of a completed update. The next update trusts it, so no member may have been left out. */
 export function reachedHooks(
-    { spec, files }: Cluster,
+    cluster: Cluster,
     guard: Guard,
     members: readonly MemberResource[],
+    job: Job,
 ): pulumi.ResourceHookBinding | undefined {
     if (!knowsHooks()) return undefined;
+    const { spec, files } = cluster;
     const hook = guard.hook("reached", async () => {
+        if (!(await hasRun(job, { QUORUM_PLAN: `plan=${membershipHash(cluster)}` }))) {
+            throw new Refusal(
+                `${spec.name}: this update leaves the membership job out, so it is not complete. ${WHOLE_UPDATE}`,
+            );
+        }
         for (const { member, statefulSet } of members) {
             const pod = at(await valueIfKnown(statefulSet.metadata), [
                 "annotations",

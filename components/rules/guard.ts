@@ -395,7 +395,7 @@ export class Guard {
         const { running, wanted, inputs } = await this.context;
         const urn = (await valueIfKnown(component.urn))!;
         this.checkAccepted();
-        if (this.judged || !running) return;
+        if (this.judged || !running || !knowsHooks()) return;
         // With other values of these, the look has not found the database of the stack's state.
         const { namespace, credentials, kubernetes } = await storedOutputs(urn);
         const place = [

@@ -292,6 +292,13 @@ test("--target and --exclude: no member is added without the membership job, and
     expect(refused(joining)).toContain("joined-b-0, joined-c-0 cannot join or leave");
     expect(await cluster.names("statefulsets", "joined")).toEqual(["joined-a-0"]);
     succeeded(await stack.up());
+    const moving = await stack.up(
+        { args: { primary: "joined-a-0", membershipTimeout: 700 } },
+        "--exclude",
+        urnOf("Job", "database-membership"),
+    );
+    expect(refused(moving)).toContain("leaves the membership job out");
+    succeeded(await stack.up());
     const skipping = await stack.up(
         { args: { resources: { memory: "2Gi" } } },
         "--exclude",

@@ -21,7 +21,8 @@ describe.runIf(process.platform === "linux")("in a shared folder", () => {
     });
     afterEach(() => {
         expect(fs.readFileSync(token, "utf8")).toBe("secret");
-        fs.rmSync(root, { recursive: true });
+        // A command that was refused may still write its last file.
+        fs.rmSync(root, { recursive: true, maxRetries: 5 });
     });
     /** The path of a file that belongs to the only command. */
     const fileOf = (kind: string) =>
