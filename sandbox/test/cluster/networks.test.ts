@@ -23,6 +23,14 @@ beforeAll(async () => {
         service("beside", { selector: { app: "neighbour" } }),
     );
     for (const pod of ["here", "neighbour", "there"]) await world.ready(pod);
+    // A Service refuses connections for a moment after its pod has become ready.
+    for (const name of ["web", "self", "beside"]) {
+        await eventually(
+            () => inPod(`curl --silent --max-time 5 http://${name}/ || true`),
+            (text) => text !== "",
+            30,
+        );
+    }
 });
 
 afterAll(() => world.remove());
