@@ -196,31 +196,21 @@ const BINDING = [
     "uri",
 ] satisfies (keyof Binding)[];
 
+const OUTPUTS = [
+    "namespace",
+    "memberDetails",
+    "endpoints",
+    "credentials",
+    "binding",
+    "connection",
+    "commands",
+    "addons",
+    "readme",
+] as const;
+
 /** The outputs that Pulumi stores, and that programs in other languages get. */
-export function outputsOf(cluster: DatabaseCluster) {
-    const {
-        namespace,
-        memberDetails,
-        endpoints,
-        credentials,
-        binding,
-        connection,
-        commands,
-        addons,
-        readme,
-    } = cluster;
-    return {
-        namespace,
-        memberDetails,
-        endpoints,
-        credentials,
-        binding,
-        connection,
-        commands,
-        addons,
-        readme,
-    };
-}
+export const outputsOf = (cluster: DatabaseCluster): pulumi.Inputs =>
+    Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]]));
 
 /** Checks everything that can be checked at once, with placeholders for outputs. */
 function checkArguments(

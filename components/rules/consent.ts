@@ -6,7 +6,7 @@ import type { CompleteSpec } from "../specification/spec";
 import { consentCommand, fullName, type Read, readsOf, type SecretName } from "../plan/reads";
 import type { Connection } from "../running/connection";
 import { type Consent, readConsent } from "../running/consent";
-import { hookOfUpdate, knowsHooks, uniqueInUpdate } from "../running/update";
+import { hookOfUpdate, knowsHooks } from "../running/update";
 import type { Running } from "../running/running";
 import type { Circumstances, Finding } from "./rule";
 
@@ -64,7 +64,7 @@ export function consentHooks(
     connection: Connection | undefined,
 ): pulumi.ResourceHookBinding | undefined {
     if (!knowsHooks()) return undefined;
-    const hook = hookOfUpdate(uniqueInUpdate(name), async () => {
+    const hook = hookOfUpdate(name, async () => {
         for (const secret of secrets) {
             const ask = () => connection?.ask((config) => readConsent(config, secret, reader));
             // After a failure the connection logs in again. Its login may have expired during a long update.

@@ -10,13 +10,7 @@ import type { ClusterSpecInput } from "../specification/spec";
 import { inConfiguration, type Wording } from "../specification/wording";
 import { objectNames } from "../plan/names";
 import { engineOf } from "../engines";
-import {
-    hookOfUpdate,
-    knowsHooks,
-    storedOutputs,
-    uniqueInUpdate,
-    valueIfKnown,
-} from "../running/update";
+import { hookOfUpdate, knowsHooks, storedOutputs, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
@@ -380,7 +374,7 @@ export class Guard {
                 this.hasRefused = true;
                 throw error;
             });
-        return hookOfUpdate(uniqueInUpdate(`${this.name}-${moment}`), run, {
+        return hookOfUpdate(`${this.name}-${moment}`, run, {
             onDryRun: true,
         });
     }

@@ -31,13 +31,15 @@ export function knowsHooks(): boolean {
 
 /**
  * A hook that runs with the settings of the update that creates it. The SDK calls hooks outside of the context in which a plugin or an
- * inline program has these settings. There a preview would look like an update, and messages would not reach the engine.
+ * inline program has these settings. There a preview would look like an update, and messages would not reach the engine. A name
+ * that another hook has gets a number.
  */
 export const hookOfUpdate = (
     name: string,
     run: pulumi.ResourceHookFunction,
     options?: pulumi.ResourceHookOptions,
-): pulumi.ResourceHook => new pulumi.ResourceHook(name, AsyncResource.bind(run), options);
+): pulumi.ResourceHook =>
+    new pulumi.ResourceHook(uniqueInUpdate(name), AsyncResource.bind(run), options);
 
 /** Whether the stack's configuration has this key, or a part of its value, as a secret. */
 export const isConfigSecret = (key: string): boolean => sdk.isConfigSecret(key);
@@ -68,12 +70,15 @@ export function argumentOf(
     provider: pulumi.ProviderResource,
     name: string,
 ): pulumi.Output<string | undefined> {
-    const output = Reflect.get(provider, name) as
-        (pulumi.Output<string> & { promise: (marked: true) => Promise<unknown> }) | undefined;
+    const output = Reflect.get(provider, name) as pulumi.Output<string> | undefined;
     return pulumi.output(
-        output?.promise(true).then((value) => (value === undefined ? undefined : output)),
+        output && markedValueOf(output).then((value) => (value === undefined ? undefined : output)),
     );
 }
+
+/** The value of an output, with a marker in place of each part that a preview does not know. */
+const markedValueOf = (output: pulumi.Output<unknown>): Promise<unknown> =>
+    (output as unknown as { promise: (marked: true) => Promise<unknown> }).promise(true);
 
 /** A value that a preview does not know. A saved plan accepts any value in its place. */
 export const unknownText = (): pulumi.Output<string> =>
@@ -181,7 +186,7 @@ export async function beforeDeletions<T>(name: string, work: Promise<T>): Promis
 }
 
 /** A name that no other caller in this update gets. It is `name` for the first one. */
-export function uniqueInUpdate(name: string): string {
+function uniqueInUpdate(name: string): string {
     const counts = sharedInUpdate(uniqueInUpdate, () => new Map<string, number>());
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
@@ -198,12 +203,7 @@ export async function storedOutputs(urn: string): Promise<Readonly<Record<string
 
 /** The inputs that a hook gets, with the values of their secrets. The provider makes a whole field secret if a part of it is. */
 export async function revealed(value: unknown): Promise<unknown> {
-    if (pulumi.Output.isInstance(value))
-        return revealed(
-            await (value as unknown as { promise: (marked: true) => Promise<unknown> }).promise(
-                true,
-            ),
-        );
+    if (pulumi.Output.isInstance<unknown>(value)) return revealed(await markedValueOf(value));
     if (typeof value !== "object" || value === null || pulumi.isUnknown(value)) return value;
     const parts = await Promise.all(
         Object.entries(value).map(async ([key, part]) => [key, await revealed(part)] as const),

@@ -94,7 +94,7 @@ async function compareAgain(link: Link, readings: readonly Reading[]) {
         const names = needed.map(({ table }) => table.name);
         const text = (list: string) =>
             `${list} could not be compared while clients wrote, and are too large to be compared without writes. Wait until long ` +
-            "transactions and changes of these tables have ended. ";
+            "transactions and changes of these tables have ended";
         refuse(asObstacles([about(names, text)!]));
     }
     const spare = tables

@@ -37,16 +37,20 @@ const TYPES = `WITH RECURSIVE used (oid) AS (SELECT atttypid FROM pg_attribute W
 /** PostgreSQL prints an `xml` value without a usual declaration, also for COPY. */
 export const HAS_XML = `relkind = 'r' AND EXISTS (${TYPES} SELECT FROM used WHERE oid = 'xml'::regtype)`;
 
+/** A DEFERRABLE key does not count. */
+const LACKS_PRIMARY_KEY =
+    "NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)";
+
 /** With such a table in a publication, the old server refuses its updates (generated columns), or no update can be applied here. */
 export const WITHOUT_COMPARISON = `relkind = 'r' AND relreplident = 'f' AND (EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '')
-    OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
+    OR ${LACKS_PRIMARY_KEY}
         AND EXISTS (${TYPES} SELECT FROM used WHERE oid = ANY ('{json,xml,point,lseg,line,box,path,polygon,circle}'::regtype[])))`;
 
 /**
  * The replication finds a row of such a table by `=` on all columns. Different values can be equal, such as 1.0 and 1.00, so an ordinary
  * DELETE can remove another row here.
  */
-const WITHOUT_KEY = `relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)`;
+const WITHOUT_KEY = `relreplident = 'f' AND ${LACKS_PRIMARY_KEY}`;
 
 /** The replication would search such a table by an index that has no NULLs, and skip the changes of rows that it does not find. */
 export const HIDES_ROWS = `relkind = 'r' AND ${WITHOUT_KEY} AND EXISTS (SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid
