@@ -47,21 +47,6 @@ test("a hash index that would hide rows from the replication is refused", async 
     );
 });
 
-test("a policy whose meaning a dump would change is refused, and is copied once it names its operator", async () => {
-    const policy = "POLICY hiding ON tried USING";
-    await move.ask(
-        "old",
-        owner,
-        `CREATE EXTENSION citext; CREATE TABLE tried (id int PRIMARY KEY, label citext); CREATE ${policy} (label IS DISTINCT FROM 'secret')`,
-    );
-    expect((await move.copy()).output).toMatch(
-        /REFUSED.*hiding on public.tried: use of the operator/,
-    );
-    await move.ask("old", owner, `ALTER ${policy} ((label = 'secret') IS NOT TRUE)`);
-    succeeded(await new Move(bench, move.old).copy());
-    await move.run("old", "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
-});
-
 test("a second owner that appears just after the first check is refused too", async () => {
     const guest = await move.connect("old", "guest", "guest");
     const watcher = await move.connect("old", "guest", "guest");

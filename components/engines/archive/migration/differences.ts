@@ -49,6 +49,8 @@ export function rowDifferences(table: string, both: Both<Checksum>): Difference[
 export const asObstacles = (clauses: readonly string[]): Difference[] =>
     clauses.map((text) => ({ kind: "obstacle", text }));
 
+const PAGE = ' (docs/migrate.md, "A difference")';
+
 const REMEDIES = {
     definition: "Take each change of a definition back, or make it on the other side too",
     rows: "Correct the rows in the new cluster, or begin again",
@@ -61,7 +63,7 @@ export function formatDifferences(differences: readonly Difference[]): string {
     const remedies = Object.entries(REMEDIES)
         .filter(([kind]) => differences.some((difference) => difference.kind === kind))
         .map(([, remedy]) => `. ${remedy}`);
-    const page = remedies.length > 0 ? ' (docs/migrate.md, "A difference")' : "";
+    const page = remedies.length > 0 ? PAGE : "";
     return `${first}${more > 0 ? `; and ${more} more` : ""}${remedies.join("")}${page}`;
 }
 
@@ -71,6 +73,6 @@ export function refuseDifferences({ host }: Source, both: Both<Description>): vo
     if (found.length === 0) return;
     throw new Refused(
         `the copy of ${host} is not equal to it, and was discarded: ${formatDifferences(found)}. If the old server has changed ` +
-            "meanwhile, run pulumi up again. Otherwise remove or change these objects there",
+            `meanwhile, run pulumi up again. Otherwise remove or change these objects there${PAGE}`,
     );
 }

@@ -8,11 +8,13 @@ import { createHash } from "node:crypto";
 import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
 import { majorOfServer } from "./obstacles";
+import { keepsOperators } from "./operators";
 import { HAS_XML, notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
 import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
-import { type Property, propertiesOf } from "./schema";
+import { type Property, propertiesOf, PROVIDED } from "./schema";
 import type { Session } from "./session";
 import { describeSettings } from "./settings";
+import { holdersOfServerRights } from "./system-rights";
 
 const hasMaintain = async (old: Session) => (await majorOfServer(old)) >= 17;
 
@@ -71,8 +73,11 @@ export async function describe(
         await propertiesOfNew(sessions),
     ];
     const settings = await describeSettings(sessions);
+    const known = new Set(theirs.map(({ key }) => key));
     const current = new Map([
-        ...ours.map(({ key, value }) => [key, value] as const),
+        ...ours
+            .filter(({ key }) => known.has(key) || !key.startsWith(PROVIDED))
+            .map(({ key, value }) => [key, value] as const),
         ...describeRoles(roles.new, (name) => name),
         ...settings.new,
     ]);
@@ -81,9 +86,10 @@ export async function describe(
         const other = current.get(key) ?? value;
         const isView = qualifiesColumns && /^(materialized )?view .*: definition$/s.test(key);
         const isEqual =
-            isPrinted &&
             other !== value &&
-            (pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other)));
+            (isPrinted
+                ? pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other))
+                : keepsOperators(key, value, other));
         return [key, isEqual ? other : value] as const;
     });
     const notes = [...notesOnRoles(roles.old, application), ...(await notesOnData(sessions.old))];
@@ -117,11 +123,26 @@ async function notesOnData(old: Session) {
         (await majorOfServer(old)) < 15
             ? []
             : await old.column("SELECT parname FROM pg_parameter_acl");
-    const readsRules = await old.value<boolean>(
-        "SELECT has_function_privilege('pg_hba_file_rules()', 'EXECUTE') AND has_table_privilege('pg_hba_file_rules', 'SELECT')",
-    );
+    const mayRead = (view: string, source: string) =>
+        old.value<boolean>(
+            `SELECT has_function_privilege('${source}()', 'EXECUTE') AND has_table_privilege('${view}', 'SELECT')`,
+        );
     return [
-        readsRules &&
+        about(
+            await holdersOfServerRights(old),
+            (names) =>
+                `the rights of ${names} to change the catalog, or to read pg_subscription or the server's files, do not come along: if you trust them, GRANT these after the cutover`,
+        ),
+        about(
+            (await mayRead("pg_file_settings", "pg_show_all_file_settings"))
+                ? await old.column(
+                      "SELECT DISTINCT name FROM pg_file_settings WHERE name ~ '[.]' ORDER BY 1",
+                  )
+                : [],
+            (names) =>
+                `the server's settings ${names} do not come along, and are not compared: if applications need them, ALTER DATABASE ... SET them on both sides`,
+        ),
+        (await mayRead("pg_hba_file_rules", "pg_hba_file_rules")) &&
             (await old.value<boolean>(RESTRICTS_LOGINS)) &&
             "the rules of pg_hba.conf do not come along, so every copied user can log in: REVOKE CONNECT on the old database from those that must not",
         about(

@@ -24,6 +24,7 @@ import { DEFINERS, GUARDING, LENDS_RIGHTS, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
 import { type Address, codeOf, loginOptions, named, Session } from "./session";
+import { revokeServerRights } from "./system-rights";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
 export const BOOTSTRAP = `${FOLLOWER}_bootstrap`;
@@ -78,6 +79,7 @@ export async function load(work: Load): Promise<void> {
                 .flatMap(withEarly),
         );
         await restore(before.filter((entry) => isRights(entry) && !isLate(entry)));
+        await revokeServerRights(superuser);
         await superuser.run(DEFINERS.closing);
         await copyRows(work);
         await restore(

@@ -3,8 +3,10 @@
 import { IS_MARK, IS_MARKED } from "./forced";
 import { GUEST } from "./guest";
 import { unquoted } from "./keywords";
+import { OPERATORS } from "./operators";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
+import { changedRights, OPENS_SERVER } from "./system-rights";
 
 export interface Property {
     /** The object and its property, as in `table public.orders: column price`. */
@@ -105,24 +107,9 @@ const COLUMNS =
     "relations r JOIN pg_attribute ON attrelid = r.oid AND attnum > 0 AND NOT attisdropped";
 const COLUMN = "key || ': column ' || quote_ident(attname)";
 
-const listed = (list: string) => `SELECT grantee, privilege_type FROM aclexplode(${list})`;
-
-/** The objects with rights that `objects` leaves out. */
-const OTHERS = Object.entries({
-    pg_proc: ["pro", "'f'"],
-    pg_class: ["rel", "'r'"],
-    pg_type: ["typ", "'T'"],
-    pg_namespace: ["nsp", "'n'"],
-})
-    .map(
-        ([
-            catalog,
-            [prefix, kind],
-        ]) => `SELECT tableoid AS catalog, oid, ${prefix!}owner AS owner, ${prefix!}acl AS rights,
-            ${rights("(SELECT initprivs FROM pg_init_privs WHERE (classoid, objoid, objsubid) = (o.tableoid, o.oid, 0))", kind!, `${prefix!}owner`)} AS first
-        FROM ${catalog} o WHERE ${prefix!}acl IS NOT NULL AND (tableoid, oid) NOT IN (SELECT catalog::oid, oid FROM objects)`,
-    )
-    .join(" UNION ALL ");
+/** The key of an object of the system or of an extension begins with this, if only some releases may have the object. */
+export const PROVIDED = "provided ";
+const IS_PROVIDED = "(o.tableoid, o.oid) NOT IN (SELECT catalog::oid, oid FROM objects)";
 
 /** Each selects keys and values. */
 const EXACT = [
@@ -164,20 +151,19 @@ const EXACT = [
         WHERE deptype = 'e' AND relkind IN ('r', 'p')`,
     `SELECT key || ': source', concat_ws(' ', prosrc, prosecdef, provolatile, proconfig) FROM objects o
         JOIN pg_proc p ON (catalog::oid, o.oid) = (p.tableoid, p.oid)`,
-    // A dump cannot name the operator of JOIN USING, IS DISTINCT FROM, CASE or NULLIF. So its load may take that of `text` for that of `citext`.
-    `SELECT type || ' ' || identity || ': use of the operator ' || refobjid::regoperator, '' FROM (SELECT DISTINCT classid, objid, refobjid FROM pg_depend d
-            WHERE refclassid = 'pg_operator'::regclass AND refobjid >= 16384 AND classid = ANY ('{pg_policy,pg_rewrite,pg_constraint,pg_proc,pg_trigger}'::regclass[])
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (d.classid, d.objid, 'e'))
-                AND NOT EXISTS (SELECT FROM pg_rewrite w JOIN pg_depend ON (classid, objid, deptype) = ('pg_class'::regclass::oid, ev_class, 'e')
-                    WHERE (w.tableoid, w.oid) = (d.classid, d.objid))
-                AND NOT EXISTS (SELECT FROM pg_constraint c WHERE (c.tableoid, c.oid) = (d.classid, d.objid) AND contype <> 'c')) AS uses,
-        pg_identify_object(classid, objid, 0) WHERE identity !~ 'pg_temp'`,
-    // Rights on objects of the system and of extensions, as far as they differ from their first ones.
-    `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name, string_agg(DISTINCT privilege_type, ', ') FROM others,
-        LATERAL (SELECT 'granted' AS change, * FROM (${listed("rights")} EXCEPT ${listed("first")}) AS granted
-            UNION ALL SELECT 'revoked', * FROM (${listed("first")} EXCEPT ${listed("rights")}) AS revoked) AS changes
-        JOIN roles ON roles.oid = grantee, pg_identify_object(catalog, others.oid, 0)
-        WHERE grantee <> owner AND roles.name NOT IN ('quorum', 'rewind') AND privilege_type <> 'MAINTAIN' AND coalesce(schema, identity) <> 'information_schema'
+    OPERATORS,
+    // A dump has no change of these objects.
+    ...["pg_ts_config", "pg_ts_dict"].map(
+        (
+            catalog,
+        ) => `SELECT '${PROVIDED}' || type || ' ' || identity, coalesce(${CATALOGS[catalog]!.definition!}, '') FROM ${catalog} o,
+            pg_identify_object(o.tableoid, o.oid, 0) WHERE ${IS_PROVIDED} AND schema !~ '^pg_temp'`,
+    ),
+    // A dump has no rights in information_schema. Those of single roles add nothing there while PUBLIC keeps its own.
+    `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name, string_agg(DISTINCT privilege_type, ', ')
+        FROM (${changedRights(`(catalog, oid) NOT IN (SELECT catalog::oid, oid FROM objects) AND NOT ${OPENS_SERVER}`)}) AS changed
+        JOIN roles ON roles.oid = grantee, pg_identify_object(catalog, changed.oid, part)
+        WHERE roles.name NOT IN ('quorum', 'rewind') AND (coalesce(schema, identity) <> 'information_schema' OR grantee = 0)
         GROUP BY 1`,
 ];
 
@@ -223,7 +209,6 @@ const propertiesQuery = (readsMappings: boolean) => `WITH
     objects AS MATERIALIZED (SELECT o.*, type || ' ' || identity AS key FROM (${OBJECTS}) AS o, pg_identify_object(catalog, oid, 0)
         WHERE identity IS NOT NULL AND coalesce(schema, '') !~ '^(pg_|information_schema$)'),
     relations AS MATERIALIZED (SELECT key, c.* FROM objects o JOIN pg_class c ON c.oid = o.oid WHERE catalog = 'pg_class'::regclass),
-    others AS MATERIALIZED (${OTHERS}),
     rights AS (SELECT key, rights FROM objects
         UNION ALL SELECT ${COLUMN}, attacl FROM ${COLUMNS}
         UNION ALL SELECT 'database', ${rights("datacl", "'d'", "datdba")} FROM database
