@@ -77,7 +77,7 @@ test.each(CHANGED_BY_DUMP.map((cases) => [cases.map(([, , name]) => name).join()
     "a copy that a dump has changed is refused: %s",
     async (_, cases) => {
         await move.run("old", cases.map(([creation]) => creation).join(";\n"));
-        const { output } = await move.copy();
+        const { output } = await new Move(bench, move.old).copy();
         await move.run("old", cases.map(([, removal]) => removal).join(";\n"));
         for (const [, , name] of cases) expect(output).toContain(name);
     },
