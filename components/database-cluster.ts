@@ -13,6 +13,7 @@ import { Guard } from "./rules/guard";
 import { checkOptions } from "./rules/options";
 import type { Binding } from "./objects/binding";
 import { Children } from "./objects/children";
+import { declareDatabase } from "./objects/location";
 import type { MemberResource } from "./objects/member";
 import type { MemberOutput } from "./objects/outputs";
 import type { Platform } from "./objects/platform";
@@ -97,6 +98,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         opts: pulumi.ComponentResourceOptions = {},
     ) {
         const { keys, wording, spec, engine } = checkArguments(name, args, opts);
+        declareDatabase({ spec, wording });
         const kubernetes = args.kubernetes ?? inheritedPlatform(name, opts);
         // The resources behind outputs are dependencies too, so that they are deleted after the database.
         const behindOutputs = pulumi
@@ -179,9 +181,8 @@ export class DatabaseCluster extends pulumi.ComponentResource {
     protected override async initialize(): Promise<void> {
         // The base class calls this method before the constructor has set any field.
         await Promise.resolve();
-        const { identity } = await this.registered;
-        // The guard reads the identity from here if an update leaves the component out.
-        this.registerOutputs({ ...outputsOf(this), kubernetes: identity });
+        await this.registered;
+        this.registerOutputs(outputsOf(this));
     }
 }
 

@@ -2,6 +2,8 @@
 // from the keys of a specification (test/unit/plugin-schema.ts). Programs in TypeScript and JavaScript import the component itself.
 
 import { provider as plugins } from "@pulumi/pulumi";
+import { SpecError } from "./specification/problems";
+import { inArguments } from "./specification/wording";
 import { serveOneUpdate } from "./running/update";
 import {
     type ExistingClusterArgs,
@@ -42,6 +44,15 @@ async function platformOf(
     { clusters, ...one }: Places,
 ) {
     const name = `${component}-kubernetes`;
+    const others = args.platform === "gke" ? "platform gke" : clusters && "clusters";
+    const problems = Object.entries({ ...one, ...(args.platform === "gke" && { clusters }) })
+        .filter(([, value]) => others && value !== undefined)
+        .map(([path]) => ({
+            path,
+            value: "...",
+            reason: `has no effect beside ${others!}: remove it`,
+        }));
+    if (problems.length > 0) throw new SpecError(problems, inArguments(component));
     if (args.platform === "gke") return openPlatform(name, { name: component, ...args });
     if (clusters) return existingPlatforms(name, { clusters });
     return (one.kubeconfig ?? one.context) === undefined ? undefined : existingPlatform(name, one);

@@ -7,7 +7,7 @@ import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
 import { withPlainStacks } from "./running/stack-traces";
 import { reserveSteps } from "./running/steps";
-import { valueIfKnown } from "./running/update";
+import { isProtected, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
 import { stepsAtOnce } from "./rules/reality";
 import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
@@ -15,6 +15,7 @@ import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { layFoundation } from "./objects/foundation";
+import { Location } from "./objects/location";
 import { type MemberArgs, MemberResource } from "./objects/member";
 import { memberHooks, MembershipWatch, reachedHooks } from "./objects/member-checks";
 import { Membership } from "./objects/membership";
@@ -49,15 +50,26 @@ export type Registered = Awaited<ReturnType<typeof registerDatabase>>;
 export async function registerDatabase(request: Request, { parent, children, guard }: Component) {
     const { name, accepted, kubernetes, running } = request;
     const { spec } = accepted;
-    await guard.accept(parent);
+    const location = { spec, platform: kubernetes, identity: request.inputs["kubernetes"] };
+    await guard.accept(
+        parent,
+        (isJudged) => new Location(name, { ...location, isJudged }, parent).checked,
+    );
     const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
     // A single step waits for no other.
     const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
     const connection = new Connection(kubernetes.client);
     const keeper = spec.adopt ? kubernetes.keeper?.() : undefined;
     // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.
-    const cluster = clusterOf({ ...request.parts, instance: name, parent, keeper, connection });
-    const { outputs, job, ready } = children.register(cluster, request, () =>
+    const cluster = clusterOf({
+        ...request.parts,
+        instance: name,
+        parent,
+        keeper,
+        connection,
+        isProtected: isProtected(parent),
+    });
+    const { outputs, job, ready } = children.register(cluster, { ...request, guard }, () =>
         withPlainStacks(() => registerResources(inNamespace(cluster), request, guard)),
     );
     const protection = children.registerProtection(cluster);
@@ -76,7 +88,6 @@ export async function registerDatabase(request: Request, { parent, children, gua
     };
     return {
         ...outputs,
-        identity: request.inputs["kubernetes"],
         completed: checkResult().finally(stopTelling),
     };
 }

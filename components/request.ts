@@ -9,6 +9,7 @@ import type { Wording } from "./specification/wording";
 import { factsOf } from "./plan/facts";
 import { identifyingNamespace } from "./plan/names";
 import { surroundingsOf } from "./plan/outside";
+import { NO_NAMESPACE } from "./plan/site";
 
 import { lookAt, type Running } from "./running/running";
 import { lookThrough, type Sight } from "./running/sight";
@@ -138,9 +139,6 @@ const withoutForecast = ({ consents = {}, ...running }: Running): Running => ({
         Object.entries(consents).filter(([, consent]) => consent !== "no Secret"),
     ),
 });
-
-/** An identity that no Kubernetes cluster has. The change rules refuse it. */
-const NO_NAMESPACE = "none";
 
 const INLINE =
     "An inline program does not get the envVars of its workspace, as the provider does: name the kubeconfig in the provider, or in existingPlatform.";

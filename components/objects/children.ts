@@ -3,10 +3,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { withUnknown } from "../specification/late";
 import { unknownText, valueIfKnown } from "../running/update";
+import type { Running } from "../running/running";
+import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import type { Platform } from "./platform";
+import { replacementHook } from "./replacement";
+
+const JOB = "kubernetes:batch/v1:Job";
 
 interface Circumstances {
+    readonly guard: Guard;
+    readonly running: Running | undefined;
     readonly kubernetes: Platform;
     /** A preview does not know the values that contain one of these texts. */
     readonly unknownTexts: readonly string[];
@@ -21,6 +28,7 @@ interface Circumstances {
 export class Children {
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
+    private readonly hooks = new Map<pulumi.ProviderResource, pulumi.ResourceHook>();
 
     /** For the component's options. */
     public readonly transformation: pulumi.ResourceTransformation = ({
@@ -38,8 +46,7 @@ export class Children {
             isLater,
         } = this.current;
         // Without its kubeconfig, the provider generates no name. A saved plan must leave room for one.
-        const unnamed = isLater &&
-            type === "kubernetes:batch/v1:Job" && { metadata: unknownText() };
+        const unnamed = isLater && type === JOB && { metadata: unknownText() };
         // Updates replace or delete everything else: jobs, members that leave with their claims, add-ons.
         const isPermanent = [`${instance}-namespace`, `${instance}-credentials`].includes(name);
         this.all.push(resource);
@@ -52,9 +59,23 @@ export class Children {
                 ...(!isPermanent && { protect: false }),
                 // `false` would cancel the option of a component above.
                 retainOnDelete: opts.retainOnDelete === true || undefined,
+                hooks: this.hooksOf(type, opts),
             },
         };
     };
+
+    /** Adds the refusal of a replacement to the hooks of an object with a fixed name. A new database has nothing to replace. */
+    private hooksOf(type: string, { hooks, provider, parent }: pulumi.ResourceOptions) {
+        const { cluster, guard, running, kubernetes } = this.current!;
+        if (!running?.claims.length || !type.startsWith("kubernetes:") || type === JOB)
+            return hooks;
+        const own =
+            provider ??
+            (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type))!;
+        const hook = this.hooks.get(own) ?? replacementHook(guard, own);
+        this.hooks.set(own, hook);
+        return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), hook] };
+    }
 
     /** Runs a function that registers the resources.  */
     public register<T>(cluster: Cluster, circumstances: Circumstances, registerAll: () => T) {

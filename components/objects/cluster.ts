@@ -29,6 +29,8 @@ export interface ClusterParts {
     readonly member?: Member;
     /** With `adopt`: the provider for objects that an earlier stack may have kept. It takes existing ones over. */
     readonly keeper?: pulumi.ProviderResource;
+    /** Whether the database has the option `protect`. Default: false. */
+    readonly isProtected?: boolean;
     /** @internal How the program reads from the Kubernetes cluster that has the cluster record. Default: it cannot. */
     readonly connection?: Connection | undefined;
 }

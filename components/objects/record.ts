@@ -49,7 +49,8 @@ export function registerRecord(
     ) as Record<string, pulumi.Input<string>>;
     return registerSlice(cluster, annotations, {
         replacementTrigger: own && made,
-        deleteBeforeReplace: true,
+        // An existing record is never replaced (replacement.ts).
+        deleteBeforeReplace: own?.made === undefined,
     });
 }
 

@@ -9,6 +9,9 @@ import type { ClusterSpec } from "../specification/spec";
  */
 export type KubernetesIdentity = string | Readonly<Record<string, string>>;
 
+/** An identity that no Kubernetes cluster has. The change rules refuse it. */
+export const NO_NAMESPACE = "none";
+
 /**
  * Derives the name of a Pulumi resource from the name of its object, or from a longer name that begins with it:
  * `orders-a-0-disk`.

@@ -3,6 +3,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClientSettings } from "../running/client";
+import { providerHooks } from "../objects/location";
 
 import type { OnKubernetes, Platform } from "../objects/platform";
 
@@ -92,7 +93,9 @@ export function openCluster(
     let keeper: k8s.Provider | undefined;
     return {
         client: pulumi.output({ kubeconfig: text, context, cluster }),
-        options: { provider: new k8s.Provider(name, args, opts) },
+        options: {
+            provider: new k8s.Provider(name, args, { ...opts, hooks: providerHooks(name) }),
+        },
         // This provider overwrites an object that exists already. So it is not used for StatefulSets, Services and the cluster record: if
         // one of them exists and is not in the state, it belongs to another database cluster and must stop the update.
         keeper: () =>

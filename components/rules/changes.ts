@@ -119,21 +119,22 @@ export function planned(spec: Compared): Side {
  */
 const kubernetesRule: Rule = ({ kubernetes: before }, { kubernetes: after }) => {
     if (typeof before === "string" && typeof after === "string") {
-        return otherKubernetes(before, after, "", "quorum:context, quorum:kubeconfig");
+        return otherKubernetes(before, after);
     }
     // Each zone has its own Kubernetes cluster. Only zones that stay are compared.
     return Object.entries(typeof before === "object" ? before : {}).flatMap(([zone, old]) => {
         const wanted = typeof after === "object" ? after[zone] : undefined;
-        return wanted === undefined
-            ? []
-            : otherKubernetes(old, wanted, ` of zone ${zone}`, `quorum:clusters.${zone}`);
+        return wanted === undefined ? [] : otherKubernetes(old, wanted, zone);
     });
 };
 
-function otherKubernetes(old: string, wanted: string, which: string, keys: string): Finding[] {
+/** The refusal if two identities differ. `zone` is empty if the database has one Kubernetes cluster. */
+export function otherKubernetes(old: string, wanted: string, zone = ""): Finding[] {
+    const which = zone && ` of zone ${zone}`;
+    const keys = zone ? `quorum:clusters.${zone}` : "quorum:context, quorum:kubeconfig";
     const reason =
         `another Kubernetes cluster than the one${which} on which the database was created. The UID of the namespace that identifies it ` +
-        `is ${wanted}, not ${old}. Check ${keys} and the current context. Then run pulumi up, before any destroy or refresh: those would use this cluster.`;
+        `is ${wanted}, not ${old}. Check ${keys} and the current context. If the stack names no context, destroy and refresh use the current one too.`;
     return found(
         old !== wanted && {
             severity: "refused",

@@ -2,15 +2,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout } from "timers/promises";
-import { isDeepStrictEqual } from "util";
+
 import { allowance, type Override } from "../specification/allowances";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { ClusterSpecInput } from "../specification/spec";
 import { inConfiguration, type Wording } from "../specification/wording";
-import { objectNames } from "../plan/names";
+
 import { engineOf } from "../engines";
-import { hookOfUpdate, knowsHooks, storedOutputs, valueIfKnown } from "../running/update";
+import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
@@ -35,7 +35,8 @@ export class ChangeRefusedError extends Refusal {
     }
 }
 
-function describe({ path, old, new: wanted, reason, override }: Finding): string {
+/** A finding as a sentence. */
+export function describe({ path, old, new: wanted, reason, override }: Finding): string {
     const value = JSON.stringify(wanted);
     const change =
         path === ""
@@ -314,8 +315,7 @@ export function guardPlatform(
 export interface GuardContext extends ChangeContext {
     /** The new specification, with placeholders for values that a preview does not know. */
     readonly wanted: Compared;
-    /** The inputs of the component. */
-    readonly inputs: Readonly<Record<string, unknown>>;
+
     /** Reads the running state again. */
     readonly look: () => Promise<Running | undefined>;
 }
@@ -368,15 +368,14 @@ export class Guard {
     public hook(
         moment: string,
         check: (args: pulumi.ResourceHookArgs) => Promise<void>,
+        options = { onDryRun: true },
     ): pulumi.ResourceHook {
         const run = (args: pulumi.ResourceHookArgs) =>
             check(args).catch((error: unknown) => {
                 this.hasRefused = true;
                 throw error;
             });
-        return hookOfUpdate(`${this.name}-${moment}`, run, {
-            onDryRun: true,
-        });
+        return hookOfUpdate(`${this.name}-${moment}`, run, options);
     }
 
     /**
@@ -385,30 +384,16 @@ export class Guard {
      *
      * @throws Refusal, because `--continue-on-error` goes on after a failed hook.
      */
-    public async accept(component: pulumi.Resource): Promise<void> {
-        const { running, wanted, inputs } = await this.context;
-        const urn = (await valueIfKnown(component.urn))!;
+    public async accept(
+        component: pulumi.Resource,
+        locate: (isJudged: boolean) => Promise<void>,
+    ): Promise<void> {
+        const { running, wanted } = await this.context;
+        await valueIfKnown(component.urn);
         this.checkAccepted();
-        if (this.judged || !running || !knowsHooks()) return;
-        // With other values of these, the look has not found the database of the stack's state.
-        const { namespace, credentials, kubernetes } = await storedOutputs(urn);
-        const place = [
-            wanted.namespace,
-            objectNames(wanted).credentials,
-            kubernetes && inputs["kubernetes"],
-        ];
-        if (
-            namespace !== undefined &&
-            !isDeepStrictEqual(
-                [namespace, credentials, kubernetes],
-                asKnown(place, [namespace, credentials, kubernetes]),
-            )
-        ) {
-            throw new Refusal(
-                `${this.name}: the name, the namespace and the Kubernetes cluster of a database cannot change. Set them back.`,
-            );
-        }
-        if (!running.reached) return;
+        // In another place, the look has not found the database of the stack's state.
+        await locate(this.judged !== undefined);
+        if (this.judged || !running?.reached) return;
         const change = {
             oldInputs: running.reached.specification,
             newInputs: wanted,

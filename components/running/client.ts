@@ -1,11 +1,11 @@
 // The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts.
 
 import type { KubeConfig } from "@kubernetes/client-node";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { existsSync } from "fs";
 import { homedir } from "os";
 import * as path from "path";
-import { valueIfKnown } from "./update";
+import { argumentOf, valueIfKnown } from "./update";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
 export interface ClientSettings {
@@ -144,10 +144,29 @@ export async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefine
     }
 }
 
+/** The settings with which a provider reaches Kubernetes. */
+export const clientOf = (provider: pulumi.ProviderResource): pulumi.Output<ClientSettings> =>
+    pulumi.output({
+        kubeconfig: argumentOf(provider, "kubeconfig"),
+        context: argumentOf(provider, "context"),
+        cluster: argumentOf(provider, "cluster"),
+    });
+
 /** The settings of a connection; `undefined` if they are not known yet, or if there is no kubeconfig. */
 export async function usableSettings(
     client: pulumi.Output<ClientSettings> | undefined,
 ): Promise<ClientSettings | undefined> {
     const settings = client && (await valueIfKnown(client));
     return settings && hasKubeconfig(settings) ? settings : undefined;
+}
+
+/** A short reason for an error of the client, whose message contains the whole answer with all headers. */
+export function reasonOf(error: unknown): string {
+    const { name, message } = error as Error;
+    if (name === "AbortError") {
+        return "no answer";
+    }
+    const text = message.split("\n").slice(0, 2).join(" ").trim();
+    // The client throws an Error without a message if a login program fails and prints nothing.
+    return text || (name === "Error" ? "the login failed without a message" : name);
 }

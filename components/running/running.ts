@@ -16,7 +16,7 @@ import { identifyingNamespace, objectNames, SYSTEM_NAMESPACE } from "../plan/nam
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../engines/archive/status";
 import { backupNames, followerStatus } from "../engines/archive/task";
-import { type ClientSettings, connect, unlessRefused } from "./client";
+import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
 import { missingRights } from "./rights";
@@ -393,14 +393,3 @@ const readReached = (data: Readonly<Record<string, string>>): Reached => ({
     asked: JSON.parse(data["asked.json"] ?? "{}"),
     specification: JSON.parse(data["specification.json"] ?? "{}"),
 });
-
-/** A short reason for an error of the client, whose message contains the whole answer with all headers. */
-function reasonOf(error: unknown): string {
-    const { name, message } = error as Error;
-    if (name === "AbortError") {
-        return "no answer";
-    }
-    const text = message.split("\n").slice(0, 2).join(" ").trim();
-    // The client throws an Error without a message if a login program fails and prints nothing.
-    return text || (name === "Error" ? "the login failed without a message" : name);
-}

@@ -44,6 +44,10 @@ export const hookOfUpdate = (
 /** Whether the stack's configuration has this key, or a part of its value, as a secret. */
 export const isConfigSecret = (key: string): boolean => sdk.isConfigSecret(key);
 
+/** Whether a resource has the option `protect`, its own or that of a parent. */
+export const isProtected = (resource: pulumi.Resource): boolean =>
+    Reflect.get(resource, "__protect") === true;
+
 /** How many steps Pulumi takes at once (`--parallel`). Inline programs and plugins have it in their settings. */
 export function parallelSteps(): number {
     const steps = Number(
@@ -191,14 +195,6 @@ function uniqueInUpdate(name: string): string {
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
     return count === 1 ? name : `${name}#${count}`;
-}
-
-/** The outputs of a registered component in the stack's state. One whose last update has not completed has none. */
-export async function storedOutputs(urn: string): Promise<Readonly<Record<string, unknown>>> {
-    const { state } = (await pulumi.runtime.invoke("pulumi:pulumi:getResource", { urn })) as {
-        state?: Record<string, unknown>;
-    };
-    return state ?? {};
 }
 
 /** The inputs that a hook gets, with the values of their secrets. The provider makes a whole field secret if a part of it is. */

@@ -7,7 +7,7 @@ import type { Cluster } from "../objects/cluster";
 import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 
 export function openDynamic(cluster: Cluster): Storage {
-    const { spec, keeper } = cluster;
+    const { spec, keeper, isProtected } = cluster;
     const { storage } = spec;
     const made = registerClass(cluster);
     // Plain text: if the StorageClass is recreated, the claims stay.
@@ -32,8 +32,9 @@ export function openDynamic(cluster: Cluster): Storage {
                     ...options,
                     // In the cluster's own namespace, Pulumi deletes no claim, not even with --replace or an edited state. The membership
                     // job deletes the claims of retired members. With `onDelete: delete`, the others are deleted with the namespace. An
-                    // existing namespace stays, so there Pulumi deletes them.
-                    retainOnDelete: spec.createNamespace || storage.onDelete === "keep",
+                    // existing namespace stays, so there Pulumi deletes them, unless the database is protected.
+                    retainOnDelete:
+                        spec.createNamespace || storage.onDelete === "keep" || isProtected,
                     ignoreChanges: CLAIM_FOR_EVER,
                     provider: keeper,
                 },

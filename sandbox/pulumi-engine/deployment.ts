@@ -528,8 +528,11 @@ export class Deployment {
 
     invoke(token: string, args: PropertyMap, provider: string): PropertyMap {
         this.refuseWhenDown();
-        const answer =
-            token === "pulumi:pulumi:getResource" ? this.lookUp : this.options.invokes[token];
+        const answer = {
+            ...this.options.invokes,
+            "pulumi:pulumi:getResource": this.lookUp,
+            "pulumi:pulumi:readStackResourceOutputs": this.listStored,
+        }[token];
         if (answer === undefined) {
             throw new Error(
                 `the fake engine has no answer to the function ${token}: give runProgram one in \`invokes\``,
@@ -539,6 +542,13 @@ export class Deployment {
         this.invokes.push({ token, args, provider, result });
         return result;
     }
+
+    /** pkg/backend/backend.go, GetStackResourceOutputs */
+    private readonly listStored = (): PropertyMap => ({
+        outputs: Object.fromEntries(
+            [...this.stateAfter()].map(([urn, { type, outputs }]) => [urn, { type, outputs }]),
+        ),
+    });
 
     private readonly lookUp = (args: PropertyMap): PropertyMap => {
         const urn = textAt(args, "urn");

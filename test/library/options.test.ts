@@ -1,7 +1,7 @@
 // The tables of docs/library.md: what Pulumi's options and flags do to a database. The kubelets are an imitation (kubelets.ts).
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
 
@@ -120,6 +120,23 @@ describe("a database in the namespace of its program", () => {
         expect(await members()).toHaveLength(5);
     });
 
+    test("protect: no destroy deletes a claim after a failed growth", async () => {
+        const claims = () => cluster.names("persistentvolumeclaims", "growing");
+        await cluster.create("namespaces", { metadata: { name: "growing" } });
+        const growing = await Stack.create(cluster, "growing", {
+            entry: "providers",
+            args: { ...args, namespace: "growing", replicas: 1 },
+            options: { protect: true },
+        });
+        succeeded(await growing.up());
+        cluster.failing.add("growing/membership");
+        refused(await growing.up({ args: { replicas: 3 } }, "--continue-on-error"));
+        cluster.failing.clear();
+        expect(await claims()).toHaveLength(3);
+        succeeded(await growing.destroy("--exclude-protected"));
+        expect(await claims()).toHaveLength(3);
+    });
+
     test("protect: it shrinks", async () => {
         keep({ args: { replicas: 3 } });
         succeeded(await stack.up());
@@ -173,6 +190,22 @@ describe("a database in the namespace of its program", () => {
             expect(cluster.ended.slice(ended)).toEqual(["shop/membership"]);
         });
     });
+
+    test.each([
+        ["Service", "renamed-read-clients"],
+        ["NetworkPolicy", "renamed-ingress"],
+        ["EndpointSlice", "renamed-write"],
+        ["PersistentVolumeClaim", "renamed-a-0-disk"],
+    ])(
+        "--replace of the %s is refused, and the next update deletes nothing",
+        async (kind, name) => {
+            await unchanged(async () => {
+                const text = refused(await stack.up({}, "--replace", urnOf(kind, name)));
+                expect(text).toMatch(new RegExp(`${kind} shop\\S* exists, and cannot be replaced`));
+                if (kind === "PersistentVolumeClaim") succeeded(await stack.up());
+            });
+        },
+    );
 
     test("refresh, --run-program, --refresh and --expect-no-changes: a deleted Service comes back", async () => {
         succeeded(
@@ -322,8 +355,43 @@ test("--target and --exclude: no member is added without the membership job, and
     const elsewhere = await stack
         .up({ kubeconfig: other.plane.kubeconfig }, ...without)
         .finally(() => other.stop());
-    expect(refused(elsewhere)).toContain("cannot change. Set them back");
+    expect(refused(elsewhere)).toContain("another Kubernetes cluster than the one");
     expect(await cluster.objectsOf("joined")).toEqual(expect.arrayContaining(before));
+});
+
+describe("after an update that has failed or was refused", () => {
+    const base = {
+        entry: "existingPlatform",
+        args: { replicas: 1, storage: { onDelete: "delete" } },
+    } as const;
+    let stack: Stack;
+
+    test("--exclude of the component does not hide another name or namespace", async () => {
+        stack = await Stack.create(cluster, "failed", base);
+        succeeded(await stack.up());
+        cluster.failing.add("failed/membership");
+        refused(await stack.up({ args: { replicas: 3 } }));
+        cluster.failing.clear();
+        for (const args of [{ namespace: "moved" }, { name: "other", namespace: "failed" }]) {
+            const text = refused(
+                await stack.up({ args }, "--exclude", urnOf("DatabaseCluster", "database")),
+            );
+            expect(text).toContain("cannot change. Set them back");
+        }
+    });
+
+    test("destroy does not use a kubeconfig that was refused", async () => {
+        const other = await ScriptedCluster.start();
+        onTestFinished(() => other.stop());
+        succeeded(await (await Stack.create(other, "failed", base)).up());
+        const before = await other.objectsOf("failed");
+        expect(refused(await stack.up({ kubeconfig: other.plane.kubeconfig }))).toContain(
+            "another Kubernetes cluster",
+        );
+        succeeded(await stack.destroy());
+        expect(await other.objectsOf("failed")).toEqual(before);
+        expect(await cluster.names("namespaces")).not.toContain("failed");
+    });
 });
 
 test("ignoreChanges, retainOnDelete, customTimeouts, replaceOnChanges, replacementTrigger, replaceWith, envVarMappings, id and urn are refused at once", async () => {

@@ -137,6 +137,13 @@ describe.skipIf(!python)("a program in Python", () => {
         );
     });
 
+    test("a kubeconfig that would have no effect is refused", async () => {
+        const env = { OWN_KUBECONFIG: cluster.plane.kubeconfig, PLATFORM: "gke" };
+        expect(
+            refused(await run(join(FIXTURES, "kubeconfig.py"), ["billing", "preview"], env)),
+        ).toMatch(/kubeconfig.*has no effect beside platform gke/);
+    });
+
     test("the argument kubeconfig takes the place of a provider, and every output of the schema arrives", async () => {
         const env = { KUBECONFIG: "missing", OWN_KUBECONFIG: cluster.plane.kubeconfig };
         succeeded(await run(join(FIXTURES, "kubeconfig.py"), ["billing", "up"], env));

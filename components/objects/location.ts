@@ -1,0 +1,151 @@
+// Where a database is: its name, its namespace and its Kubernetes cluster. With other values, Pulumi would change or delete the objects of
+// another database. The change rules refuse that, but they do not run in every update, and they run after Pulumi has stored a provider.
+
+import * as pulumi from "@pulumi/pulumi";
+import { isDeepStrictEqual } from "util";
+import { allowedBy } from "../specification/allowances";
+import { asKnown } from "../specification/late";
+import { Refusal } from "../specification/refusal";
+import type { ClusterSpec } from "../specification/spec";
+import { inConfiguration } from "../specification/wording";
+import { identifyingNamespace } from "../plan/names";
+import { type KubernetesIdentity, NO_NAMESPACE } from "../plan/site";
+import { type ClientSettings, connect, hasKubeconfig, reasonOf } from "../running/client";
+import { readUid } from "../running/objects";
+import { storedOutputs, storedResources } from "../running/state";
+import {
+    hookOfUpdate,
+    knowsHooks,
+    revealed,
+    sharedInUpdate,
+    valueIfKnown,
+} from "../running/update";
+import type { AcceptedSpec } from "../rules/accept";
+import { otherKubernetes } from "../rules/changes";
+import { ChangeRefusedError, describe } from "../rules/guard";
+import type { Platform } from "./platform";
+
+const TYPE = "quorum:index:Location";
+
+interface Stored {
+    readonly name: string;
+    readonly namespace: string;
+    /** Left out if the platform creates the cluster. */
+    readonly kubernetes?: KubernetesIdentity;
+    readonly identifyingNamespace: string;
+    /** The URN of the provider, or zone -> the URN of its provider. */
+    readonly providers: string | Readonly<Record<string, string>>;
+}
+
+export interface LocationArgs {
+    readonly spec: ClusterSpec;
+    readonly platform: Platform;
+    readonly identity: unknown;
+    /** Whether the change rules have compared this update with the last one. */
+    readonly isJudged: boolean;
+}
+
+/** A resource without an object and without inputs. So the state keeps its outputs, also if an update fails or leaves it out. */
+export class Location extends pulumi.ComponentResource {
+    /** Fails with a Refusal if the database is elsewhere than the state says. */
+    public readonly checked: Promise<void>;
+
+    public constructor(name: string, args: LocationArgs, parent: pulumi.Resource) {
+        super(TYPE, name, {}, { parent, protect: false });
+        this.checked = this.checkAndStore(name, args);
+    }
+
+    /** The base class would store empty outputs when this method ends. */
+    protected override async initialize(): Promise<void> {
+        // The base class calls this method before the constructor has set any field.
+        await Promise.resolve();
+        await this.checked;
+    }
+
+    private async checkAndStore(
+        name: string,
+        { spec, platform, identity, isJudged }: LocationArgs,
+    ) {
+        const place = { name: spec.name, namespace: spec.namespace, kubernetes: identity };
+        const urn = (await valueIfKnown(this.urn))!;
+        const stored = isJudged || !knowsHooks() ? {} : await storedOutputs(urn);
+        const differs = ([key, value]: [string, unknown]) =>
+            stored[key] !== undefined &&
+            !isDeepStrictEqual(stored[key], asKnown(value, stored[key]));
+        if (Object.entries(place).some(differs)) {
+            throw new Refusal(
+                `${name}: the name, the namespace and the Kubernetes cluster of a database cannot change. Set them back.`,
+            );
+        }
+        const { clusters, options } = platform;
+        this.registerOutputs({
+            ...place,
+            identifyingNamespace: identifyingNamespace(spec),
+            providers: clusters
+                ? Object.fromEntries(
+                      Object.entries(clusters).map(([zone, each]) => [
+                          zone,
+                          each.options.provider!.urn,
+                      ]),
+                  )
+                : options.provider!.urn,
+        });
+    }
+}
+
+/** `NAMESPACE/NAME` -> the database of this program. */
+const declared = () => sharedInUpdate(declared, () => new Map<string, Declared>());
+
+type Declared = Pick<AcceptedSpec, "spec" | "wording">;
+
+/** Lets the hooks of the providers know a database's `allowChanges`, and how its messages name keys. */
+export function declareDatabase(database: Declared): void {
+    declared().set(`${database.spec.namespace}/${database.spec.name}`, database);
+}
+
+/**
+ * The hooks of a provider. They keep the state's kubeconfig if the new one leads to another Kubernetes cluster: `destroy` and `refresh`
+ * use the stored one, and run no check.
+ */
+export function providerHooks(name: string): pulumi.ResourceHookBinding | undefined {
+    if (!knowsHooks()) return undefined;
+    const settingsIn = async (inputs: unknown): Promise<ClientSettings> => {
+        const { kubeconfig, context, cluster } = (await revealed(inputs)) as ClientSettings;
+        return { kubeconfig, context, cluster };
+    };
+    const hook = hookOfUpdate(`${name}-same-kubernetes`, async ({ urn, oldInputs, newInputs }) => {
+        const settings = await settingsIn(newInputs);
+        if (isDeepStrictEqual(settings, await settingsIn(oldInputs))) return;
+        for (const { type, outputs } of await storedResources()) {
+            if (type === TYPE && outputs["kubernetes"] !== undefined)
+                await checkKubernetes(outputs as unknown as Stored, urn, settings);
+        }
+    });
+    return { beforeUpdate: [hook] };
+}
+
+async function checkKubernetes(stored: Stored, provider: string, settings: ClientSettings) {
+    const byZone = (value: Stored["providers"]) =>
+        typeof value === "string" ? { "": value } : value;
+    const zone = Object.entries(byZone(stored.providers)).find(([, urn]) => urn === provider)?.[0];
+    if (zone === undefined) return;
+    const metadata = { name: stored.identifyingNamespace };
+    const read = async () => {
+        if (!hasKubeconfig(settings)) throw new Error("this process has no kubeconfig");
+        return readUid(await connect(settings), { apiVersion: "v1", kind: "Namespace", metadata });
+    };
+    const uid = await read().catch((error: unknown) => {
+        throw new Refusal(
+            `${stored.name}: the running database could not be read from Kubernetes with the new kubeconfig or context (${reasonOf(error)}), so nothing was changed.`,
+        );
+    });
+    const findings = otherKubernetes(byZone(stored.kubernetes!)[zone]!, uid ?? NO_NAMESPACE, zone);
+    const { spec, wording = inConfiguration(pulumi.getProject()) } =
+        declared().get(`${stored.namespace}/${stored.name}`) ?? {};
+    // The change rules check that the entry names this Kubernetes cluster.
+    if (findings.length > 0 && allowedBy("kubernetes", spec?.allowChanges ?? []).length === 0)
+        throw new ChangeRefusedError(
+            findings,
+            findings.map((each) => `${stored.name}: ${wording.say(describe(each))}`),
+        );
+}

@@ -1,0 +1,41 @@
+// Refuses to replace an object by one with the same name, as `--replace` and `pulumi state taint` ask for.
+//
+// Pulumi creates the new object first, and then deletes the old one. If the provider takes the existing object over, nothing is left of it.
+// A change that needs a replacement is not concerned: there the provider deletes the object first.
+
+import type * as pulumi from "@pulumi/pulumi";
+import { at } from "../specification/input";
+import { Refusal } from "../specification/refusal";
+import { clientOf, connect } from "../running/client";
+import { type ObjectName, readUid } from "../running/objects";
+import { storedResources } from "../running/state";
+import { revealed, valueIfKnown } from "../running/update";
+import type { Guard } from "../rules/guard";
+
+/** The hook for the objects of one provider. It runs only in an update, because a preview does not show which step comes first. */
+export function replacementHook(guard: Guard, provider: pulumi.ProviderResource) {
+    const login = async () => connect((await valueIfKnown(clientOf(provider)))!);
+    let config: ReturnType<typeof login> | undefined;
+    const check = async ({ urn, newInputs }: pulumi.ResourceHookArgs) => {
+        const object = (await revealed(newInputs)) as ObjectName;
+        const { kind, metadata } = object;
+        // A login may expire during a long update.
+        const uid = await readUid(await (config ??= login()), object).catch(async () =>
+            readUid(await (config = login()), object),
+        );
+        if (uid === undefined) return;
+        // An object that the state lacks comes from a killed update, or is adopted.
+        const isStored = (await storedResources()).some(
+            (stored) =>
+                stored.urn === urn ||
+                (stored.urn.includes(":DatabaseCluster$") &&
+                    at(stored.outputs, ["metadata", "uid"]) === uid),
+        );
+        if (!isStored) return;
+        throw new Refusal(
+            `${kind} ${metadata.name} exists, and cannot be replaced: Pulumi would delete it. Only jobs can be replaced. ` +
+                "pulumi up --refresh takes back changes by hand, and recreates deleted objects.",
+        );
+    };
+    return guard.hook("replacements", check, { onDryRun: false });
+}

@@ -1,0 +1,39 @@
+// Reads single objects of any kind.
+
+import type { KubeConfig } from "@kubernetes/client-node";
+
+export interface ObjectName {
+    readonly apiVersion: string;
+    readonly kind: string;
+    readonly metadata: { readonly name: string; readonly namespace?: string };
+}
+
+/**
+ * The UID of an object; `undefined` if it does not exist, is being deleted, or may not be read.
+ *
+ * @throws Error if Kubernetes does not answer.
+ * @internal
+ */
+export async function readUid(config: KubeConfig, object: ObjectName): Promise<string | undefined> {
+    const { HttpMethod, IsomorphicFetchHttpLibrary, RequestContext } =
+        await import("@kubernetes/client-node");
+    const request = new RequestContext(
+        config.getCurrentCluster()!.server + pathOf(object),
+        HttpMethod.GET,
+    );
+    await config.applySecurityAuthentication(request);
+    const { httpStatusCode, body } = await new IsomorphicFetchHttpLibrary()
+        .send(request)
+        .toPromise();
+    const text = await body.text();
+    if ([403, 404].includes(httpStatusCode)) return undefined;
+    if (httpStatusCode !== 200) throw new Error(`HTTP status ${httpStatusCode}`);
+    const { metadata } = JSON.parse(text) as { metadata: Record<string, string | undefined> };
+    return metadata["deletionTimestamp"] ? undefined : metadata["uid"];
+}
+
+function pathOf({ apiVersion, kind, metadata: { name, namespace } }: ObjectName): string {
+    const plural = `${kind.toLowerCase().replace(/y$/, "ie").replace(/s$/, "se")}s`;
+    const group = apiVersion.includes("/") ? "apis" : "api";
+    return `/${group}/${apiVersion}${namespace ? `/namespaces/${namespace}` : ""}/${plural}/${name}`;
+}

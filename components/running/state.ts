@@ -1,0 +1,48 @@
+// The stack's state, as Pulumi's engine shows it to a program.
+
+import * as pulumi from "@pulumi/pulumi";
+import type { InvokeResponse } from "@pulumi/pulumi/proto/provider_pb";
+import { ResourceInvokeRequest } from "@pulumi/pulumi/proto/resource_pb";
+import type * as protobuf from "google-protobuf/google/protobuf/struct_pb";
+import { createRequire } from "module";
+import { promisify } from "util";
+
+export type Outputs = Readonly<Record<string, unknown>>;
+
+/** The outputs of a resource that this update has registered. The engine drops those of a component whose inputs change. */
+export async function storedOutputs(urn: string): Promise<Outputs> {
+    const { state } = (await pulumi.runtime.invoke("pulumi:pulumi:getResource", { urn })) as {
+        state?: Outputs;
+    };
+    return state ?? {};
+}
+
+export interface StoredResource {
+    readonly urn: string;
+    readonly type: string;
+    readonly outputs: Outputs;
+}
+
+/** All resources of the stack, also those that this update has not registered yet. The engine loads the whole state for it. */
+export async function storedResources(): Promise<StoredResource[]> {
+    const monitor = pulumi.runtime.getMonitor()!;
+    const stackName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+    const requireOfSdk = createRequire(require.resolve("@pulumi/pulumi"));
+    const { Struct } = requireOfSdk("google-protobuf/google/protobuf/struct_pb") as typeof protobuf;
+    // The SDK's `invoke` would construct every resource that an output refers to, and fail for those that are not registered yet.
+    const request = new ResourceInvokeRequest()
+        .setTok("pulumi:pulumi:readStackResourceOutputs")
+        .setArgs(Struct.fromJavaScript({ stackName }));
+    const invoke = promisify<ResourceInvokeRequest, InvokeResponse>(monitor.invoke.bind(monitor));
+    const { outputs } = (await invoke(request)).getReturn()!.toJavaScript();
+    return Object.entries(outputs as unknown as Record<string, StoredResource>).map(
+        ([urn, resource]) => ({ ...resource, urn, outputs: opened(resource.outputs) as Outputs }),
+    );
+}
+
+/** A value with the content of each secret in place of the secret. */
+function opened(value: unknown): unknown {
+    if (pulumi.runtime.isRpcSecret(value)) return opened(pulumi.runtime.unwrapRpcSecret(value));
+    if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, opened(part)]));
+}
