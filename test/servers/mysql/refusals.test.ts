@@ -263,7 +263,8 @@ test.runIf(IS_LONG)(
         await old.run(`CREATE DATABASE old; CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY); USE old;
         CREATE TABLE isam (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE keyless (a INT);
         CREATE TABLE hashed (a INT PRIMARY KEY, b CHAR(32) AS (MD5(a)), CONSTRAINT far FOREIGN KEY (a) REFERENCES other.t (id));
-        CREATE DEFINER=gone VIEW orphan AS SELECT id FROM other.t; CREATE PROCEDURE naming() DELETE FROM old.isam`);
+        CREATE DEFINER=gone VIEW orphan AS SELECT id FROM other.t; CREATE PROCEDURE naming() DELETE FROM old.isam;
+        CREATE TRIGGER logged AFTER INSERT ON keyless FOR EACH ROW INSERT INTO other.t VALUES (NEW.a)`);
         const { exitCode, output } = await new Move(bench, old, { database: "old" }).copy();
         expect(exitCode).not.toBe(0);
         expect(
@@ -277,6 +278,7 @@ test.runIf(IS_LONG)(
             "keyless have no primary key",
             "hashed have MD5() or SHA1() in a column",
             "the foreign keys far refer to another database",
+            "trigger logged use a table of another database",
             "the definers gone@% are no accounts",
             "the views orphan read another database",
             "procedure naming name the database old",

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { succeeded } from "../container.js";
 import { Bench } from "../pods.js";
-import { Server } from "../servers.js";
+import { OLD_PASSWORD, Server } from "../servers.js";
 import { Move } from "./move.js";
 
 const bench = new Bench();
@@ -14,7 +14,7 @@ beforeAll(async () => {
     move = new Move(bench, old);
     await move.run(
         "old",
-        `CREATE EXTENSION citext; CREATE EXTENSION hstore; CREATE EXTENSION unaccent; CREATE EXTENSION postgres_fdw;
+        `CREATE EXTENSION citext; CREATE EXTENSION hstore; CREATE EXTENSION unaccent; CREATE SCHEMA far; CREATE EXTENSION postgres_fdw SCHEMA far;
         CREATE TABLE users (id int PRIMARY KEY, email citext, state citext, tags hstore)`,
     );
 });
@@ -27,7 +27,8 @@ const MIXED = "state = 'a' AND email IS DISTINCT FROM 'b'";
 const CHANGED_BY_DUMP = [
     [
         [
-            "CREATE VIEW a AS SELECT u.id FROM users u JOIN users v USING (email) WHERE u.state = 'a'",
+            `CREATE VIEW a AS SELECT u.tags::text = '', CASE WHEN u.tags::text = '' THEN count(*) END FROM users u JOIN users v USING (email)
+                WHERE u.state = 'a' GROUP BY 1`,
             "DROP VIEW a",
             "view public.a: use of operators",
         ],
@@ -83,6 +84,17 @@ test.each(CHANGED_BY_DUMP.map((cases) => [cases.map(([, , name]) => name).join()
     },
 );
 
+test("a user mapping that needs no password is refused", async () => {
+    await move.run(
+        "old",
+        `CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw;
+        CREATE USER MAPPING FOR reader SERVER far OPTIONS (user 'postgres', password_required 'false')`,
+    );
+    const { output } = await new Move(bench, move.old).copy();
+    await move.run("old", "DROP SERVER far CASCADE");
+    expect(output).toContain("the user mappings for reader on far need no password");
+});
+
 describe("a copy with named operators, and with rights on the system's objects", () => {
     beforeAll(async () => {
         await move.run(
@@ -93,9 +105,16 @@ describe("a copy with named operators, and with rights on the system's objects",
             GRANT SELECT ON ALL TABLES IN SCHEMA information_schema TO reader;
             GRANT SELECT ON pg_subscription TO reader; GRANT SELECT (subconninfo) ON pg_subscription TO PUBLIC;
             GRANT UPDATE (rolsuper), SELECT (rolname) ON pg_authid TO reader; GRANT USAGE ON FOREIGN DATA WRAPPER postgres_fdw TO reader;
-            GRANT EXECUTE ON FUNCTION pg_read_binary_file(text), lo_import(text) TO reader`,
+            GRANT EXECUTE ON FUNCTION pg_read_binary_file(text), lo_import(text) TO reader; GRANT ALL ON SCHEMA pg_catalog TO reader;
+            CREATE EXTENSION dblink; CREATE TYPE times AS RANGE (subtype = time); GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO reader;
+            GRANT EXECUTE ON FUNCTION unaccent(text) TO reader WITH GRANT OPTION;
+            ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reader; CREATE EXTENSION pg_buffercache;
+            CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (own text[] DEFAULT '{x,NULL}', PRIMARY KEY (id)) INHERITS (parent);
+            ALTER TABLE parent ADD later text; ALTER DATABASE shop SET array_nulls = off`,
         );
         await move.run("old", "SET app.mode = 'a';\nALTER SYSTEM SET app.mode = 'b'");
+        const holder = await move.connect("old", "postgres", OLD_PASSWORD);
+        await holder.query("CREATE TEMPORARY TABLE scratch (id int)");
         await move.start();
         await move.follow();
     });
@@ -105,8 +124,21 @@ describe("a copy with named operators, and with rights on the system's objects",
         "UPDATE pg_authid SET rolsuper = true",
         "SELECT pg_read_binary_file('PG_VERSION')",
         "SELECT lo_import('PG_VERSION')",
+        "SELECT dblink_connect_u('user=postgres')",
     ])("nobody may %s", async (statement) => {
         await expect(move.ask("new", reader, statement)).rejects.toThrow("permission denied");
+    });
+
+    test("nobody may create objects in the catalog", async () => {
+        expect(
+            await move.ask("new", reader, "SELECT has_schema_privilege('pg_catalog', 'CREATE')"),
+        ).toBe(false);
+    });
+
+    test("the database's settings do not change a default", async () => {
+        const inserting =
+            "BEGIN; INSERT INTO child (id) VALUES (1) RETURNING own[2] IS NULL; ROLLBACK";
+        expect(await move.run("new", inserting)).toMatch(/^t$/m);
     });
 
     test("harmless rights come along, and notes name what stays behind", async () => {
@@ -114,16 +146,16 @@ describe("a copy with named operators, and with rights on the system's objects",
             "migrated_postgres",
         );
         expect(await move.status()).toMatch(
-            /the rights of PUBLIC, reader to change the catalog.*settings app.mode do not come along/s,
+            /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
         );
     });
 
     test("a right that is revoked during the follow refuses the cutover, until it is revoked on both sides", async () => {
         const revoking = `REVOKE USAGE ON FOREIGN DATA WRAPPER postgres_fdw FROM reader; REVOKE USAGE ON LANGUAGE plpgsql FROM PUBLIC;
-            REVOKE SELECT (rolname) ON pg_authid FROM reader`;
+            REVOKE SELECT (rolname) ON pg_authid FROM reader; REVOKE GRANT OPTION FOR EXECUTE ON FUNCTION unaccent(text) FROM reader`;
         await move.run("old", revoking);
         expect((await move.cutOver()).output).toMatch(
-            /REFUSED.*postgres_fdw: granted rights of reader.*plpgsql: revoked rights of PUBLIC.*pg_authid.rolname: granted rights of reader/,
+            /REFUSED.*postgres_fdw: granted rights of reader.*unaccent.*granted rights of reader.*plpgsql: revoked rights of PUBLIC.*pg_authid.rolname: granted rights of reader/,
         );
         await move.run("new", revoking);
         succeeded(await move.cutOver());

@@ -78,6 +78,8 @@ export interface Account {
     readonly hasGlobalRights: boolean;
     /** Whether patterns of the same rank give it different rights. The server may use any of them, so `rights` has what all give. */
     readonly hasTiedGrants: boolean;
+    /** Whether its rights on the database come from a pattern. */
+    readonly hasPatternGrant: boolean;
     /** Its roles that stay behind. `rights` has their rights too. */
     readonly lostRoles: string[];
 }
@@ -179,6 +181,7 @@ export async function allAccountsOf(session: Session, application: string): Prom
             rights: [{ object: "*", column: "", privileges: held }],
             ...{ roles: [], defaultRoles: [], lostRoles: [] },
             hasTiedGrants: lists.some((list) => list.length > common.length),
+            hasPatternGrant: Number.isFinite(first),
             hasGlobalRights: inherited.length > 0,
             hasOtherRights: isAdmin === "1" || global !== "" || own.some((each) => each[3] === "0"),
         });

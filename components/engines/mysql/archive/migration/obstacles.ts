@@ -238,8 +238,21 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
             `SELECT table_name FROM information_schema.tables WHERE table_schema = ${quoted(old.database)}`,
         )),
     ];
-    const oldName = `(?<![\\w$])${escaped(old.database)}[\`"]?\\.[\`"]?(${objects.map(escaped).join("|")})(?![\\w$])`;
+    const qualified = (database: string, names: readonly string[]) =>
+        `(?<![\\w$])${escaped(database)}[\`"]?\\.[\`"]?(${names.map(escaped).join("|")})(?![\\w$])`;
+    const others = await old.rows(`SELECT table_schema, table_name FROM information_schema.tables
+        WHERE table_schema NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
+    const triggers = programs.filter(({ kind }) => kind === "TRIGGER");
+    const reaching =
+        triggers.length === 0
+            ? []
+            : others.flatMap(([schema, table]) => using(qualified(schema!, [table!]), triggers));
     return [
+        about(
+            [...new Set(reaching)],
+            (names) =>
+                `${names} use a table of another database, which stays there, so every write that fires them would fail: move that table, or drop them`,
+        ),
         about(
             [...new Set(programs.map(({ definer }) => definer))].filter(
                 (name) => !accounts.includes(name),
@@ -260,7 +273,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
             old.database === own.database
                 ? []
                 : using(
-                      oldName,
+                      qualified(old.database, objects),
                       programs.filter(({ kind }) => kind !== "VIEW"),
                   ),
             (names) =>
@@ -286,6 +299,7 @@ async function accountNotes(old: Session, application: string): Promise<Found> {
         ([, a], [, b]) => Number(isProvided(a.user)) - Number(isProvided(b.user)),
     );
     const kept = all.filter(([, { user }]) => !staysBehind(user, application));
+    const roles = await old.list("SELECT from_user FROM mysql.role_edges");
     const note = (among: typeof all, fits: (account: Account) => boolean, text: string) =>
         about(
             among.filter(([, account]) => fits(account)).map(([name]) => name),
@@ -327,6 +341,11 @@ async function accountNotes(old: Session, application: string): Promise<Found> {
             kept,
             ({ hasTiedGrants }) => hasTiedGrants,
             "have several patterns that match the database equally well, and get only the rights that all of them give: GRANT on its exact name",
+        ),
+        note(
+            all,
+            ({ user, hasPatternGrant }) => hasPatternGrant && roles.includes(user),
+            "are roles with a pattern that matches the database. Their members get its rights, also those whose more exact grant has hidden it: GRANT on the exact name",
         ),
         note(
             kept,

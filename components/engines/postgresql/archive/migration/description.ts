@@ -8,10 +8,10 @@ import { createHash } from "node:crypto";
 import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
 import { majorOfServer } from "./obstacles";
-import { keepsOperators } from "./operators";
+
 import { HAS_XML, notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
 import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
-import { type Property, propertiesOf, PROVIDED } from "./schema";
+import { ORDER, type Property, propertiesOf, PROVIDED } from "./schema";
 import type { Session } from "./session";
 import { describeSettings } from "./settings";
 import { holdersOfServerRights } from "./system-rights";
@@ -86,13 +86,23 @@ export async function describe(
         const other = current.get(key) ?? value;
         const isView = qualifiesColumns && /^(materialized )?view .*: definition$/s.test(key);
         const isEqual =
+            isPrinted &&
             other !== value &&
-            (isPrinted
-                ? pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other))
-                : keepsOperators(key, value, other));
+            (pairs.has(hashOf(key, value, other)) || (isView && isSameQuery(value, other)));
         return [key, isEqual ? other : value] as const;
     });
-    const notes = [...notesOnRoles(roles.old, application), ...(await notesOnData(sessions.old))];
+    const reordered = theirs.filter(
+        ({ key, value }) => key.endsWith(ORDER) && (current.get(key) ?? value) !== value,
+    );
+    const notes = [
+        about(
+            reordered.map(({ key }) => key.slice(0, -ORDER.length)),
+            (names) =>
+                `the columns of ${names} have another order here: every INSERT and COPY must name its columns, and SELECT * differs`,
+        ),
+        ...notesOnRoles(roles.old, application),
+        ...(await notesOnData(sessions.old)),
+    ];
     return {
         old: new Map([
             ...translated,
@@ -131,7 +141,14 @@ async function notesOnData(old: Session) {
         about(
             await holdersOfServerRights(old),
             (names) =>
-                `the rights of ${names} to change the catalog, or to read pg_subscription or the server's files, do not come along: if you trust them, GRANT these after the cutover`,
+                `the rights of ${names} to change the catalog, to read pg_subscription or the server's files, or to call dblink_connect_u do not come along: if you trust them, GRANT these after the cutover`,
+        ),
+        about(
+            await old.column(
+                "SELECT DISTINCT grantee::regrole::text FROM pg_init_privs, aclexplode(initprivs) WHERE grantee >= 16384 AND grantee <> grantor",
+            ),
+            (names) =>
+                `the rights that default privileges gave ${names} on the objects of extensions do not come along: GRANT them after the cutover`,
         ),
         about(
             (await mayRead("pg_file_settings", "pg_show_all_file_settings"))

@@ -86,6 +86,10 @@ const OF_OBJECTS: Record<string, (names: string) => string> = {
         WHERE NOT polpermissive AND pg_get_userbyid(role) ~ '^pg_(read|write|execute)_(all_data|server_)'`]:
         (names) =>
             `${names} have restrictive policies for a predefined role that its members lack in the new cluster: name these members instead`,
+    // The member's socket lets the server's own process in without a password.
+    [`SELECT format('%s on %I', usename, srvname) FROM pg_user_mappings, pg_options_to_table(umoptions)
+        WHERE option_name = 'password_required' AND NOT option_value::bool`]: (names) =>
+        `the user mappings for ${names} need no password, and could log in to the new cluster as its superuser: give them one, and drop their option password_required`,
     "SELECT contypid::regtype::text FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated": (
         names,
     ) =>

@@ -20,28 +20,13 @@ const TREES = [
     "SELECT key || ': partition key', partexprs::text FROM relations r JOIN pg_partitioned_table ON partrelid = r.oid",
 ].join(" UNION ALL ");
 
-const SUFFIX = ": use of operators";
-
-/** Selects a key, and how often each operator is used, for the definitions with an operator that is not built in. */
-export const OPERATORS = `SELECT key || '${SUFFIX}', jsonb_object_agg(operator::regoperator::text, uses) FROM (
-        SELECT key, operator::oid, count(*) AS uses FROM (${TREES}) AS trees (key, tree),
-            regexp_matches(tree, ':opnos? (?:\\(o )?([0-9 ]*[0-9])', 'g') AS found, string_to_table(found[1], ' ') AS operator
-        GROUP BY 1, 2) AS counted
-    GROUP BY key HAVING max(operator::bigint) >= 16384`;
-
 /**
- * Whether a property of {@link OPERATORS} shows that no operator has taken the place of another. Fewer uses are no difference: from
- * PostgreSQL 18 on, a query stores each expression of GROUP BY only once.
+ * Selects a key, and how often the definition uses each comparison that is not built in. From PostgreSQL 18 on, a query stores an expression of
+ * GROUP BY only once. So other operators are not counted, and a view that repeats such a comparison is refused although it is the same.
  */
-export function keepsOperators(key: string, old: string, current: string): boolean {
-    if (!key.endsWith(SUFFIX)) return false;
-    const [before, after] = [usesIn(old), usesIn(current)];
-    return (
-        before.size === after.size &&
-        [...after].every(([operator, uses]) => uses <= (before.get(operator) ?? 0))
-    );
-}
-
-function usesIn(text: string): Map<string, number> {
-    return new Map(Object.entries(JSON.parse(text) as Record<string, number>));
-}
+export const OPERATORS = `SELECT key || ': use of operators', string_agg(operator || ' ' || uses || ' times', ', ' ORDER BY operator COLLATE "C") FROM (
+        SELECT key, o.oid::regoperator::text AS operator, count(*) AS uses FROM (${TREES}) AS trees (key, tree),
+            regexp_matches(tree, ':opnos? (?:\\(o )?([0-9 ]*[0-9])', 'g') AS found, string_to_table(found[1], ' ') AS used
+            JOIN pg_operator o ON o.oid = used::oid
+        WHERE o.oid >= 16384 AND oprresult = 'bool'::regtype GROUP BY 1, 2) AS counted
+    GROUP BY key`;

@@ -6,7 +6,7 @@ import { unquoted } from "./keywords";
 import { OPERATORS } from "./operators";
 import { FOLLOWER } from "./roles";
 import type { Session } from "./session";
-import { changedRights, OPENS_SERVER } from "./system-rights";
+import { ADDS_NOTHING, changedRights, OPENS_SERVER } from "./system-rights";
 
 export interface Property {
     /** The object and its property, as in `table public.orders: column price`. */
@@ -109,6 +109,8 @@ const COLUMN = "key || ': column ' || quote_ident(attname)";
 
 /** The key of an object of the system or of an extension begins with this, if only some releases may have the object. */
 export const PROVIDED = "provided ";
+/** The key of the order of a table's columns ends with this. */
+export const ORDER = ": order of columns";
 const IS_PROVIDED = "(o.tableoid, o.oid) NOT IN (SELECT catalog::oid, oid FROM objects)";
 
 /** Each selects keys and values. */
@@ -160,10 +162,12 @@ const EXACT = [
             pg_identify_object(o.tableoid, o.oid, 0) WHERE ${IS_PROVIDED} AND schema !~ '^pg_temp'`,
     ),
     // A dump has no rights in information_schema. Those of single roles add nothing there while PUBLIC keeps its own.
-    `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name, string_agg(DISTINCT privilege_type, ', ')
+    `SELECT type || ' ' || identity || ': ' || change || ' rights of ' || roles.name,
+            string_agg(DISTINCT privilege_type || CASE WHEN is_grantable THEN '*' ELSE '' END, ', ')
         FROM (${changedRights(`(catalog, oid) NOT IN (SELECT catalog::oid, oid FROM objects) AND NOT ${OPENS_SERVER}`)}) AS changed
         JOIN roles ON roles.oid = grantee, pg_identify_object(catalog, changed.oid, part)
         WHERE roles.name NOT IN ('quorum', 'rewind') AND (coalesce(schema, identity) <> 'information_schema' OR grantee = 0)
+            AND identity IS NOT NULL AND coalesce(schema, identity) !~ '^pg_(toast_)?temp' AND NOT ${ADDS_NOTHING}
         GROUP BY 1`,
 ];
 
@@ -174,7 +178,7 @@ const PRINTED = [
     `SELECT 'database: locale', concat_ws(' ', datcollate, datctype, d->>'datlocprovider', d->>'datlocale', d->>'daticulocale', d->>'daticurules')
         FROM database, to_jsonb(database) AS d`,
     // A dump gives the columns of a table that inherits the order of its parent's.
-    `SELECT key || ': order of columns', string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM ${COLUMNS} GROUP BY key`,
+    `SELECT key || '${ORDER}', string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM ${COLUMNS} GROUP BY key`,
     `SELECT ${COLUMN} || ': default', pg_get_expr(adbin, adrelid) FROM ${COLUMNS} JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)`,
     `SELECT key || ': constraint ' || quote_ident(conname), pg_get_constraintdef(c.oid) FROM objects o JOIN pg_constraint c
         ON o.oid = CASE catalog WHEN 'pg_class'::regclass THEN conrelid WHEN 'pg_type'::regclass THEN contypid END

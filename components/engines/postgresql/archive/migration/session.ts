@@ -194,6 +194,9 @@ export function connectionString(
         .join(" ");
 }
 
+/** A dump does not set these, and the database's own values would change the meaning of its texts. */
+const DUMP_OPTIONS = `${START_OPTIONS} -c array_nulls=on -c transform_null_equals=off -c IntervalStyle=postgres`;
+
 /** The options of pg_dump or pg_restore for a login. The password and the CA are in files, whose names begin with `name`. */
 export function loginOptions(runner: Runner, name: string, address: Address): string[] {
     const { password, authority } = address;
@@ -205,6 +208,6 @@ export function loginOptions(runner: Runner, name: string, address: Address): st
     };
     return [
         "--no-password",
-        `--dbname=${connectionString(address, { ...files, application_name: "quorum" })}`,
+        `--dbname=${connectionString(address, { ...files, application_name: "quorum", options: DUMP_OPTIONS })}`,
     ];
 }

@@ -25,7 +25,8 @@ const WITH_RIGHTS = [
         LEFT JOIN pg_init_privs ON (classoid, objoid, objsubid) = (c.tableoid, oid, attnum::int) WHERE coalesce(attacl, initprivs) IS NOT NULL`,
 ].join(" UNION ALL ");
 
-const listed = (list: string) => `SELECT grantee, privilege_type FROM aclexplode(${list})`;
+const listed = (list: string) =>
+    `SELECT grantee, privilege_type, is_grantable FROM aclexplode(${list})`;
 
 /** The rights that differ from the first ones, of the objects that meet a condition. */
 export const changedRights = (condition: string): string =>
@@ -34,15 +35,20 @@ export const changedRights = (condition: string): string =>
             UNION ALL SELECT 'revoked', * FROM (${listed("first")} EXCEPT ${listed("rights")}) AS revoked) AS changes
     WHERE grantee <> owner AND privilege_type <> 'MAINTAIN' AND ${condition}`;
 
+/** A condition on {@link changedRights}: PUBLIC has this right too. */
+export const ADDS_NOTHING = `(change = 'granted' AND grantee <> 0 AND NOT is_grantable
+    AND EXISTS (SELECT FROM aclexplode(rights) AS held WHERE held.grantee = 0 AND held.privilege_type = changed.privilege_type))`;
+
 /**
- * A condition on {@link changedRights}: the right changes the catalog, or reads or writes the server's files or its subscriptions. Its holder
+ * A condition on {@link changedRights}: the right runs a function of an extension as a superuser, changes the catalog, or reads or writes the server's files or its subscriptions. Its holder
  * could become a superuser, or read the password of the old server's administrator. So it does not come along.
  */
 export const OPENS_SERVER = `(change = 'granted' AND CASE catalog
     WHEN 'pg_class'::regclass THEN oid = 'pg_subscription'::regclass OR privilege_type <> 'SELECT'
         AND oid IN (SELECT oid FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace AND oid < 16384)
     WHEN 'pg_proc'::regclass THEN oid IN (SELECT oid FROM pg_proc WHERE prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('internal', 'c'))
-        AND proname ~ '^(pg_(read_(binary_)?file|ls_dir|stat_file|get_wal_block_info)|lo_(import|export))')
+        AND (prosecdef OR proname ~ '^(pg_(read_(binary_)?file|ls_dir|stat_file|get_wal_block_info)|lo_(import|export))'))
+    WHEN 'pg_namespace'::regclass THEN oid = 'pg_catalog'::regnamespace AND privilege_type = 'CREATE'
     ELSE false END)`;
 
 const HOLDER = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END";
@@ -57,7 +63,8 @@ export async function revokeServerRights(superuser: Session): Promise<void> {
     const statements =
         await superuser.column(`SELECT DISTINCT format('REVOKE %s %s ON %s FROM %s CASCADE;', privilege_type,
             (SELECT format('(%I)', attname) FROM pg_attribute WHERE (attrelid, attnum) = (oid, part)),
-            CASE catalog WHEN 'pg_proc'::regclass THEN 'FUNCTION ' || oid::regprocedure ELSE oid::regclass::text END, ${HOLDER})
+            CASE catalog WHEN 'pg_proc'::regclass THEN 'FUNCTION ' || oid::regprocedure
+                WHEN 'pg_namespace'::regclass THEN 'SCHEMA ' || oid::regnamespace ELSE oid::regclass::text END, ${HOLDER})
         FROM (${changedRights(OPENS_SERVER)}) AS opening`);
     await superuser.run(statements.join(""));
 }
