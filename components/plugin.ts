@@ -45,7 +45,10 @@ async function platformOf(
 ) {
     const name = `${component}-kubernetes`;
     const others = args.platform === "gke" ? "platform gke" : clusters && "clusters";
-    const problems = Object.entries({ ...one, ...(args.platform === "gke" && { clusters }) })
+    const problems = Object.entries<unknown>({
+        ...one,
+        ...(args.platform === "gke" && { clusters }),
+    })
         .filter(([, value]) => others && value !== undefined)
         .map(([path]) => ({
             path,

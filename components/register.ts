@@ -53,7 +53,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
     const location = { spec, platform: kubernetes, identity: request.inputs["kubernetes"] };
     await guard.accept(
         parent,
-        (isJudged) => new Location(name, { ...location, isJudged }, parent).checked,
+        (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,
     );
     const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
     // A single step waits for no other.

@@ -41,8 +41,8 @@ export interface LocationArgs {
     readonly spec: ClusterSpec;
     readonly platform: Platform;
     readonly identity: unknown;
-    /** Whether the change rules have compared this update with the last one. */
-    readonly isJudged: boolean;
+    /** Whether to compare with the state. The change rules do that if they run. */
+    readonly mustCompare: boolean;
 }
 
 /** A resource without an object and without inputs. So the state keeps its outputs, also if an update fails or leaves it out. */
@@ -64,11 +64,11 @@ export class Location extends pulumi.ComponentResource {
 
     private async checkAndStore(
         name: string,
-        { spec, platform, identity, isJudged }: LocationArgs,
+        { spec, platform, identity, mustCompare }: LocationArgs,
     ) {
         const place = { name: spec.name, namespace: spec.namespace, kubernetes: identity };
         const urn = (await valueIfKnown(this.urn))!;
-        const stored = isJudged || !knowsHooks() ? {} : await storedOutputs(urn);
+        const stored = mustCompare ? await storedOutputs(urn) : {};
         const differs = ([key, value]: [string, unknown]) =>
             stored[key] !== undefined &&
             !isDeepStrictEqual(stored[key], asKnown(value, stored[key]));

@@ -386,13 +386,13 @@ export class Guard {
      */
     public async accept(
         component: pulumi.Resource,
-        locate: (isJudged: boolean) => Promise<void>,
+        locate: (mustCompare: boolean) => Promise<void>,
     ): Promise<void> {
         const { running, wanted } = await this.context;
         await valueIfKnown(component.urn);
         this.checkAccepted();
         // In another place, the look has not found the database of the stack's state.
-        await locate(this.judged !== undefined);
+        await locate(this.judged === undefined && running !== undefined);
         if (this.judged || !running?.reached) return;
         const change = {
             oldInputs: running.reached.specification,

@@ -68,6 +68,7 @@ describe("a new cluster", () => {
             "Job database-certificates-job",
             "Job database-membership",
             "Job database-membership-upgrade",
+            "Location database",
             "Member database-a-0",
             "Member database-b-0",
             "Member database-c-0",
