@@ -2,8 +2,9 @@
 // another database. The change rules refuse that, but they do not run in every update, and they run after Pulumi has stored a provider.
 
 import * as pulumi from "@pulumi/pulumi";
+import { setTimeout } from "timers/promises";
 import { isDeepStrictEqual } from "util";
-import { allowedBy } from "../specification/allowances";
+
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { ClusterSpec } from "../specification/spec";
@@ -21,7 +22,7 @@ import {
     valueIfKnown,
 } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
-import { otherKubernetes } from "../rules/changes";
+import { otherKubernetes, refusals } from "../rules/changes";
 import { ChangeRefusedError, describe } from "../rules/guard";
 import type { Platform } from "./platform";
 
@@ -33,7 +34,7 @@ interface Stored {
     /** Left out if the platform creates the cluster. */
     readonly kubernetes?: KubernetesIdentity;
     readonly identifyingNamespace: string;
-    /** The URN of the provider, or zone -> the URN of its provider. */
+    /** The ID of the provider, or zone -> the ID of its provider. Unlike a URN, it stays when something is renamed. */
     readonly providers: string | Readonly<Record<string, string>>;
 }
 
@@ -51,7 +52,7 @@ export class Location extends pulumi.ComponentResource {
     public readonly checked: Promise<void>;
 
     public constructor(name: string, args: LocationArgs, parent: pulumi.Resource) {
-        super(TYPE, name, {}, { parent, protect: false });
+        super(TYPE, name, {}, { parent });
         this.checked = this.checkAndStore(name, args);
     }
 
@@ -85,10 +86,10 @@ export class Location extends pulumi.ComponentResource {
                 ? Object.fromEntries(
                       Object.entries(clusters).map(([zone, each]) => [
                           zone,
-                          each.options.provider!.urn,
+                          each.options.provider!.id,
                       ]),
                   )
-                : options.provider!.urn,
+                : options.provider!.id,
         });
     }
 }
@@ -113,12 +114,12 @@ export function providerHooks(name: string): pulumi.ResourceHookBinding | undefi
         const { kubeconfig, context, cluster } = (await revealed(inputs)) as ClientSettings;
         return { kubeconfig, context, cluster };
     };
-    const hook = hookOfUpdate(`${name}-same-kubernetes`, async ({ urn, oldInputs, newInputs }) => {
+    const hook = hookOfUpdate(`${name}-same-kubernetes`, async ({ id, oldInputs, newInputs }) => {
         const settings = await settingsIn(newInputs);
         if (isDeepStrictEqual(settings, await settingsIn(oldInputs))) return;
         for (const { type, outputs } of await storedResources()) {
             if (type === TYPE && outputs["kubernetes"] !== undefined)
-                await checkKubernetes(outputs as unknown as Stored, urn, settings);
+                await checkKubernetes(outputs as unknown as Stored, id, settings);
         }
     });
     return { beforeUpdate: [hook] };
@@ -127,7 +128,7 @@ export function providerHooks(name: string): pulumi.ResourceHookBinding | undefi
 async function checkKubernetes(stored: Stored, provider: string, settings: ClientSettings) {
     const byZone = (value: Stored["providers"]) =>
         typeof value === "string" ? { "": value } : value;
-    const zone = Object.entries(byZone(stored.providers)).find(([, urn]) => urn === provider)?.[0];
+    const zone = Object.entries(byZone(stored.providers)).find(([, id]) => id === provider)?.[0];
     if (zone === undefined) return;
     const metadata = { name: stored.identifyingNamespace };
     const read = async () => {
@@ -140,12 +141,21 @@ async function checkKubernetes(stored: Stored, provider: string, settings: Clien
         );
     });
     const findings = otherKubernetes(byZone(stored.kubernetes!)[zone]!, uid ?? NO_NAMESPACE, zone);
+    if (findings.length === 0) return;
     const { spec, wording = inConfiguration(pulumi.getProject()) } =
-        declared().get(`${stored.namespace}/${stored.name}`) ?? {};
-    // The change rules check that the entry names this Kubernetes cluster.
-    if (findings.length > 0 && allowedBy("kubernetes", spec?.allowChanges ?? []).length === 0)
-        throw new ChangeRefusedError(
-            findings,
-            findings.map((each) => `${stored.name}: ${wording.say(describe(each))}`),
-        );
+        (await declarationOf(stored)) ?? {};
+    if (refusals(findings, spec?.allowChanges ?? []).length === 0) return;
+    const texts = findings.map((each) => `${stored.name}: ${wording.say(describe(each))}`);
+    throw new ChangeRefusedError(findings, texts);
+}
+
+/** How long a hook waits for a database, in seconds. A program may await something between the platform and the component. */
+const DECLARATION_SECONDS = 30;
+
+/** `undefined` if the program no longer has the database. */
+async function declarationOf({ namespace, name }: Stored): Promise<Declared | undefined> {
+    const key = `${namespace}/${name}`;
+    for (let waited = 0; waited < DECLARATION_SECONDS && !declared().has(key); waited++)
+        await setTimeout(1000);
+    return declared().get(key);
 }

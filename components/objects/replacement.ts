@@ -6,7 +6,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
-import { clientOf, connect } from "../running/client";
+import { clientOf, connect, unlessRefused } from "../running/client";
 import { type ObjectName, readUid } from "../running/objects";
 import { storedResources } from "../running/state";
 import { revealed, valueIfKnown } from "../running/update";
@@ -20,9 +20,11 @@ export function replacementHook(guard: Guard, provider: pulumi.ProviderResource)
         const object = (await revealed(newInputs)) as ObjectName;
         const { kind, metadata } = object;
         // A login may expire during a long update.
-        const uid = await readUid(await (config ??= login()), object).catch(async () =>
-            readUid(await (config = login()), object),
-        );
+        const read = async () => unlessRefused(readUid(await (config ??= login()), object));
+        const uid = await read().catch(() => {
+            config = undefined;
+            return read();
+        });
         if (uid === undefined) return;
         // An object that the state lacks comes from a killed update, or is adopted.
         const isStored = (await storedResources()).some(
@@ -32,9 +34,14 @@ export function replacementHook(guard: Guard, provider: pulumi.ProviderResource)
                     at(stored.outputs, ["metadata", "uid"]) === uid),
         );
         if (!isStored) return;
+        // Quorum itself replaces a record that is not the one of the state (record.ts).
+        const ofRecord =
+            kind === "EndpointSlice"
+                ? ` If this record was restored or belongs to a copy, let the next update recreate it: kubectl --namespace ${metadata.namespace!} delete endpointslice ${metadata.name}`
+                : "";
         throw new Refusal(
-            `${kind} ${metadata.name} exists, and cannot be replaced: Pulumi would delete it. Only jobs can be replaced. ` +
-                "pulumi up --refresh takes back changes by hand, and recreates deleted objects.",
+            `${kind} ${metadata.name} exists, and cannot be replaced: Pulumi would delete it. Only jobs can be replaced. Leave --replace out, ` +
+                `or take a mark back with pulumi state untaint.${ofRecord}`,
         );
     };
     return guard.hook("replacements", check, { onDryRun: false });

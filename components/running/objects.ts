@@ -9,9 +9,9 @@ export interface ObjectName {
 }
 
 /**
- * The UID of an object; `undefined` if it does not exist, is being deleted, or may not be read.
+ * The UID of an object; `undefined` if it does not exist, or is being deleted.
  *
- * @throws Error if Kubernetes does not answer.
+ * @throws Error if Kubernetes does not answer, or refuses; `code` is the HTTP status.
  * @internal
  */
 export async function readUid(config: KubeConfig, object: ObjectName): Promise<string | undefined> {
@@ -26,8 +26,12 @@ export async function readUid(config: KubeConfig, object: ObjectName): Promise<s
         .send(request)
         .toPromise();
     const text = await body.text();
-    if ([403, 404].includes(httpStatusCode)) return undefined;
-    if (httpStatusCode !== 200) throw new Error(`HTTP status ${httpStatusCode}`);
+    if (httpStatusCode === 404) return undefined;
+    if (httpStatusCode !== 200)
+        throw Object.assign(
+            new Error(`HTTP status ${httpStatusCode} for ${object.kind} ${object.metadata.name}`),
+            { code: httpStatusCode },
+        );
     const { metadata } = JSON.parse(text) as { metadata: Record<string, string | undefined> };
     return metadata["deletionTimestamp"] ? undefined : metadata["uid"];
 }

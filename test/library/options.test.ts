@@ -69,6 +69,9 @@ describe("a database in the namespace of its program", () => {
         "protect: destroy --skip-preview %s deletes nothing of it",
         async (flags) => {
             const { isOk } = await unchanged(() => stack.destroy(...flags));
+            expect(
+                (await stack.resources()).filter(({ urn }) => urn.includes(":Location::")),
+            ).toHaveLength(1);
             expect(isOk).toBe(flags.includes("--exclude-protected"));
         },
     );
@@ -380,12 +383,14 @@ describe("after an update that has failed or was refused", () => {
         }
     });
 
-    test("destroy does not use a kubeconfig that was refused", async () => {
+    test("destroy does not use a kubeconfig that was refused, also after a rename of the stack and with an old override", async () => {
         const other = await ScriptedCluster.start();
         onTestFinished(() => other.stop());
         succeeded(await (await Stack.create(other, "failed", base)).up());
         const before = await other.objectsOf("failed");
-        expect(refused(await stack.up({ kubeconfig: other.plane.kubeconfig }))).toContain(
+        succeeded(await stack.pulumi({}, "stack", "rename", "renamed"));
+        const args = { allowChanges: ["kubernetes:earlier"] };
+        expect(refused(await stack.up({ kubeconfig: other.plane.kubeconfig, args }))).toContain(
             "another Kubernetes cluster",
         );
         succeeded(await stack.destroy());
