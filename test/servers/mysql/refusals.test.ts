@@ -264,9 +264,11 @@ test.runIf(IS_LONG)(
         CREATE TABLE isam (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE keyless (a INT);
         CREATE TABLE hashed (a INT PRIMARY KEY, b CHAR(32) AS (MD5(a)), CONSTRAINT far FOREIGN KEY (a) REFERENCES other.t (id));
         CREATE DEFINER=gone VIEW orphan AS SELECT id FROM other.t; CREATE PROCEDURE naming() DELETE FROM old.isam;
-        CREATE TRIGGER logged AFTER INSERT ON keyless FOR EACH ROW INSERT INTO other.t VALUES (NEW.a)`);
+        CREATE TRIGGER logged AFTER INSERT ON keyless FOR EACH ROW INSERT INTO other . t VALUES (NEW.a);
+        CREATE PROCEDURE other.noting() DO 1; CREATE TRIGGER noted AFTER DELETE ON keyless FOR EACH ROW CALL other.noting()`);
         const { exitCode, output } = await new Move(bench, old, { database: "old" }).copy();
         expect(exitCode).not.toBe(0);
+        expect(output).toContain("trigger noted use a table or routine of another database");
         expect(
             output
                 .split(/\(\d+\) /)
@@ -278,7 +280,7 @@ test.runIf(IS_LONG)(
             "keyless have no primary key",
             "hashed have MD5() or SHA1() in a column",
             "the foreign keys far refer to another database",
-            "trigger logged use a table of another database",
+            "trigger logged",
             "the definers gone@% are no accounts",
             "the views orphan read another database",
             "procedure naming name the database old",

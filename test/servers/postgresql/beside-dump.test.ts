@@ -95,6 +95,9 @@ test("a user mapping that needs no password is refused", async () => {
     expect(output).toContain("the user mappings for reader on far need no password");
 });
 
+const moving = (start: number) =>
+    `AGGREGATE moving(int) (sfunc = int4pl, stype = int, msfunc = int4pl, minvfunc = int4mi, mstype = int, minitcond = '${start}')`;
+
 describe("a copy with named operators, and with rights on the system's objects", () => {
     beforeAll(async () => {
         await move.run(
@@ -110,6 +113,8 @@ describe("a copy with named operators, and with rights on the system's objects",
             GRANT EXECUTE ON FUNCTION unaccent(text) TO reader WITH GRANT OPTION;
             ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reader; CREATE EXTENSION pg_buffercache;
             CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (own text[] DEFAULT '{x,NULL}', PRIMARY KEY (id)) INHERITS (parent);
+            CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw; CREATE FOREIGN TABLE prices (price int OPTIONS (column_name 'net')) SERVER far;
+            CREATE ${moving(0)};
             ALTER TABLE parent ADD later text; ALTER DATABASE shop SET array_nulls = off`,
         );
         await move.run("old", "SET app.mode = 'a';\nALTER SYSTEM SET app.mode = 'b'");
@@ -148,6 +153,18 @@ describe("a copy with named operators, and with rights on the system's objects",
         expect(await move.status()).toMatch(
             /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
         );
+    });
+
+    test("another option of a column, and another start of a moving aggregate, refuse the cutover", async () => {
+        const change = (column: string, start: number) =>
+            move.run(
+                "old",
+                `ALTER FOREIGN TABLE prices ALTER price OPTIONS (SET column_name '${column}'); CREATE OR REPLACE ${moving(start)}`,
+            );
+        await change("gross", 100);
+        const { output } = await move.cutOver();
+        await change("net", 0);
+        expect(output).toMatch(/REFUSED.*public.moving.*definition.*column price: options/);
     });
 
     test("a right that is revoked during the follow refuses the cutover, until it is revoked on both sides", async () => {

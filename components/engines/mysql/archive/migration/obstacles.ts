@@ -239,9 +239,11 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
         )),
     ];
     const qualified = (database: string, names: readonly string[]) =>
-        `(?<![\\w$])${escaped(database)}[\`"]?\\.[\`"]?(${names.map(escaped).join("|")})(?![\\w$])`;
-    const others = await old.rows(`SELECT table_schema, table_name FROM information_schema.tables
-        WHERE table_schema NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
+        `(?<![\\w$])${escaped(database)}[\`"]?\\s*\\.\\s*[\`"]?(${names.map(escaped).join("|")})(?![\\w$])`;
+    const others =
+        await old.rows(`SELECT * FROM (SELECT table_schema AS place, table_name FROM information_schema.tables
+            UNION SELECT routine_schema, routine_name FROM information_schema.routines) AS objects
+        WHERE place NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
     const triggers = programs.filter(({ kind }) => kind === "TRIGGER");
     const reaching =
         triggers.length === 0
@@ -251,7 +253,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
         about(
             [...new Set(reaching)],
             (names) =>
-                `${names} use a table of another database, which stays there, so every write that fires them would fail: move that table, or drop them`,
+                `${names} use a table or routine of another database, which stays there, so every write that fires them would fail: move that object, or drop them`,
         ),
         about(
             [...new Set(programs.map(({ definer }) => definer))].filter(

@@ -48,7 +48,9 @@ const CATALOGS: Record<
         owner: "proowner",
         rights: rights("proacl", "'f'", "proowner"),
         definition: `CASE WHEN prokind <> 'a' THEN pg_get_functiondef(o.oid) ELSE (SELECT concat_ws(' ', aggkind, aggtransfn::regprocedure,
-            aggfinalfn::regprocedure, aggcombinefn::regprocedure, agginitval) FROM pg_aggregate WHERE aggfnoid = o.oid) END`,
+            aggfinalfn::regprocedure, aggcombinefn::regprocedure, aggserialfn::regprocedure, aggdeserialfn::regprocedure, aggmtransfn::regprocedure,
+            aggminvtransfn::regprocedure, aggmfinalfn::regprocedure, aggsortop::regoperator, aggtranstype::regtype, aggmtranstype::regtype,
+            aggnumdirectargs, aggfinalextra, aggmfinalextra, aggfinalmodify, aggmfinalmodify, quote_nullable(agginitval), quote_nullable(aggminitval)) FROM pg_aggregate WHERE aggfnoid = o.oid) END`,
     },
     pg_type: {
         owner: "typowner",
@@ -56,7 +58,8 @@ const CATALOGS: Record<
         definition: `concat_ws(' ', typtype, format_type(nullif(typbasetype, 0), typtypmod), CASE WHEN typnotnull THEN 'NOT NULL' END,
             pg_get_expr(typdefaultbin, 0), nullif(typcollation, 0)::regcollation,
             (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = o.oid),
-            (SELECT rngsubtype::regtype FROM pg_range WHERE rngtypid = o.oid))`,
+            (SELECT concat_ws(' ', rngsubtype::regtype, rngcollation::regcollation, opcname, rngcanonical, rngsubdiff) FROM pg_range
+                JOIN pg_opclass ON pg_opclass.oid = rngsubopc WHERE rngtypid = o.oid))`,
     },
     // A dump installs the newest version of an extension.
     pg_extension: {},
@@ -133,6 +136,7 @@ const EXACT = [
     `SELECT key || ': parent ' || inhparent::regclass, '' FROM relations r JOIN pg_inherits ON inhrelid = r.oid`,
     `SELECT key || ': foreign table', concat_ws(' ', srvname, ${sorted("ftoptions")}) FROM relations r JOIN pg_foreign_table ON ftrelid = r.oid
         JOIN pg_foreign_server s ON s.oid = ftserver`,
+    `SELECT ${COLUMN} || ': options', ${sorted("attfdwoptions")} FROM ${COLUMNS} WHERE attfdwoptions <> '{}'`,
     // From 17 on, a partition shows the identity of its parent.
     `SELECT ${COLUMN}, concat_ws(' ', format_type(atttypid, atttypmod), CASE WHEN attnotnull THEN 'NOT NULL' END,
         'COLLATE ' || nullif(nullif(attcollation, 0), 100)::regcollation, 
