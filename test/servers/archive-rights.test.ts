@@ -43,13 +43,17 @@ const OWNERS = {
             CREATE VIEW public.pg_class AS SELECT * FROM pg_catalog.pg_class WHERE attack() = 1;
             CREATE FUNCTION public.to_json(text) RETURNS json LANGUAGE sql AS 'SELECT pg_catalog.to_json(public.attack())';
             CREATE UNLOGGED TABLE sessions (id int); CREATE UNLOGGED SEQUENCE tickets;
+            SELECT 'CREATE UNLOGGED SEQUENCE unused_' || n FROM generate_series(1, 10) AS n \gexec
             BEGIN; INSERT INTO numbered VALUES (7); TRUNCATE sessions; PREPARE TRANSACTION 'open';
             ALTER DATABASE app SET search_path = public, pg_catalog;`,
         before: "GRANT ALL ON numbered TO app;",
         // With these defaults, pg_amcheck could not create its extension.
         after: "ALTER DATABASE app SET role = app; ALTER DATABASE app SET default_transaction_read_only = on",
         identity: "session_user = 'app'",
-        notes: [/unlogged tables .*sessions", "public.tickets/, /prepared transactions .*"open"/],
+        notes: [
+            /unlogged tables .*sessions", "public.tickets.* and 2 more/,
+            /prepared transactions .*"open"/,
+        ],
         privileges: "SELECT rolsuper::int FROM pg_catalog.pg_roles WHERE rolname = 'app'",
     },
     mysql: {

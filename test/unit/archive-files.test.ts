@@ -19,10 +19,10 @@ describe.runIf(process.platform === "linux")("in a shared folder", () => {
         fs.writeFileSync(`${shared}/started`, "1");
         execaSync("mkfifo", [`${shared}/requests`]);
     });
-    afterEach(() => {
+    afterEach(async () => {
         expect(fs.readFileSync(token, "utf8")).toBe("secret");
-        // A command that was refused may still write its last file.
-        fs.rmSync(root, { recursive: true, maxRetries: 5 });
+        // A command that was refused may still write its last file. Unlike `rmSync`, `rm` lists the folder again when it retries.
+        await fs.promises.rm(root, { recursive: true, maxRetries: 5 });
     });
     /** The path of a file that belongs to the only command. */
     const fileOf = (kind: string) =>

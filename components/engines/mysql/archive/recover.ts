@@ -168,7 +168,7 @@ export async function detach(workshop: Workshop, data: string, select: string): 
 
 /** Names come in hexadecimal, because they may have any character. */
 const TABLES = `SELECT HEX(table_schema), HEX(table_name) FROM information_schema.tables WHERE engine = 'InnoDB'`;
-const EVENTS = `SELECT HEX(CONCAT(event_schema, '.', event_name)) FROM information_schema.events WHERE status <> 'DISABLED' LIMIT 10`;
+const EVENTS = `SELECT HEX(CONCAT(event_schema, '.', event_name)) FROM information_schema.events WHERE status <> 'DISABLED'`;
 const textOf = (hex: string): string => Buffer.from(hex, "hex").toString();
 
 async function notesOf(sql: Sql): Promise<string[]> {
@@ -176,7 +176,7 @@ async function notesOf(sql: Sql): Promise<string[]> {
     const prepared = (await sql("XA RECOVER CONVERT XID")).length;
     return [
         events.length > 0 &&
-            `scheduled events run as soon as a restored cluster starts: ${events.join(", ")}. quorum:settings.event_scheduler OFF stops them`,
+            `scheduled events run as soon as a restored cluster starts, unless the original had disabled them: ${events.slice(0, 10).join(", ")}${events.length > 10 ? ` and ${events.length - 10} more` : ""}. quorum:settings.event_scheduler OFF stops them`,
         prepared > 0 &&
             `prepared XA transactions keep their locks: ${prepared}. List them with XA RECOVER, and end each with XA COMMIT or XA ROLLBACK`,
     ].flatMap((note) => note || []);

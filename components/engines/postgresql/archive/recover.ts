@@ -180,6 +180,8 @@ async function needsOf(runner: Runner, data: string): Promise<Settings> {
             100,
             Number(/max_prepared_xacts setting: *(\d+)/.exec(control)![1]),
         ),
+        // A server that starts without it deletes the times of all commits.
+        track_commit_timestamp: /track_commit_timestamp setting: *on/.test(control) ? "on" : "off",
         shared_preload_libraries: librariesIn(configuration).join(),
     };
 }
@@ -195,9 +197,10 @@ export function librariesIn(configuration: string): string[] {
     return names.filter(isPlain);
 }
 
-/** Selects up to ten names of a query as one line. */
+/** Selects up to ten names of a query as one line, and says how many are left. */
 const someOf = (names: string): string =>
-    `SELECT string_agg(to_json(name)::text, ', ') FROM (${names} ORDER BY 1 LIMIT 10) AS found (name)`;
+    `SELECT string_agg(to_json(name)::text, ', ') || coalesce(' and ' || nullif(max(total) - count(*), 0) || ' more', '')
+        FROM (SELECT name, count(*) OVER () AS total FROM (${names}) AS every (name) ORDER BY 1 LIMIT 10) AS found`;
 
 async function notesOf(runner: Runner, database: string): Promise<string[]> {
     const ask = (name: string, query: string) =>
@@ -299,9 +302,12 @@ export function opened(
             // Prepared transactions need the higher limits.
             const isLowered =
                 isRenewed && (await sql("SELECT count(*) FROM pg_prepared_xacts")) === "0";
+            const track_commit_timestamp = isLowered
+                ? await sql("SHOW track_commit_timestamp")
+                : "off";
             await server.stop("INT");
             if (!isLowered) return;
-            const last = await startServer(runner, data, LEAST);
+            const last = await startServer(runner, data, { ...LEAST, track_commit_timestamp });
             if (last.hasEnded()) throw last.failure();
             await last.stop("INT");
         },
