@@ -12,7 +12,7 @@ import { registerAccount } from "./account";
 import type { Cluster, Metadata } from "./cluster";
 import { type Job, registerCronJob, registerJob } from "./job";
 import { isKept } from "./namespace";
-import { uidOf } from "./identity";
+import { idAfter, uidOf } from "./identity";
 
 /** Time limit of the job. */
 const SECONDS = 180;
@@ -132,8 +132,7 @@ class ShownAuthority extends pulumi.CustomResource {
         parent: pulumi.Resource,
     ) {
         const known = { apiVersion: "v1", kind: "ConfigMap", metadata, data: undefined };
-        // There is nothing to read before the job has run.
-        const id = job.id.apply(() => `${metadata.namespace}/${metadata.name}`);
+        const id = idAfter(job, metadata);
         super("kubernetes:core/v1:ConfigMap", name, known, { id, parent });
     }
 }

@@ -1,14 +1,32 @@
 // UIDs as Pulumi's provider sees them: of objects, and of the namespace that identifies a Kubernetes cluster.
 
 import * as pulumi from "@pulumi/pulumi";
+import { Refusal } from "../specification/refusal";
 import type { KubernetesIdentity } from "../plan/site";
-import { unknownText } from "../running/update";
+import { unknownText, valueIfKnown } from "../running/update";
 import type { Platform } from "./platform";
 
 /** The UID of an object. For a new object, a preview has that of a dry run, which the update would not repeat. So it is unknown there. */
 export const uidOf = (
     object: pulumi.CustomResource & { readonly metadata: pulumi.Output<{ uid: string }> },
 ): pulumi.Output<string> => pulumi.all([object.id, object.metadata]).apply(([, { uid }]) => uid);
+
+/**
+ * The ID by which Pulumi reads an object after a job has written it. It fails if the update has not created the job. Pulumi would store the
+ * read without its parent, and every later command would refuse that state.
+ */
+export function idAfter(
+    job: pulumi.CustomResource,
+    { namespace, name }: { readonly namespace: string; readonly name: string },
+): pulumi.Output<string> {
+    const checked = valueIfKnown(job.id).then((id) => {
+        if (id || pulumi.runtime.isDryRun()) return `${namespace}/${name}`;
+        throw new Refusal(
+            `The job that writes ${name} has failed or was left out. An update that creates a database needs all its resources: run it without --target and --exclude.`,
+        );
+    });
+    return pulumi.all([job.id, checked]).apply(([, id]) => id);
+}
 
 /**
  * An existing namespace, which Pulumi reads and never changes or deletes.

@@ -9,6 +9,7 @@ import { recordAccess } from "../engines/shared";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
+import { idAfter } from "./identity";
 import { registerJob } from "./job";
 
 /** Registers the rotation if the specification asks for one. */
@@ -61,7 +62,7 @@ class Rotation extends pulumi.ComponentResource {
         });
         const secret = k8s.core.v1.Secret.get(
             named(`${credentials}-rotated`),
-            job.id.apply(() => `${spec.namespace}/${credentials}`),
+            idAfter(job, { namespace: spec.namespace, name: credentials }),
             { parent: this },
         );
         this.values = contentOf(secret);

@@ -362,6 +362,19 @@ test("--target and --exclude: no member is added without the membership job, and
     expect(await cluster.objectsOf("joined")).toEqual(expect.arrayContaining(before));
 });
 
+test("--target that leaves a new database out is refused, and leaves a state that the next update accepts", async () => {
+    const stack = await Stack.create(cluster, "skipped", {
+        entry: "existingPlatform",
+        args: { replicas: 1 },
+        count: 1,
+    });
+    succeeded(await stack.up());
+    expect(
+        refused(await stack.up({ count: 2 }, "--target", urnOf("DatabaseCluster", "database-0"))),
+    ).toContain("run it without --target");
+    succeeded(await stack.up());
+});
+
 describe("after an update that has failed or was refused", () => {
     const base = {
         entry: "existingPlatform",
