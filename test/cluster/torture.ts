@@ -151,6 +151,7 @@ export class Victim {
         const load = Workload.start(this.client, this.hosts);
         let updates = 1;
         let then = "";
+        const watch = setTimeout(() => void this.printEvidence(step), SLOW_SECONDS * 1000);
         try {
             await this.disturbed(step);
             if (step.fault === "cli") {
@@ -161,6 +162,7 @@ export class Victim {
             }
             updates += await this.converge();
         } finally {
+            clearTimeout(watch);
             this.acknowledged.push(...(await load.stop()).ids);
         }
         const { acknowledged, failed } = await load.stop();
@@ -170,6 +172,20 @@ export class Victim {
             `${this.cluster}: ${JSON.stringify(change)}, ${step.fault} ${step.zone} after ${when} s${then}: ` +
             `${updates} updates, ${Math.round((Date.now() - started) / 1000)} s, ` +
             `${acknowledged} writes acknowledged, ${failed} failed, 0 lost`
+        );
+    }
+
+    /** The pods and their logs are gone when the test has reached its time limit. */
+    private async printEvidence(step: Step): Promise<void> {
+        const ask = (...args: string[]) => this.namespace.kubectl(...args).catch(String);
+        const logs = ["--selector=app.kubernetes.io/component", "--all-containers", "--prefix"];
+        console.log(
+            [
+                `${this.cluster}: ${JSON.stringify(step)} has not ended after ${SLOW_SECONDS} s`,
+                await ask("get", "pods,jobs,statefulsets", "--output=wide"),
+                await ask("get", "endpointslice", `${this.cluster}-write`, "--output=yaml"),
+                await ask("logs", ...logs, "--tail=30", "--ignore-errors"),
+            ].join("\n"),
         );
     }
 
@@ -305,6 +321,8 @@ export class Victim {
 
 /** Two rounds of Patroni's loop. */
 const NOTICE_SECONDS = 6;
+/** A run takes up to three minutes. */
+const SLOW_SECONDS = 300;
 const JOBS = "app.kubernetes.io/component=membership";
 /**
  * Limit for the updates after a fault. Two are enough, one that continues and one without a change, unless faults of other databases
