@@ -29,6 +29,7 @@ export function originOf(
         cluster,
         server,
         cutover = false,
+        trustOwners,
         store = spec.backup?.store,
     } = spec.origin ?? {};
     if (server) {
@@ -40,14 +41,20 @@ export function originOf(
             port,
             database: server.database ?? spec.database,
             tls,
-            trustOwners: server.trustOwners ?? false,
+            trustOwners: trustOwners ?? false,
             secret,
             cutover,
             memberIds: members.map(({ id }) => id),
         } as const;
     }
     if (archive !== undefined && store) {
-        return { from: "archive", store: storeOf(spec, store), archive, time } as const;
+        return {
+            from: "archive",
+            store: storeOf(spec, store),
+            archive,
+            time,
+            trustOwners,
+        } as const;
     }
     return cluster === undefined
         ? undefined

@@ -13,8 +13,13 @@ import { noBackup, SHARED_KEYS } from "./addons/backup";
 import { changeOf, type Circumstances, type Finding, found, type Rule, type Side } from "./rule";
 
 const KINDS = ["archive", "cluster", "server"];
-/** Key -> the kind of origin that it belongs to. */
-const DETAILS = { time: "archive", store: "archive", cutover: "server" };
+/** Key -> the kinds of origin that it belongs to. */
+const DETAILS = {
+    time: ["archive"],
+    store: ["archive"],
+    cutover: ["server"],
+    trustOwners: ["archive", "server"],
+};
 
 /** The problems of an unchecked input. */
 export function originChecks(input: unknown): Problem[] {
@@ -29,9 +34,9 @@ export function originChecks(input: unknown): Problem[] {
     for (const other of others) {
         refuse(`origin.${other}`, `is a second origin beside quorum:origin.${kind!}: remove one`);
     }
-    for (const [key, owner] of Object.entries(DETAILS)) {
-        if (kind !== undefined && has(key) && !has(owner)) {
-            refuse(`origin.${key}`, `belongs to quorum:origin.${owner}: remove it`);
+    for (const [key, owners] of Object.entries(DETAILS)) {
+        if (kind !== undefined && has(key) && !owners.some(has)) {
+            refuse(`origin.${key}`, `belongs to quorum:origin.${owners.join(" or ")}: remove it`);
         }
     }
     if (has("archive") && !has("store") && at(input, ["backup", "store"]) === undefined) {
@@ -143,6 +148,11 @@ export function beginningOf(spec: CompleteSpec): string[] {
             : `${formatTime(time)}, ${formatDuration(now() - time)} ago: later writes do not come back`;
     return [
         `starts from the archive ${urlOf(origin.store, origin.archive)}, as the database was at ${when}. The archive is only read. ${renewed}`,
+        ...(origin.trustOwners
+            ? [
+                  "with quorum:origin.trustOwners, the log is replayed without a check of its rights (SECURITY.md).",
+              ]
+            : []),
     ];
 }
 

@@ -59,7 +59,7 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
 
     test("everything that stands in the way is named at once, before anything is copied", async () => {
         await plain.run(plain.dialect.obstacles);
-        const { exitCode, output } = await moved.up({ origin: { server: plain.origin } });
+        const { exitCode, output } = await moved.up({ origin: plain.origin });
         expect(exitCode).not.toBe(0);
         expect(output).toMatch(plain.dialect.refusal);
         expect(await moved.namespace.names("statefulsets")).toEqual([]);
@@ -103,7 +103,7 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
         const leader = await subject.leader(moved.namespace);
         await moved.asSuperuser(leader, plain.dialect.difference[0]);
         const { exitCode, output } = await moved.up({
-            origin: { server: plain.origin, cutover: true },
+            origin: { ...plain.origin, cutover: true },
         });
         expect([exitCode === 0, output]).toEqual([
             false,

@@ -94,11 +94,9 @@ const mysqlDialect: typeof postgresql = {
 export class PlainServer {
     public readonly namespace = new Namespace("plain");
     public readonly dialect: typeof postgresql;
-    /** The value of `origin.server`. */
+    /** The value of `origin`. */
     public readonly origin = {
-        host: HOST,
-        database: "shop",
-        secret: "plain/plain",
+        server: { host: HOST, database: "shop", secret: "plain/plain" },
         trustOwners: true,
     };
     private readonly engine: string;

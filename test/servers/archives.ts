@@ -4,7 +4,7 @@ import { execa } from "execa";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { readStatus, type Status } from "../../components/engines/archive/status.js";
-import type { BackupTask, Role } from "../../components/engines/archive/task.js";
+import type { BackupTask, OriginTask, Role } from "../../components/engines/archive/task.js";
 import type { Engine } from "../../components/engines/engine.js";
 import { backup } from "../../sandbox/images/backup.js";
 import { ensureRoot } from "../../sandbox/roots.js";
@@ -187,13 +187,13 @@ export class Archived {
 
     /** Restores into a new cluster, and asks its member. `answer` is left out if the job has failed. */
     public async restore(
-        { time, store = this.backup.store }: { time?: string; store?: BackupTask["store"] } = {},
+        { store = this.backup.store, ...how }: Partial<OriginTask & { from: "archive" }> = {},
         query = "SELECT id FROM numbered ORDER BY id",
     ): Promise<{ output: string; answer?: string }> {
         const { bench, engine, spec } = this.cluster;
         const name = `${spec.name}-${++this.restores}`;
         const cluster = new LocalCluster(bench, engine, { name, namespace: name });
-        const origin = { from: "archive", store, archive: spec.name, time } as const;
+        const origin = { from: "archive", store, archive: spec.name, ...how } as const;
         const { exitCode, output } = await cluster.runPod("origin", { origin });
         const member =
             exitCode === 0 ? await Server.member(cluster, ...OPTIONS[engine.name]!) : undefined;

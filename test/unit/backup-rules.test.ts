@@ -89,6 +89,10 @@ describe("a configuration is refused", () => {
             { origin: { cluster: "shop", cutover: true } },
             /^origin.cutover: belongs to quorum:origin.server/,
         ],
+        [
+            { origin: { cluster: "shop", trustOwners: true } },
+            /^origin.trustOwners: belongs to quorum:origin.archive or server/,
+        ],
         [{ origin: { cluster: "orders" } }, /^origin: names this cluster itself/],
         [{ origin: { cluster: "shop" }, adopt: true }, /^adopt: .* remove one/],
         [

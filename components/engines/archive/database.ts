@@ -57,6 +57,8 @@ export interface Replay {
     readonly position: Position;
     /** No later commit is replayed. Default: all are. */
     readonly until?: Time | undefined;
+    /** Whether the log is applied without a check of its rights (quorum:origin.trustOwners). */
+    readonly isTrusted?: boolean | undefined;
 }
 
 /** A private server on restored data. It listens to no network. */

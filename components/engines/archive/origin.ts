@@ -141,7 +141,8 @@ async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): 
         }
         log(`restore ${url} to ${formatTime(way.time)}`);
         try {
-            const server = await restore(pod, archive, { ...way, until }, "quorum:storage.size");
+            const how = { ...way, until, isTrusted: origin.trustOwners };
+            const server = await restore(pod, archive, how, "quorum:storage.size");
             return { ...(await withNotes(server)), reached: reachedBy(way) };
         } catch (error) {
             if (!(error instanceof Damaged)) throw error;

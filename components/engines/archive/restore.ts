@@ -11,7 +11,7 @@ import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod
 import { damageIn, isAlarming, type Verification } from "./status";
 import type { Survey } from "./survey";
 import type { Task } from "./task";
-import { formatTime, now, SECOND, type Time } from "./time";
+import { formatTime, now, SECOND } from "./time";
 
 /** The folder in which {@link restore} leaves the data. */
 export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
@@ -24,7 +24,12 @@ export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
 export async function restore(
     pod: Pod,
     archive: Archive,
-    { base, pieces, until }: Pick<Way, "base" | "pieces"> & { readonly until?: Time | undefined },
+    {
+        base,
+        pieces,
+        until,
+        isTrusted,
+    }: Pick<Way, "base" | "pieces"> & Pick<Replay, "until" | "isTrusted">,
     sizeKey: string,
 ): Promise<Opened> {
     for (const folder of [restoredIn(pod), `${pod.folder}/log`])
@@ -36,7 +41,7 @@ export async function restore(
     await archive.fetchData(base, restoredIn(pod));
     if (replay) log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
     return pod.database
-        .open(restoredIn(pod), replay && { ...replay, until })
+        .open(restoredIn(pod), replay && { ...replay, until, isTrusted })
         .catch((error: unknown) => {
             if (!replay || error instanceof Refused || error instanceof Damaged) throw error;
             const remedy =

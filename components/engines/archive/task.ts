@@ -55,6 +55,7 @@ export type OriginTask =
           readonly store: StoreSettings;
           readonly archive: string;
           readonly time?: string | undefined;
+          readonly trustOwners?: boolean | undefined;
       }
     | { readonly from: "cluster"; readonly cluster: Reference };
 

@@ -241,13 +241,6 @@ export const originSchema = z.strictObject({
              * any host. `required`: connections are encrypted, but whoever answers at `host` is taken for the server. `off`: no TLS.
              */
             tls: z.enum(["verify", "verify-ca", "required", "off"]).default("verify"),
-            /**
-             * Allows a PostgreSQL database whose objects have several owners. Until the cutover, one owner may be able to read and write
-             * the others' tables in the new cluster (SECURITY.md). No owner can become a superuser.
-             *
-             * @default false
-             */
-            trustOwners: z.boolean().optional(),
         })
         .optional(),
     /**
@@ -257,4 +250,12 @@ export const originSchema = z.strictObject({
      * @default false
      */
     cutover: z.boolean().optional(),
+    /**
+     * Says that the database's owners are trusted (SECURITY.md). With `server`, it allows a PostgreSQL database whose objects have several
+     * owners. Until the cutover, one of them may be able to read and write the others' tables. With `archive`, MySQL's log is replayed
+     * without a check of its rights.
+     *
+     * @default false
+     */
+    trustOwners: z.boolean().optional(),
 });

@@ -330,7 +330,7 @@ describe("a name that leads to another table", () => {
 
     test("is refused unless the owners are trusted", async () => {
         expect((await new Move(bench, move.old).copy()).output).toContain(
-            "it has several owners, and bank, shop could reach the others' objects in the new cluster: if you trust them, pulumi config set --path quorum:origin.server.trustOwners true",
+            "it has several owners, and bank, shop could reach the others' objects in the new cluster: if you trust them, pulumi config set --path quorum:origin.trustOwners true",
         );
     });
 

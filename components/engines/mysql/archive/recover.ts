@@ -1,86 +1,26 @@
-// Opens a copy of the data with a private server, which replays the binary logs as its relay logs.
+// Opens a copy of the data with a private server, and prepares it for a new cluster.
 
 import { randomBytes } from "node:crypto";
-import { linkSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import type { Opened, Replay, Workshop } from "../../archive/database";
-import { truncateShared, writeShared } from "../../archive/files";
-import { log } from "../../archive/log";
 import { FOLDERS } from "../../archive/task";
-import { secondBefore } from "../../archive/time";
-import { waitFor } from "../../archive/wait";
-import { EVENT, type Event, eventsOf, Gtids, transactionOf } from "./binlog";
-import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
 import { APPLIER } from "./migration/applier";
-import { relayName } from "./relay";
+import { replayed } from "./replay";
 import {
     clientOf,
     named,
     optionFile,
     type PrivateServer,
     quoted,
-    replicaStatus,
     type Sql,
     startServer,
     VISITOR,
 } from "./servers";
-import { unionOf } from "./receive";
 
 export async function open(workshop: Workshop, data: string, replay?: Replay): Promise<Opened> {
-    const logs = replay && cutLogs(replay);
-    let { server, errors } = await startAndReplay(workshop, data, logs, false);
-    if (errors.some(lacksDeletedRow) && (await server.sql(KEYLESS)).length === 0) {
-        // The applier cannot always continue in the middle of such relay logs. A new server skips what the data has already.
-        log("the log deletes a row that is not there: the rest is replayed while that is no error");
-        await server.sql("STOP REPLICA; RESET REPLICA ALL");
-        await server.process.stop("TERM");
-        ({ server, errors } = await startAndReplay(workshop, data, logs, true));
-        errors = errors.filter((line) => !lacksDeletedRow(line));
-    }
-    if (errors.length > 0) throw new Error(`the log cannot be replayed: ${errors[0]!}`);
-    await server.sql("STOP REPLICA; RESET REPLICA ALL");
+    const server = await replayed(workshop, data, replay);
     await forgetOrigin(workshop, server);
     return opened(workshop, server);
-}
-
-/**
- * Without a key, a row that is not found may still be there with other values, after ON DELETE SET NULL. So a lenient replay begins only
- * without such a table, and stops at a statement that leaves any table without a key.
- */
-const KEYLESS = `SELECT 1 FROM information_schema.tables WHERE engine = 'InnoDB' AND table_schema NOT IN ('mysql', 'sys')
-    AND (table_schema, table_name) NOT IN
-        (SELECT table_schema, table_name FROM information_schema.table_constraints WHERE constraint_type = 'PRIMARY KEY')`;
-
-/** Resolves to the server, and to its applier's errors. A lenient applier goes on after a missing row (deleted-twice.ts). */
-async function startAndReplay(
-    workshop: Workshop,
-    data: string,
-    logs: Logs | undefined,
-    isLenient: boolean,
-) {
-    const wanted = logs?.gtids ?? "";
-    if (logs) layRelayLogs(logs);
-    const relay = `--relay-log=${logs?.folder ?? workshop.folder}/relay`;
-    // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
-    const plugin = "--loose-mysql-native-password=ON";
-    const server = await startServer(workshop, data, [relay, plugin]);
-    if (wanted === "") return { server, errors: [] };
-    if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
-    await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
-        REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "STREAM"}; START REPLICA SQL_THREAD`);
-    const stops: string[] = [];
-    await waitFor({ seconds: Infinity, every: 0 }, async () => {
-        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', 2)`);
-        if (row![0] === "0") return true;
-        const status = await replicaStatus(workshop, server);
-        if (status["Replica_SQL_Running"] !== "Yes")
-            stops.push(`the applier has stopped: ${status["Last_SQL_Error"]!}`);
-        return stops.length > 0;
-    });
-    const logged = server.process
-        .errors()
-        .split("\n")
-        .filter((line) => /Worker \d+ failed/.test(line));
-    return { server, errors: [...logged, ...stops] };
 }
 
 /** Data from the time of a migration has a read-only database, and its events wait for a cutover that never comes (migration/state.ts). */
@@ -90,61 +30,6 @@ async function forgetOrigin({ kind }: Workshop, { sql }: PrivateServer): Promise
     await sql(
         `ALTER SCHEMA ${named(kind.database)} READ ONLY = 0; DROP USER IF EXISTS ${APPLIER}; DROP TABLE quorum.origin`,
     );
-}
-
-/** The files to replay, and their GTIDs. */
-interface Logs extends Pick<Replay, "folder" | "files"> {
-    readonly gtids: string;
-}
-
-/** Whether an event may number a table's rows. The log has the statement, and not the numbers. Of a long one only the beginning is read. */
-function mayNumberRows({ type, bytes, length }: Event): boolean {
-    const text = type === EVENT.query ? bytes.toString("latin1") : "";
-    return (
-        /ALTER\b.*\bTABLE\b/is.test(text) &&
-        (length > bytes.length || /\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/i.test(text))
-    );
-}
-
-/** Cuts the files before the first commit after the time. */
-function cutLogs({ folder, files, until = Infinity }: Replay): Logs {
-    const gtids = new Gtids();
-    const upTo = (count: number) => ({
-        folder,
-        files: files.slice(0, count),
-        gtids: unionOf(gtids.toString()),
-    });
-    let time = 0;
-    for (const [at, name] of files.entries()) {
-        for (const event of eventsOf(`${folder}/${name}`)) {
-            if (mayNumberRows(event)) {
-                log(
-                    `NOTE: an ALTER TABLE at ${secondBefore(time)} may have numbered rows by AUTO_INCREMENT. Then they can have other ` +
-                        "numbers here, and later writes can have changed other rows. A base backup after that time is exact",
-                );
-            }
-            const transaction = transactionOf(event);
-            if (!transaction) continue;
-            if (transaction.time > until) {
-                truncateShared(`${folder}/${name}`, event.start);
-                return upTo(at + 1);
-            }
-            gtids.add(transaction);
-            time = transaction.time;
-        }
-    }
-    return upTo(files.length);
-}
-
-/** The server removes its relay logs, and a second attempt needs them again. So they are links. */
-function layRelayLogs({ folder, files }: Logs): void {
-    const laid = files.map((name, at) => {
-        const path = `${folder}/${relayName(at + 1)}`;
-        rmSync(path, { force: true });
-        linkSync(`${folder}/${name}`, path);
-        return `${path}\n`;
-    });
-    writeShared(`${folder}/relay.index`, laid.join(""));
 }
 
 /**

@@ -134,7 +134,7 @@ export async function obstaclesIn(old: Session, { trustOwners }: Source): Promis
         about(
             trustOwners ? [] : await old.column(UNEQUAL_OWNERS),
             (names) =>
-                `it has several owners, and ${names} could reach the others' objects in the new cluster: if you trust them, pulumi config set --path quorum:origin.server.trustOwners true`,
+                `it has several owners, and ${names} could reach the others' objects in the new cluster: if you trust them, pulumi config set --path quorum:origin.trustOwners true`,
         ),
         about(
             roles
