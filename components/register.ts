@@ -85,6 +85,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         await Promise.all([job.started, job.ended]);
         await valueIfKnown(protection.urn);
         guard.checkAccepted();
+        await children.retention.check(spec.name);
     };
     return {
         ...outputs,

@@ -8,6 +8,7 @@ import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import type { Platform } from "./platform";
 import { replacementHook } from "./replacement";
+import { Retention } from "./retention";
 
 const JOB = "kubernetes:batch/v1:Job";
 
@@ -26,18 +27,14 @@ interface Circumstances {
  * they are.
  */
 export class Children {
+    public readonly retention = new Retention();
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
     private readonly hooks = new Map<pulumi.ProviderResource, pulumi.ResourceHook>();
 
     /** For the component's options. */
-    public readonly transformation: pulumi.ResourceTransformation = ({
-        resource,
-        type,
-        name,
-        props,
-        opts,
-    }) => {
+    public readonly transformation: pulumi.ResourceTransformation = (child) => {
+        const { resource, type, name, opts } = child;
         if (!this.current) return undefined;
         const {
             cluster: { instance, parent },
@@ -51,7 +48,10 @@ export class Children {
         const isPermanent = [`${instance}-namespace`, `${instance}-credentials`].includes(name);
         this.all.push(resource);
         return {
-            props: { ...withUnknown(asPlanned(props), unknownTexts), ...unnamed },
+            props: {
+                ...withUnknown(asPlanned(this.retention.marked(child)), unknownTexts),
+                ...unnamed,
+            },
             opts: {
                 ...opts,
                 // The component itself keeps the provider of its caller, for resources that the caller adds below it.
@@ -77,7 +77,7 @@ export class Children {
         return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), hook] };
     }
 
-    /** Runs a function that registers the resources.  */
+    /** Runs a function that registers the resources. */
     public register<T>(cluster: Cluster, circumstances: Circumstances, registerAll: () => T) {
         this.current = { ...circumstances, cluster };
         try {

@@ -6,28 +6,26 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
-import { clientOf, connect, unlessRefused } from "../running/client";
+import { clientOf } from "../running/client";
+import { Connection } from "../running/connection";
 import { type ObjectName, readUid } from "../running/objects";
 import { storedResources } from "../running/state";
-import { revealed, valueIfKnown } from "../running/update";
+import { revealed } from "../running/update";
 import type { Guard } from "../rules/guard";
 
 /** The hook for the objects of one provider. It runs only in an update, because a preview does not show which step comes first. */
 export function replacementHook(guard: Guard, provider: pulumi.ProviderResource) {
-    const login = async () => connect((await valueIfKnown(clientOf(provider)))!);
-    let config: ReturnType<typeof login> | undefined;
+    const connection = new Connection(clientOf(provider));
+    let state: ReturnType<typeof storedResources> | undefined;
     const check = async ({ urn, newInputs }: pulumi.ResourceHookArgs) => {
         const object = (await revealed(newInputs)) as ObjectName;
         const { kind, metadata } = object;
         // A login may expire during a long update.
-        const read = async () => unlessRefused(readUid(await (config ??= login()), object));
-        const uid = await read().catch(() => {
-            config = undefined;
-            return read();
-        });
+        const read = () => connection.demand((config) => readUid(config, object));
+        const uid = await read().catch(read);
         if (uid === undefined) return;
         // An object that the state lacks comes from a killed update, or is adopted.
-        const isStored = (await storedResources()).some(
+        const isStored = (await (state ??= storedResources())).some(
             (stored) =>
                 stored.urn === urn ||
                 (stored.urn.includes(":DatabaseCluster$") &&

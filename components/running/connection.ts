@@ -4,25 +4,27 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import type * as pulumi from "@pulumi/pulumi";
 import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
 
-/** One login for several readers. An update neither waits for the answers nor fails if there are none. */
+/** One login for several readers. */
 export class Connection {
     private login: Promise<KubeConfig | undefined> | undefined;
 
     public constructor(private readonly settings: pulumi.Output<ClientSettings>) {}
 
-    /**
-     * Returns the answer to a request; `undefined` if there is no kubeconfig, or if the request is refused or fails. After a
-     * failure, the next request logs in again.
-     */
-    public async ask<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+    /** Returns the answer to a request; `undefined` if there is no kubeconfig, or if the request is refused or fails. */
+    public ask<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+        return this.demand(request).catch(() => undefined);
+    }
+
+    /** The same, but a failure is thrown. The next request then logs in again. */
+    public async demand<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
         const login = (this.login ??= this.open());
         try {
             const config = await login;
             return config && (await unlessRefused(request(config)));
-        } catch {
+        } catch (error) {
             // The login may have expired. Another reader may have logged in again already.
             if (this.login === login) this.login = undefined;
-            return undefined;
+            throw error;
         }
     }
 

@@ -1,5 +1,5 @@
 // The Pulumi update that runs the program. A service can run many updates in one process, one after another or at once, so nothing here
-// outlives its update. This file has all uses of functions that Pulumi's SDK exports without declaring them.
+// outlives its update. This file and state.ts have all uses of functions that Pulumi's SDK exports without declaring them.
 
 import * as pulumi from "@pulumi/pulumi";
 import { SupportsFeatureRequest } from "@pulumi/pulumi/proto/resource_pb";

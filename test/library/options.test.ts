@@ -269,6 +269,28 @@ test("retainOnDelete of a parent keeps the data, also with onDelete delete", asy
     expect(await cluster.objectsOf("retained")).toEqual(before);
 });
 
+test.each([
+    ["Namespace", "database-namespace", { name: "kept-own" }],
+    [
+        "PersistentVolumeClaim",
+        "database-a-0-disk",
+        { name: "kept-shared", namespace: "shared", createNamespace: false },
+    ],
+])("--exclude of a %s cannot report onDelete keep", async (kind, name, place) => {
+    if ("namespace" in place)
+        await cluster.create("namespaces", { metadata: { name: place.namespace } });
+    const args = { ...place, replicas: 1, storage: { onDelete: "delete" } };
+    const stack = await Stack.create(cluster, place.name, { entry: "existingPlatform", args });
+    succeeded(await stack.up());
+    const keeping = { args: { storage: { onDelete: "keep" } } };
+    const text = refused(await stack.preview(keeping, "--exclude", urnOf(kind, name)));
+    expect(text).toContain(`leaves ${name} out, so pulumi destroy would still delete data`);
+    succeeded(await stack.up(keeping));
+    succeeded(await stack.destroy());
+    const namespace = "namespace" in place ? place.namespace : place.name;
+    expect(await cluster.names("persistentvolumeclaims", namespace)).toContain(`${place.name}-a-0`);
+});
+
 test("--save-plan and --plan: a database on a Kubernetes cluster of the same update is created as planned", async () => {
     const stack = await Stack.create(cluster, "fresh", {
         entry: "providers",
