@@ -11,7 +11,16 @@
 # timeline. The file is part of the data, so that a copy of the leader's data has the leader's list.
 readonly BIRTHS=/quorum/data/pgdata/quorum-timelines
 
-waldump() { "${BIN:?}/pg_waldump" --path="$PGDATA/pg_wal" "$@"; }
+# pg_waldump takes the size of a segment from any file of the folder, and fails if that one has only zeros yet. So it gets a folder without those.
+waldump() (
+  written=()
+  for file in "$PGDATA"/pg_wal/????????????????????????; do
+    if LC_ALL=C IFS= read -r -n1 -d '' byte <"$file" && [[ -n $byte ]]; then written+=("$file"); fi
+  done
+  folder=$(mktemp -d) || exit
+  trap 'rm -r "$folder"' EXIT
+  ln -s "${written[@]}" "$folder" && "${BIN:?}/pg_waldump" --path="$folder" "$@"
+)
 from_control() { LC_ALL=C "$BIN/pg_controldata" "$PGDATA" | sed -n "s/^$1: *//p"; } # NAME
 
 # Prints the number of the data's newest timeline. Numbers have eight hexadecimal digits, so they can be compared as text.
