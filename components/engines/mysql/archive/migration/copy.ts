@@ -21,6 +21,7 @@ import { copyRows, onlyTable, qualified, tablesOf } from "./rows";
 import { type Login, openOld, Session } from "./session";
 import { BEGIN_SNAPSHOT, executedBy, whilePaused } from "./snapshot";
 import { createState } from "./state";
+import { zonedTables, zoneOf } from "./zone";
 
 /** Runs the first statements of every new member. */
 const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
@@ -86,6 +87,8 @@ async function definitionsOf(old: Session, application: string) {
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
         defaults: await exactDefaultsOf(old),
+        zoned: await zonedTables(old),
+        zone: await zoneOf(old),
         stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
@@ -155,9 +158,14 @@ async function load(
     const others = programs.filter((program) => !isTrigger(program));
     await createPrograms(applier, others, grant);
     for (const [table, columns] of tables) {
-        await copyRows(reader, applier, table, columns).catch((error: unknown) => {
-            throw new Error(`table ${table} cannot be copied: ${messageOf(error)}`);
-        });
+        const zone = snapshot.zoned.includes(table) ? snapshot.zone! : "+00:00";
+        await applier
+            .run(`SET time_zone=${quoted(zone)}`)
+            .then(() => copyRows(reader, applier, table, columns))
+            .catch((error: unknown) => {
+                throw new Error(`table ${table} cannot be copied: ${messageOf(error)}`);
+            });
     }
+    await applier.run("SET time_zone='+00:00'");
     await createPrograms(applier, programs.filter(isTrigger), grant);
 }

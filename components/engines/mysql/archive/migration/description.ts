@@ -8,6 +8,7 @@ import { floatDefaultsOf } from "./columns";
 import { parsersOf } from "./fulltext";
 import * as programs from "./programs";
 import type { Session } from "./session";
+import { offsetIn } from "./zone";
 
 /** Releases before 8.0.30 call utf8mb3 "utf8". A table from before 8.0.19 shows the display width of an integer, which has no effect. */
 const modern = (text: string): string =>
@@ -163,12 +164,6 @@ const SETTINGS =
     transaction_isolation explicit_defaults_for_timestamp div_precision_increment group_concat_max_len lc_time_names default_week_format
     block_encryption_mode cte_max_recursion_depth max_sp_recursion_depth event_scheduler activate_all_roles_on_login mandatory_roles
     ${Object.keys(FULLTEXT).join(" ")}`.split(/\s+/);
-
-/** One time zone has many names, and SYSTEM is another one on each machine. So its offsets are compared. */
-const offsetIn = (month: string) => {
-    const time = `CONCAT(YEAR(UTC_DATE()), '-${month}-15')`;
-    return `TIME_FORMAT(TIMEDIFF(CONVERT_TZ(${time}, '+00:00', @@global.time_zone), TIMESTAMP(${time})), '%H:%i')`;
-};
 
 export async function describeSettings(session: Session): Promise<Description> {
     const zone = `CONCAT('UTC offset ', ${offsetIn("01")}, ' in January and ', ${offsetIn("07")}, ' in July')`;

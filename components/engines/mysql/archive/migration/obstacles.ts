@@ -19,6 +19,7 @@ import { fulltextObstacles, fulltextNote } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
+import { zoneObstacle } from "./zone";
 
 type Found = (string | false | undefined)[];
 const present = (found: Found): string[] => found.filter((each) => typeof each === "string");
@@ -50,6 +51,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
         ...(await serverObstacles(servers, source)),
         ...(await nameObstacles(servers)),
         ...(await tableObstacles(servers)),
+        await zoneObstacle(servers),
         ...(await fulltextObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
@@ -240,15 +242,16 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
     ];
     const qualified = (database: string, names: readonly string[]) =>
         `(?<![\\w$])${escaped(database)}[\`"]?\\s*\\.\\s*[\`"]?(${names.map(escaped).join("|")})(?![\\w$])`;
-    const others =
-        await old.rows(`SELECT * FROM (SELECT table_schema AS place, table_name FROM information_schema.tables
-            UNION SELECT routine_schema, routine_name FROM information_schema.routines) AS objects
-        WHERE place NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
     const triggers = programs.filter(({ kind }) => kind === "TRIGGER");
-    const reaching =
+    const others =
         triggers.length === 0
             ? []
-            : others.flatMap(([schema, table]) => using(qualified(schema!, [table!]), triggers));
+            : await old.rows(`SELECT * FROM (SELECT table_schema AS place, table_name FROM information_schema.tables
+            UNION SELECT routine_schema, routine_name FROM information_schema.routines) AS objects
+        WHERE place NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
+    const reaching = others.flatMap(([schema, table]) =>
+        using(qualified(schema!, [table!]), triggers),
+    );
     return [
         about(
             [...new Set(reaching)],

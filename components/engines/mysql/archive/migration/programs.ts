@@ -114,18 +114,24 @@ export const needsDefiner = ({ definer }: Pick<Program, "definer">, application:
 export const broughtAlong = (program: Program, application: string): Program =>
     needsDefiner(program, application) ? { ...program, definer: `${application}@%` } : program;
 
-const TOKEN = /`[^`]*`|'(?:\\.|[^'\\])*'|\(not exists\(|./gs;
+const TOKEN =
+    /(?: AS (?:`[^`]*`)+)?\)|`[^`]*`|'(?:\\.|[^'\\])*'|\(not exists\(|\b(?:md5|sha)\(|./gs;
 
-/** A view's text as 8.0 prints it: `exists(...) is false` in place of `(not exists(...))`. */
+/** A view's text as 8.0 prints it: `exists(...) is false` in place of `(not exists(...))`, and no alias in `md5(...)` and `sha(...)`. */
 function asOlder(text: string): string {
-    // For each open bracket, what closes it.
-    const closers: string[] = [];
+    // For each open bracket, what closes it, and whether an alias before that stays.
+    const closers: (readonly [text: string, keepsAlias: boolean])[] = [];
     return text.replaceAll(TOKEN, (token) => {
-        if (token === ")") return closers.pop() ?? token;
-        if (token === "(") closers.push(")");
-        if (token !== "(not exists(") return token;
-        closers.push(" is false", ")");
-        return "exists(";
+        if (token.endsWith(")")) {
+            const [closer, keepsAlias] = closers.pop() ?? [")", true];
+            return keepsAlias ? token.slice(0, -1) + closer : closer;
+        }
+        if (token === "(not exists(") {
+            closers.push([" is false", true], [")", true]);
+            return "exists(";
+        }
+        if (token.endsWith("(")) closers.push([")", token === "("]);
+        return token;
     });
 }
 

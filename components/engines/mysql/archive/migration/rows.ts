@@ -55,6 +55,9 @@ function partsOf(column: Column): string[] {
 function literalOf(column: Column, value: Bytes, types: Bytes): string {
     if (value === null) return "NULL";
     if (column.type === "json") return jsonExpression(value.toString(), types?.toString() ?? "");
+    // The writing session may have another time zone. A zero value takes no offset.
+    if (column.type === "timestamp" && !value.toString().startsWith("0000"))
+        return `'${value.toString()}+00:00'`;
     return isNumbered(column)
         ? BigInt(value.toString()).toString()
         : `_binary x'${value.toString("hex")}'`;

@@ -28,7 +28,7 @@ import {
 } from "./roles";
 import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
-import { copyBehaviour, copyStored } from "./settings";
+import { copyBehaviour, copyStored, missingValues } from "./settings";
 import { addEntries, createState, GUARDING_UNTIL_CUTOVER, PAIRS } from "./state";
 
 const local = (username: string, database = "postgres"): Address => ({
@@ -132,7 +132,12 @@ function prepare(old: Session, source: Source, database: string, data: string): 
                     `quorum:image lacks the database's locale (${messageOf(error)}): name an image that has it`,
                 ],
             );
-        refuseObstacles(source, [...obstacles, outside, ...creation]);
+        refuseObstacles(source, [
+            ...obstacles,
+            outside,
+            ...creation,
+            ...(await missingValues(old, target, await propertiesOfOld(old))),
+        ]);
     });
 }
 
@@ -209,12 +214,15 @@ async function copyDatabaseRights(
     const limit = await old.value(
         "SELECT datconnlimit FROM pg_database WHERE datname = current_database()",
     );
+    const comment = await old.value(
+        "SELECT quote_nullable(shobj_description(oid, 'pg_database')) FROM pg_database WHERE datname = current_database()",
+    );
     const grants = rights.map(
         ({ privilege, grantee, isGrantable }) =>
             `GRANT ${privilege} ON DATABASE ${database} TO ${grantee === null ? "PUBLIC" : named(grantee)} ${isGrantable ? "WITH GRANT OPTION" : ""};`,
     );
     await target.run(`ALTER DATABASE ${database} OWNER TO ${owner}; ALTER DATABASE ${database} CONNECTION LIMIT ${Number(limit)};
-        REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);
+        COMMENT ON DATABASE ${database} IS ${comment}; REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);
 }
 
 /** Creates Quorum's accounts, as Patroni and accounts.sh do for an empty cluster. */

@@ -23,7 +23,7 @@ import { OWN_RELATIONS, type StoredTable } from "./relations";
 import { DEFINERS, GUARDING, LENDS_RIGHTS, Loan, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
-import { type Address, codeOf, loginOptions, named, Session } from "./session";
+import { type Address, AS_CLIENTS, codeOf, loginOptions, named, Session } from "./session";
 import { revokeServerRights } from "./system-rights";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
@@ -50,7 +50,7 @@ export interface Load {
 
 export async function load(work: Load): Promise<void> {
     const { old, target, roles } = work;
-    const section = await dumpDefinitions(work);
+    const section = await dumpDefinitions(work).catch(withRemedy);
     await work.onDumped();
     const [before, data, after] = [
         await section("pre-data"),
@@ -66,6 +66,7 @@ export async function load(work: Load): Promise<void> {
     await Session.with(target, async (superuser) => {
         const loan = new Loan(old, superuser, roles);
         const isExtension = (entry: Entry) => entry.catalog === EXTENSIONS;
+        await adjustPublic(old, superuser);
         await loan.begin(target.database);
         await restore(before.filter(isSchema));
         await loan.grant("pre-data");
@@ -92,6 +93,7 @@ export async function load(work: Load): Promise<void> {
         await loan.end();
         await superuser.run(DEFINERS.opening);
         await restore(before.filter(isLate));
+        await superuser.run(AS_CLIENTS);
         const reindexing = (await superuser.column(REINDEXING)).join("");
         await superuser.run(reindexing, 0);
         const refreshes = [...data, ...after].filter(isRefresh);
@@ -100,11 +102,23 @@ export async function load(work: Load): Promise<void> {
         if (refreshes.length > 0) await superuser.run(reindexing, 0);
         await superuser.run("ANALYZE", 0);
         await superuser.run(UNGUARDING);
-    }).catch((error: unknown) => {
-        const said = messageOf(error);
-        const remedy = REMEDIES.find(([pattern]) => pattern.test(said))?.[1];
-        throw remedy === undefined ? error : new Refused(`${said}. ${remedy}`);
-    });
+    }).catch(withRemedy);
+}
+
+function withRemedy(error: unknown): never {
+    const said = messageOf(error);
+    const remedy = REMEDIES.find(([pattern]) => pattern.test(said))?.[1];
+    throw remedy === undefined ? error : new Refused(`${said}. ${remedy}`);
+}
+
+/** A dump expects the schema public as a new database has it. */
+async function adjustPublic(old: Session, target: Session): Promise<void> {
+    const [comment] = await old.column(
+        "SELECT quote_nullable(obj_description(oid, 'pg_namespace')) FROM pg_namespace WHERE nspname = 'public'",
+    );
+    await target.run(
+        comment === undefined ? "DROP SCHEMA public" : `COMMENT ON SCHEMA public IS ${comment}`,
+    );
 }
 
 /** The first pattern that matches an error gives its remedy. */
@@ -128,6 +142,18 @@ const REMEDIES = [
     [
         /violates foreign key/,
         "The old server has rows that violate this key: correct them, or create the key again as NOT VALID",
+    ],
+    [
+        /violates partition constraint/,
+        "The hash of an enum differs between servers. Partition the table by another column, or by a list",
+    ],
+    [
+        /has no equivalent in encoding|invalid byte sequence/,
+        "Texts are copied as UTF-8. Correct this row, comment or definition on the old server",
+    ],
+    [
+        /violates check constraint|could not create unique index/,
+        "Correct these rows on the old server, or drop this constraint or index, and create it again after the cutover",
     ],
     [
         /could not execute query|cannot be copied/,
@@ -252,9 +278,10 @@ async function copyRows({ old, source, target, tables }: Load): Promise<void> {
     await Session.with(source, async (witness) => {
         for (const table of tables) {
             if (table.bytes > LARGE) log(`copy table ${table.name}`);
-            await Session.with({ ...target, username: table.owner }, (owner) =>
-                copyTable(table, { old, witness, new: owner }),
-            ).catch((error: unknown) => {
+            await Session.with({ ...target, username: table.owner }, async (owner) => {
+                await owner.run(AS_CLIENTS);
+                await copyTable(table, { old, witness, new: owner });
+            }).catch((error: unknown) => {
                 // Classes 22, 23 and 42 are errors of data, constraints and names. Others may pass at the next attempt.
                 if (!/^(22|23|42)/.test(codeOf(error) ?? "")) throw error;
                 throw new Error(`table ${table.name} cannot be copied: ${messageOf(error)}`);

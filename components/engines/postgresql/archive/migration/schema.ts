@@ -62,7 +62,7 @@ const CATALOGS: Record<
                 JOIN pg_opclass ON pg_opclass.oid = rngsubopc WHERE rngtypid = o.oid))`,
     },
     // A dump installs the newest version of an extension.
-    pg_extension: {},
+    pg_extension: { where: "extname <> 'plpgsql'" },
     pg_operator: { owner: "oprowner", definition: "oprcode::regprocedure::text" },
     pg_opclass: { owner: "opcowner" },
     pg_opfamily: { owner: "opfowner" },
@@ -124,6 +124,7 @@ const EXACT = [
         FROM rights, aclexplode(rights) JOIN roles ON oid = grantee
         WHERE name NOT IN ('quorum', '${GUEST}') AND (privilege_type <> 'MAINTAIN' OR $2) GROUP BY key, name`,
     `SELECT 'database', concat_ws(' ', pg_encoding_to_char(encoding), 'CONNECTION LIMIT', datconnlimit) FROM database`,
+    `SELECT 'database: comment', shobj_description(oid, 'pg_database') FROM database WHERE shobj_description(oid, 'pg_database') IS NOT NULL`,
     `SELECT 'database: owner', ${role("datdba")} FROM database`,
     `SELECT key || ': options', concat_ws(' ', CASE relpersistence WHEN 'u' THEN 'UNLOGGED' END,
         (SELECT string_agg(one, ' ' ORDER BY one COLLATE "C") FROM unnest(reloptions) AS one)) FROM relations WHERE relkind <> 'S'`,

@@ -46,6 +46,10 @@ const SETTINGS = `SET search_path = pg_catalog, pg_temp; SET standard_conforming
     SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout';
     SELECT set_config('client_encoding', 'SQL_ASCII', false) WHERE getdatabaseencoding() = 'SQL_ASCII'`;
 
+/** Lets a session compute as the database's clients do. A function may be marked IMMUTABLE, and still depend on these. */
+export const AS_CLIENTS =
+    "RESET TimeZone; RESET DateStyle; RESET IntervalStyle; RESET extra_float_digits; RESET bytea_output";
+
 /** PostgreSQL's code of an error. */
 export const codeOf = (error: unknown): string | undefined => (error as { code?: string }).code;
 

@@ -3,7 +3,9 @@
 import { createHash } from "node:crypto";
 import { messageOf } from "../../../archive/log";
 import type { Both } from "../../../archive/migration/link";
+import { about } from "../../../archive/migration/source";
 import { isOwn, newName } from "./roles";
+import type { Property } from "./schema";
 import { named, type Session } from "./session";
 
 /** The settings by which one statement gives different results on two servers. */
@@ -84,7 +86,15 @@ export async function copyBehaviour(
 ): Promise<string[]> {
     const own = await behaviourOf(target);
     const obstacles: string[] = [];
-    for (const [name, value] of await behaviourOf(old)) {
+    // The administrator's own setting may hide one of the database.
+    const stored = (await storedSettings(old)).filter(
+        ({ role, name }) => role === null && BEHAVIOUR.includes(name),
+    );
+    const wanted = new Map([
+        ...stored.map(({ name, value }) => [name, normal(value)] as const),
+        ...(await behaviourOf(old)),
+    ]);
+    for (const [name, value] of wanted) {
         if (own.get(name) === value) continue;
         await target
             .rows("SELECT set_config($1, $2, false)", name, value)
@@ -96,6 +106,41 @@ export async function copyBehaviour(
             );
     }
     return obstacles;
+}
+
+/** The obstacles from time zones and locales that the image lacks. A role would get the default in silence, and a view would fail. */
+export async function missingValues(
+    old: Session,
+    target: Session,
+    definitions: readonly Property[],
+) {
+    const roles: string[] = [];
+    for (const { role, name, value } of await storedSettings(old)) {
+        if (role === null || !/^(TimeZone|timezone_abbreviations|lc_)/.test(name)) continue;
+        await target
+            .rows("SELECT set_config($1, $2, true)", name, value)
+            .catch(() => roles.push(`${name} ${value} of role ${role}`));
+    }
+    const zones = "SELECT lower(name) FROM pg_timezone_names";
+    const known = new Set(await target.column(zones));
+    const missing = (await old.column(zones)).filter((zone) => !known.has(zone));
+    const using = definitions.filter(({ value }) =>
+        [...value.toLowerCase().matchAll(/'([a-z]+\/[\w/+-]+)'/g)].some(([, zone]) =>
+            missing.includes(zone!),
+        ),
+    );
+    return [
+        about(
+            roles,
+            (names) =>
+                `quorum:image lacks the ${names}: change that setting, or name another image`,
+        ),
+        about(
+            [...new Set(using.map(({ key }) => key.split(":")[0]!))],
+            (names) =>
+                `${names} name a time zone that quorum:image lacks: use its current name, such as America/New_York for US/Eastern`,
+        ),
+    ];
 }
 
 /**
