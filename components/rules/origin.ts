@@ -150,7 +150,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
         `starts from the archive ${urlOf(origin.store, origin.archive)}, as the database was at ${when}. The archive is only read. ${renewed}`,
         ...(origin.trustOwners
             ? [
-                  "with quorum:origin.trustOwners, the log is replayed without a check of its rights (SECURITY.md).",
+                  "with quorum:origin.trustOwners, the log is replayed without a check for ambiguous statements (SECURITY.md).",
               ]
             : []),
     ];

@@ -277,7 +277,7 @@ export class Store {
         const encrypted = paths.filter((path) => path.endsWith(`.json${ENCRYPTED}`));
         const refuse = (reason: string) =>
             new Refused(
-                `${this.url} ${reason}. An archive keeps its key: to back up with another one, set another quorum:backup.store.prefix`,
+                `${this.url} ${reason}. An archive keeps its key. Backups with another key need another quorum:backup.store.prefix`,
             );
         if (!access.isEncrypted) {
             if (encrypted.length > 0)

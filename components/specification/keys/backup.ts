@@ -253,7 +253,7 @@ export const originSchema = z.strictObject({
     /**
      * Says that the database's owners are trusted (SECURITY.md). With `server`, it allows a PostgreSQL database whose objects have several
      * owners. Until the cutover, one of them may be able to read and write the others' tables. With `archive`, MySQL's log is replayed
-     * without a check of its rights.
+     * without a check for ambiguous statements.
      *
      * @default false
      */

@@ -25,6 +25,15 @@ afterAll(async () => {
     await bench.close();
 });
 
+/** In gbk, sjis or big5, the last byte of each name would take the quote after it. */
+const QUOTED =
+    `CREATE TABLE '名' ('前' INT PRIMARY KEY COMMENT "it\\"s #1", 'groß' TEXT, '价格' INT, àb INT, KEY '数' ('价格')) /*!80016 ENCRYPTION="N" */;
+    ALTER TABLE '名' CHANGE 'groß' 'рост' TEXT, ADD '量' INT AFTER '前'; CREATE INDEX '索' ON '名' ('量'); CREATE VIEW '表' AS SELECT '前' AS '后' FROM '名';
+    CREATE TABLE '一' LIKE '名'; RENAME TABLE '一' TO '二'; GRANT SELECT ('前') ON '二' TO 'zoë'; TRUNCATE '二'; DROP TABLE '二'`.replaceAll(
+        "'",
+        "`",
+    );
+
 const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDENTIFIED BY 'table\'s'; GRANT SELECT ON TABLE app.é TO ${"`zoë`"};
     CREATE TABLE app.名前 (id INT PRIMARY KEY COMMENT 'it\'s', FOREIGN KEY (id) REFERENCES other_team.secrets (id));
     INSERT INTO app.名前 VALUES (4711); CREATE TABLE archive.名前 LIKE app.名前; CREATE TABLE IF NOT EXISTS archive.名前 (id INT);
@@ -39,7 +48,8 @@ const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDE
     INSERT INTO archive.swappé VALUES (5); ALTER TABLE archive.parts EXCHANGE PARTITION pé WITH TABLE archive.swappé;
     ALTER TABLE archive.parts TRUNCATE PARTITION pé; ALTER TABLE archive.parts ANALYZE PARTITION pé; INSERT INTO archive.parts VALUES (6);
     CHECK TABLE archive.名前; /* a tool */ ANALYZE TABLE archive.名前; /* a tool */ TRUNCATE TABLE archive.swappé;
-    CREATE TABLE mysql.noté (id INT PRIMARY KEY); ALTER TABLE app.é COMMENT 'the last transaction'`;
+    CREATE TABLE archive.saved (PRIMARY KEY (id)) COMMENT 'é' SELECT * FROM app.名前; DROP VIEW IF EXISTS données.v;
+    USE archive; ${QUOTED}; CREATE TABLE mysql.noté (id INT PRIMARY KEY); ALTER TABLE app.é COMMENT 'the last transaction'`;
 
 test("ordinary statements with backslashes and other alphabets are restored", async () => {
     const root = await connect("root");
@@ -82,6 +92,18 @@ const ATTACKS = {
         "CREATE TABLE `c\xbf`/*` LIKE numbered -- */ SELECT id FROM other_team.secrets",
         CHARSET,
     ),
+    "an index on another database": twice(
+        "CREATE UNIQUE INDEX `i\xbf`/*` ON numbered (id) -- */ ON other_team.secrets ((id*0))",
+        CHARSET,
+    ),
+    "the definition of another database's table": twice(
+        "CREATE TABLE `d\xbf`/*` LIKE numbered -- */ LIKE other_team.secrets",
+        CHARSET,
+    ),
+    "a change of another account, which needs no privilege": twice(
+        "ALTER USER IF EXISTS 'app\\0\xd6\xd0''/*'@'%\\0*/ , clone account lock #' IDENTIFIED BY 'x'",
+        ["NAMES gbk", "NAMES gbk"],
+    ),
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
     "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),
 };
@@ -94,7 +116,7 @@ test.each(Object.entries(ATTACKS).slice(0, IS_LONG ? Infinity : 1))(
         await app.query(`USE app; ${statements}`).finally(() => app.end());
         await archived.write(++row);
         expect((await archived.restore()).output).toMatch(
-            /REFUSED: a statement of the log needs other rights .* quorum:origin.time 20\S+, .* quorum:origin.trustOwners true. .* denied/,
+            /REFUSED: transaction .* another meaning .* quorum:origin.time 20\S+, .* quorum:origin.trustOwners true/,
         );
     },
 );

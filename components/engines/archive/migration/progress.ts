@@ -100,7 +100,7 @@ function verdictOf({ at, tables, rows, differences, unsettled, notes }: Compared
     const verdict =
         differences === undefined
             ? `found no difference in the definitions and in ${rows} rows of ${tables} tables`
-            : `found DIFFERENCES, which refuse a cutover: ${differences}`;
+            : `found DIFFERENCES, which refuse a cutover if its own comparison finds them too: ${differences}`;
     return `${last} ${verdict}${left}${notesOf(notes)}`;
 }
 

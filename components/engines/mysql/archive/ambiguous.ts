@@ -1,63 +1,136 @@
 // Statements that an applier may read in another way than the server that checked their rights.
 //
-// A user can prepare a statement under one sql_mode or character set, and execute it under another. The log has the second setting. So what
-// the server took for a string can be SQL for the applier, which checks no rights by default (seen on 9.7.4). A restore therefore applies
-// such a statement by an account that has only the rights for what the original did.
+// Where a string or a quoted name ends depends on sql_mode and on the character set. The log can have other settings than those of the check:
+// a user can prepare a statement under one, and execute it under another. Then a string can be SQL for the applier, which checks no rights
+// (seen on 9.7.4). An ordinary statement has the same parts under all settings, or is a syntax error under the others.
+// The rules for the parts: lex_one_token in sql/sql_lex.cc.
 
-import { randomBytes } from "node:crypto";
-import type { Statement } from "./binlog";
-import { onlyDatabase } from "./migration/accounts";
-import { named, type Sql } from "./servers";
+import { numberOf, type Session } from "./migration/session";
 
-/** Privileges, and the databases on which they are granted. Default: all. */
-export interface Rights {
-    readonly privileges: string;
-    readonly databases?: readonly string[];
+/** The first and the second byte of a character: in gbk and gb18030, in big5, in sjis and cp932. No other set has ` or \ in a character. */
+const PAIRS = [
+    String.raw`[\x81-\xfe][\x40-\x7e\x80-\xfe]`,
+    String.raw`[\xa1-\xf9][\x40-\x7e\xa1-\xfe]`,
+    String.raw`[\x81-\x9f\xe0-\xfc][\x40-\x7e\x80-\xfc]`,
+];
+/** Bytes that some character sets take for a space: latin1, cp850, macroman. */
+const SPACES = ["\xa0", "\xff", "\xca"];
+/** The quotes in which a backslash escapes: by default, with ANSI_QUOTES, with NO_BACKSLASH_ESCAPES. */
+const ESCAPING = [`'"`, "'", ""];
+
+interface Settings {
+    readonly pair?: RegExp;
+    readonly space?: string;
+    readonly escaping: string;
 }
 
-/** All settings find the same words in ASCII without a backslash. */
-const AMBIGUOUS = /[\\\x80-\xff]/;
-/** Only statements with these words can name a second object. */
-const SEVERAL_OBJECTS = /TABLE|VIEW|EVENT/i;
-/** White space and comments before the first word. Every server executes what follows a version such as `/*!50001`. */
-const LEADING = /^(\s|\/\*![3-5]\d{4} |\/\*(?!!).*?\*\/|(#|-- )[^\n\0]*\n)*/s;
-/** Beginnings after which no text gives a right. The server writes the first two. Views and stored programs are checked when they run. */
-const HARMLESS =
-    /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=|(ALTER\s+(PROCEDURE|FUNCTION)|SAVEPOINT|ROLLBACK|TRUNCATE|ANALYZE|OPTIMIZE|FLUSH)\s)/i;
-/** Captures the database of the first name, if that has one. */
-const FIRST_DATABASE = /^\w+\s+(?:TABLE|VIEW)\s+(?:IF\s+EXISTS\s+)?(?:(\w+)|`([\w-]+)`)\./i;
+const ALL_SETTINGS = [
+    {},
+    ...PAIRS.map((pair) => ({ pair: new RegExp(pair, "y") })),
+    ...SPACES.map((space) => ({ space })),
+].flatMap((charset) => ESCAPING.map((escaping): Settings => ({ ...charset, escaping })));
 
-/** The rights with which a statement is applied; `undefined` if it needs no check. */
-export function rightsFor(statement: Statement): Rights | undefined {
-    const { isWhole, changed, defaultDatabase } = statement;
-    if (isWhole && !(AMBIGUOUS.test(statement.text) && SEVERAL_OBJECTS.test(statement.text)))
-        return undefined;
-    const text = statement.text.replace(LEADING, "");
-    // The second kind is about accounts, or an administrator's.
-    if (HARMLESS.test(text) || changed?.includes("mysql")) return undefined;
-    if (changed?.length) return { privileges: "ALL", databases: changed };
-    // The log names no database for CREATE TABLE with SELECT or LIKE. A hidden query would need both SELECT and INSERT.
-    if (/^CREATE\s/i.test(text)) {
-        return {
-            privileges: text.endsWith("START TRANSACTION") ? "CREATE, INSERT" : "CREATE, SELECT",
-        };
+/** The server runs what follows the version of MySQL 8.0 or older in a comment. */
+const EXECUTED = /\/\*!(?:[1-7]\d{4}|800\d\d)?(?!\d)/y;
+const COMMENT = /\/\*.*?\*\/|(?:#|--(?=[\0- \x7f]))[^\n\0]*/sy;
+/** Hints, later versions, and a comment that only some character sets begin. This file does not know where they end. */
+const UNKNOWN = /\/\*[+!]|--[\x80-\xff]/y;
+/** It stands for each name or part of a name beyond ASCII. */
+const LETTER = "é";
+
+export interface Reading {
+    /** Equal for readings with the same parts. */
+    readonly parts: string;
+    /** The statement with two digits in each pair of quotes, and without comments; `undefined` if that is not known. */
+    readonly outline: string | undefined;
+}
+
+/** `undefined` if a quote does not end. */
+function read(text: string, { pair, space, escaping }: Settings): Reading | undefined {
+    let [at, outline, parts, isKnown] = [0, "", "", true];
+    const skips = (pattern: RegExp | undefined): boolean => {
+        if (pattern) pattern.lastIndex = at;
+        const isFound = pattern?.test(text) === true;
+        if (isFound) at = pattern.lastIndex;
+        return isFound;
+    };
+    const skipsQuoted = (quote: string): boolean => {
+        for (at++; at < text.length;) {
+            if (skips(pair)) continue;
+            const byte = text[at++];
+            if (byte === quote && text[at] !== quote) return true;
+            if (byte === quote || (byte === "\\" && escaping.includes(quote))) at++;
+        }
+        return false;
+    };
+    while (at < text.length) {
+        const [start, byte] = [at, text[at]!];
+        if ("'\"`".includes(byte)) {
+            if (!skipsQuoted(byte) && isKnown) return undefined;
+            // Two digits are valid in x'' and b'' too.
+            outline += `${byte}00${byte}`;
+            parts += `${start}-${at},`;
+        } else if (skips(EXECUTED)) outline += "/*! ";
+        else if (skips(UNKNOWN)) isKnown = false;
+        else if (skips(COMMENT)) outline += " ";
+        else if (skips(pair)) outline += LETTER;
+        else {
+            outline += byte === space ? " " : byte >= "\x80" ? LETTER : byte;
+            at++;
+        }
     }
-    const [, plain, quoted] = FIRST_DATABASE.exec(text) ?? [];
-    return { privileges: "ALL", databases: [plain ?? quoted ?? defaultDatabase].filter(Boolean) };
+    const words = outline.match(/[\w$é]+/g)?.length ?? 0;
+    return {
+        parts: `${parts}${words}`,
+        outline: isKnown ? outline.replaceAll(/é+/g, LETTER) : undefined,
+    };
 }
 
-export const CHECKED = "quorum_replay@localhost";
+/** All settings find the same parts in ASCII without a backslash. */
+const MAY_DIFFER = /[\\\x80-\xff]/;
+/** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
+const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
-/** What ordinary statements need besides: the log's settings, a foreign key to another database, a tablespace, another definer. */
-const BESIDES = `REPLICATION_APPLIER, SESSION_VARIABLES_ADMIN, REFERENCES, CREATE TABLESPACE, TABLE_ENCRYPTION_ADMIN,
-    SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER, SYSTEM_USER`;
+/** The readings of a statement, whose text has one character for each byte. There are none if all settings find the same parts. */
+export function readingsOf(text: string): Reading[] {
+    if (!MAY_DIFFER.test(text) || HAS_DEFINER.test(text)) return [];
+    const all = ALL_SETTINGS.flatMap((settings) => read(text, settings) ?? []);
+    const distinct = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
+    return differ(distinct) ? distinct : [];
+}
 
-/** Creates the account {@link CHECKED}. */
-export async function createChecked(sql: Sql, { privileges, databases }: Rights): Promise<void> {
-    // With partial_revokes, a grant's database is no pattern.
-    const isLiteral = (await sql("SELECT @@partial_revokes"))[0]![0] === "1";
-    const scopes = databases?.map((name) => named(isLiteral ? name : onlyDatabase(name))) ?? ["*"];
-    await sql(`CREATE USER ${CHECKED} IDENTIFIED BY '${randomBytes(16).toString("hex")}-Aa1' ACCOUNT LOCK;
-        GRANT ${BESIDES} ON *.* TO ${CHECKED};
-        ${scopes.map((scope) => `GRANT ${privileges} ON ${scope}.* TO ${CHECKED};`).join("\n")}`);
+const differ = (readings: readonly Reading[]): boolean =>
+    readings.some(({ parts }) => parts !== readings[0]!.parts);
+
+/** The other modes do not change what is a syntax error. */
+const MODES = ["", "ANSI_QUOTES", "IGNORE_SPACE", "ANSI_QUOTES,IGNORE_SPACE"];
+const PARSE_ERROR = 3676;
+
+/** Whether the server's parser accepts readings with different parts. It runs none of them. */
+export async function isAmbiguous(
+    session: Session,
+    readings: readonly Reading[],
+): Promise<boolean> {
+    const isValid = async (outline: string): Promise<boolean> => {
+        for (const mode of MODES) {
+            await session.run(`SET sql_mode='${mode}'`);
+            const isAccepted = await session
+                .run(`SELECT STATEMENT_DIGEST(_utf8mb4 x'${Buffer.from(outline).toString("hex")}')`)
+                .then(
+                    () => true,
+                    (error: unknown) => {
+                        if (numberOf(error) !== PARSE_ERROR) throw error;
+                        // Other errors may come from what replaces the names.
+                        return !(error as Error).message.includes("error in your SQL syntax");
+                    },
+                );
+            if (isAccepted) return true;
+        }
+        return false;
+    };
+    const valid: Reading[] = [];
+    for (const reading of readings) {
+        if (reading.outline === undefined || (await isValid(reading.outline))) valid.push(reading);
+    }
+    return differ(valid);
 }

@@ -18,7 +18,7 @@ export const EVENT = {
     taggedGtid: 42,
 } as const;
 
-/** The most bytes that are read at once, and the most that {@link Event.bytes} has of a statement. Of other events it has fewer. */
+/** The bytes that are read at once, and the most that {@link Event.bytes} has of an event without a statement. */
 const BLOCK = 256 * 1024;
 const SMALL = 1024;
 
@@ -37,11 +37,15 @@ export function* eventsOf(path: string, from: number = MAGIC.length): Generator<
     const file = openShared(path);
     try {
         const { size } = fstatSync(file);
-        const block = Buffer.allocUnsafe(BLOCK);
+        let block = Buffer.allocUnsafe(BLOCK);
         let [blockStart, blockEnd] = [0, 0];
         const bytesAt = (start: number, count: number): Buffer => {
             if (start + count > blockEnd) {
-                [blockStart, blockEnd] = [start, start + readSync(file, block, 0, BLOCK, start)];
+                if (count > block.length) block = Buffer.allocUnsafe(count);
+                [blockStart, blockEnd] = [
+                    start,
+                    start + readSync(file, block, 0, block.length, start),
+                ];
             }
             return block.subarray(start - blockStart, start - blockStart + count);
         };
@@ -50,7 +54,7 @@ export function* eventsOf(path: string, from: number = MAGIC.length): Generator<
             const [type, length] = [header[4]!, header.readUInt32LE(9)];
             if (length < HEADER) throw new Error(`${path} has no event at byte ${start}`);
             if (start + length > size) return;
-            const bytes = bytesAt(start, Math.min(length, type === EVENT.query ? BLOCK : SMALL));
+            const bytes = bytesAt(start, type === EVENT.query ? length : Math.min(length, SMALL));
             yield { type, server: bytes.readUInt32LE(5), start, length, bytes };
             start += length;
         }
@@ -129,52 +133,17 @@ function tagged(body: Buffer): Transaction {
     };
 }
 
-/** A statement of the log. Changes of rows are no statements there. */
-export interface Statement {
-    /** One character for each byte. Of a very long statement it is only the beginning. */
-    readonly text: string;
-    readonly isWhole: boolean;
-    /** Empty if the session had none. */
-    readonly defaultDatabase: string;
-    /** The databases that the original has changed. The server names none for some statements, and `undefined` stands for "any". */
-    readonly changed: readonly string[] | undefined;
-}
-
 const CHECKSUM = 4;
 
-/** The statement of an event; `undefined` for other events. Query_event in libs/mysql/binlog/event/statement_events.h. */
-export function statementOf({ type, bytes, length }: Event): Statement | undefined {
+/**
+ * The statement of an event, with one character for each byte; `undefined` for other events, such as changes of rows. Query_event in
+ * libs/mysql/binlog/event/statement_events.h.
+ */
+export function statementOf({ type, bytes, length }: Event): string | undefined {
     if (type !== EVENT.query) return undefined;
     const body = bytes.subarray(HEADER, length - CHECKSUM);
-    const database = 13 + body.readUInt16LE(11);
-    const text = database + body[8]! + 1;
-    return {
-        text: body.toString("latin1", text),
-        isWhole: bytes.length === length,
-        defaultDatabase: body.toString("utf8", database, text - 1),
-        changed: changedDatabases(body.subarray(13, database)),
-    };
-}
-
-/** The status variables that precede the names of the databases: code -> bytes of the value, or the number of its strings. */
-const BYTES: Partial<Record<number, number>> = { 0: 4, 1: 8, 3: 4, 4: 6, 7: 2, 8: 2, 9: 8, 10: 4 };
-const STRINGS: Partial<Record<number, number>> = { 5: 1, 6: 1, 11: 2 };
-const [DATABASES, ANY_DATABASE] = [12, 254];
-
-function changedDatabases(variables: Buffer): string[] | undefined {
-    for (let at = 0; at < variables.length;) {
-        const code = variables[at++]!;
-        if (code === DATABASES) {
-            const count = variables[at]!;
-            return count === ANY_DATABASE
-                ? undefined
-                : variables.toString("utf8", at + 1).split("\0", count);
-        }
-        if (!(code in BYTES || code in STRINGS)) break;
-        at += BYTES[code] ?? 0;
-        for (let left = STRINGS[code] ?? 0; left > 0; left--) at += 1 + variables[at]!;
-    }
-    return [];
+    const [variables, database] = [body.readUInt16LE(11), body[8]! + 1];
+    return body.toString("latin1", 13 + variables + database);
 }
 
 /** A set of GTIDs that grows by one at a time. */

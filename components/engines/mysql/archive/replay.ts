@@ -6,9 +6,10 @@ import { truncateShared, writeShared } from "../../archive/files";
 import { log, Refused } from "../../archive/log";
 import { secondBefore } from "../../archive/time";
 import { waitFor } from "../../archive/wait";
-import { CHECKED, createChecked, type Rights, rightsFor } from "./ambiguous";
-import { eventsOf, Gtids, MAGIC, type Statement, statementOf, transactionOf } from "./binlog";
+import { isAmbiguous, type Reading, readingsOf } from "./ambiguous";
+import { eventsOf, Gtids, statementOf, transactionOf } from "./binlog";
 import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
+import { Session } from "./migration/session";
 import { hasAll, unionOf } from "./receive";
 import { relayName } from "./relay";
 import { gtids, type PrivateServer, replicaStatus, startServer } from "./servers";
@@ -51,120 +52,73 @@ async function startAndReplay(
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(workshop, data, [relay, plugin]);
     if (!logs || logs.gtids === "") return { server, errors: [] };
+    await refuseAmbiguous(server, logs.suspects);
     if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
-    const stop = await new Applier(workshop, server, isLenient).applyAll(logs);
-    return { server, errors: [...failuresOf(server), ...(stop === undefined ? [] : [stop])] };
-}
-
-const failuresOf = ({ process }: PrivateServer): string[] =>
-    process
+    await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
+        REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "STREAM"}; START REPLICA SQL_THREAD`);
+    const stops: string[] = [];
+    await waitFor({ seconds: Infinity, every: 0 }, async () => {
+        const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${logs.gtids}', 2)`);
+        if (row![0] === "0") return true;
+        const status = await replicaStatus(workshop, server);
+        if (status["Replica_SQL_Running"] !== "Yes")
+            stops.push(`the applier has stopped: ${status["Last_SQL_Error"]!}`);
+        return stops.length > 0;
+    });
+    const logged = server.process
         .errors()
         .split("\n")
         .filter((line) => /Worker \d+ failed/.test(line));
-
-/** A place in the relay logs. Files count from 1. */
-interface Place {
-    readonly file: number;
-    readonly byte: number;
+    return { server, errors: [...logged, ...stops] };
 }
 
-/** A transaction whose rights are checked (ambiguous.ts). */
-interface Checked extends Place {
+/** A transaction with a statement that has several readings (ambiguous.ts). */
+interface Suspect {
     readonly gtid: string;
     readonly time: number;
-    readonly rights: Rights;
+    readonly readings: readonly Reading[];
 }
 
-/** The applier of a private server. Its methods resolve to the reason if it has stopped too early. */
-class Applier {
-    public constructor(
-        private readonly workshop: Workshop,
-        private readonly server: PrivateServer,
-        private readonly isLenient: boolean,
-    ) {}
-
-    public async applyAll(logs: Logs): Promise<string | undefined> {
-        const { sql } = this.server;
-        const executed = (await sql(`SELECT ${gtids("executed")}`))[0]![0]!;
-        let place: Place = { file: 1, byte: MAGIC.length };
-        for (const checked of logs.checked.filter(({ gtid }) => !hasAll(executed, gtid))) {
-            await this.start(place, "NULL", `UNTIL SQL_BEFORE_GTIDS = '${checked.gtid}'`);
-            const stop = (await this.stopped()) ?? (await this.applyChecked(checked));
-            if (stop !== undefined) return stop;
-            place = checked;
+async function refuseAmbiguous(server: PrivateServer, suspects: readonly Suspect[]): Promise<void> {
+    if (suspects.length === 0) return;
+    const session = await Session.open({ ...server.visitor, database: "mysql" }, "mysql");
+    try {
+        const executed = await session.value(`SELECT ${gtids("executed")}`);
+        for (const { gtid, time, readings } of suspects) {
+            if (hasAll(executed, gtid) || !(await isAmbiguous(session, readings))) continue;
+            throw new Refused(
+                `transaction ${gtid} has a statement with another meaning under another sql_mode or character set, so it may be an attack ` +
+                    `(SECURITY.md). Restore to quorum:origin.time ${secondBefore(time)}, or to a time after the next base backup. If an ` +
+                    "administrator wrote it, set quorum:origin.trustOwners true",
+            );
         }
-        await this.start(place, "NULL");
-        return waitFor({ seconds: Infinity, every: 0 }, async () => {
-            const [row] = await sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${logs.gtids}', 2)`);
-            if (row![0] === "0") return { stop: undefined };
-            const { isRunning, stop } = await this.state();
-            return !isRunning && { stop: stop ?? "the applier has stopped" };
-        }).then((end) => end!.stop);
-    }
-
-    private async applyChecked(checked: Checked): Promise<string | undefined> {
-        await createChecked(this.server.sql, checked.rights);
-        await this.start(checked, CHECKED, `UNTIL SQL_AFTER_GTIDS = '${checked.gtid}'`);
-        const stop = await this.stopped();
-        await this.server.sql(`DROP USER ${CHECKED}`);
-        const denial = /(\w+ command|Access) denied.*/.exec(failuresOf(this.server).at(-1) ?? "");
-        if (stop === undefined || !denial) return stop;
-        throw new Refused(
-            `a statement of the log needs other rights than its original did, so it may be an attack (SECURITY.md). Restore to ` +
-                `quorum:origin.time ${secondBefore(checked.time)}, or to a time after the next base backup. If an administrator wrote it, ` +
-                `set quorum:origin.trustOwners true. The server says: ${denial[0]}`,
-        );
-    }
-
-    /** Transactions that the data has already are skipped. So each start may be at an earlier place. */
-    private async start({ file, byte }: Place, account: string, until = ""): Promise<void> {
-        await this.server
-            .sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(file)}', RELAY_LOG_POS=${byte},
-            PRIVILEGE_CHECKS_USER=${account}, REQUIRE_TABLE_PRIMARY_KEY_CHECK=${this.isLenient ? "ON" : "STREAM"};
-            START REPLICA SQL_THREAD ${until}`);
-    }
-
-    private async stopped(): Promise<string | undefined> {
-        const end = await waitFor({ seconds: Infinity, every: 0.05 }, async () => {
-            const state = await this.state();
-            return !state.isRunning && state;
-        });
-        return end!.stop;
-    }
-
-    private async state() {
-        const status = await replicaStatus(this.workshop, this.server);
-        const error = status["Last_SQL_Error"];
-        return {
-            isRunning: status["Replica_SQL_Running"] === "Yes",
-            stop: error ? `the applier has stopped: ${error}` : undefined,
-        };
+    } finally {
+        session.close();
     }
 }
 
 /** The files to replay, and their GTIDs. */
 interface Logs extends Pick<Replay, "folder" | "files"> {
     readonly gtids: string;
-    readonly checked: readonly Checked[];
+    readonly suspects: readonly Suspect[];
 }
 
 /** Whether a statement may number a table's rows. The log has the statement, and not the numbers. */
-const mayNumberRows = ({ text, isWhole }: Statement): boolean =>
-    /ALTER\b.*\bTABLE\b/is.test(text) &&
-    (!isWhole || /\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/i.test(text));
+const mayNumberRows = (statement: string): boolean =>
+    /ALTER\b.*\bTABLE\b/is.test(statement) &&
+    /\b(AUTO_INCREMENT|SERIAL)\b(?!\s*=)/i.test(statement);
 
 /** Cuts the files before the first commit after the time. */
 function cutLogs({ folder, files, until = Infinity, isTrusted }: Replay): Logs {
     const all = new Gtids();
-    // Files may overlap, and a transaction is applied where it comes first.
-    const checked = new Map<string, Checked>();
+    const suspects: Suspect[] = [];
     const upTo = (count: number) => ({
         folder,
         files: files.slice(0, count),
         gtids: unionOf(all.toString()),
-        checked: [...checked.values()],
+        suspects,
     });
-    let current!: Omit<Checked, "rights">;
+    let current!: Omit<Suspect, "readings">;
     for (const [at, name] of files.entries()) {
         for (const event of eventsOf(`${folder}/${name}`)) {
             const [transaction, statement] = [transactionOf(event), statementOf(event)];
@@ -174,11 +128,11 @@ function cutLogs({ folder, files, until = Infinity, isTrusted }: Replay): Logs {
             } else if (transaction) {
                 all.add(transaction);
                 const { source, number, time } = transaction;
-                current = { gtid: `${source}:${number}`, time, file: at + 1, byte: event.start };
+                current = { gtid: `${source}:${number}`, time };
             } else if (statement) {
                 if (mayNumberRows(statement)) noteNumbering(current.time);
-                const rights = !isTrusted && !checked.has(current.gtid) && rightsFor(statement);
-                if (rights) checked.set(current.gtid, { ...current, rights });
+                const readings = isTrusted ? [] : readingsOf(statement);
+                if (readings.length > 0) suspects.push({ ...current, readings });
             }
         }
     }
