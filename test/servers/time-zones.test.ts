@@ -1,5 +1,6 @@
 // Old servers outside of UTC. A comparison of rows does not see an index entry that was computed in another time zone.
 import { afterAll, describe, expect, test } from "vitest";
+import { eventually } from "../cluster/kubernetes.js";
 import { succeeded } from "./container.js";
 import { Move as MysqlMove } from "./mysql/move.js";
 import { Bench, IS_LONG } from "./pods.js";
@@ -31,6 +32,12 @@ describe("PostgreSQL", () => {
         );
         await move.start();
         await move.follow();
+        // The follower copies this table again.
+        const publication = await move.run("old", "SELECT pubname FROM pg_publication");
+        await move.run("old", `ALTER PUBLICATION ${publication} DROP TABLE visits`);
+        await eventually("the second copy", 60, () =>
+            Promise.resolve(move.follower!.output().includes("visits is copied")),
+        );
         succeeded(await move.cutOver());
         const query = `SET enable_seqscan = off; SELECT day, shobj_description((SELECT oid FROM pg_database WHERE datname = 'shop'), 'pg_database')
             FROM visits WHERE day_of(at) = '2026-03-02'`;
@@ -59,7 +66,11 @@ describe("PostgreSQL", () => {
 });
 
 describe("MySQL", () => {
-    const TABLES = `CREATE TABLE visits (id INT AUTO_INCREMENT PRIMARY KEY, at TIMESTAMP(3) NULL, day DATE AS (DATE(at)) STORED, KEY daily ((DATE(at))));
+    const TABLES = `CREATE TABLE visits (id INT AUTO_INCREMENT PRIMARY KEY, at TIMESTAMP(3) NULL, day DATE AS (DATE(at)) STORED, KEY daily (day));
+        CREATE TABLE named (id INT PRIMARY KEY, créé TIMESTAMP, KEY ((DATE(créé))));
+        CREATE TABLE cast_as (id INT PRIMARY KEY, d DATETIME, at TIMESTAMP AS (d), KEY (at));
+        CREATE TABLE ratios (id INT PRIMARY KEY, r DOUBLE AS (id / 3), KEY (r));
+        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, KEY ((id + 1)));
         CREATE VIEW avatars AS SELECT MD5(CONCAT(id)) AS one, SHA1(CONCAT(id, (SELECT 1 AS x))) AS other FROM visits`;
     /** Berlin in 2026, for servers without time zone tables. */
     const BERLIN = `USE mysql; INSERT INTO time_zone VALUES (9000, 'N'); REPLACE INTO time_zone_name VALUES ('Europe/Berlin', 9000);
@@ -67,7 +78,7 @@ describe("MySQL", () => {
         INSERT INTO time_zone_transition VALUES (9000, 1774746000, 1), (9000, 1792890000, 0)`;
 
     test.runIf(IS_LONG)(
-        "index entries are those of the old server's clients, and times stay exact",
+        "generated columns are those of the old server's clients, times stay exact, and a doubtful index is refused",
         async () => {
             const old = await Server.old(bench, "mysql-8.0");
             await old.run(
@@ -81,6 +92,14 @@ describe("MySQL", () => {
                 );
             await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
             await insert(TIMES);
+            await old.run("SET GLOBAL div_precision_increment = 8");
+            expect((await move.copy()).output).toMatch(
+                /\) cast_as, named have an index .* time_zone Europe\/Berlin.*\) ratios have an index .* div_precision_increment 8/,
+            );
+            await move.ask(
+                "old",
+                "SET GLOBAL div_precision_increment = DEFAULT; DROP TABLE named, cast_as",
+            );
             await move.start();
             await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");
             await move.follow();
@@ -90,7 +109,7 @@ describe("MySQL", () => {
             expect(
                 await move.ask(
                     "new",
-                    "SELECT id FROM visits FORCE INDEX (daily) WHERE DATE(at) = '2026-03-02'",
+                    "SELECT id FROM visits FORCE INDEX (daily) WHERE day = '2026-03-02'",
                 ),
             ).toEqual([[2], [5]]);
             expect(

@@ -29,6 +29,7 @@ afterAll(async () => {
 const QUOTED =
     `CREATE TABLE '名' ('前' INT PRIMARY KEY COMMENT "it\\"s #1", 'groß' TEXT, '价格' INT, àb INT, KEY '数' ('价格')) /*!80016 ENCRYPTION="N" */;
     ALTER TABLE '名' CHANGE 'groß' 'рост' TEXT, ADD '量' INT AFTER '前'; CREATE INDEX '索' ON '名' ('量'); CREATE VIEW '表' AS SELECT '前' AS '后' FROM '名';
+    ALTER TABLE '名' CHANGE '量' '手机号' INT; ALTER TABLE '名' CHANGE '手机号' '用户名' INT;
     CREATE TABLE '一' LIKE '名'; RENAME TABLE '一' TO '二'; GRANT SELECT ('前') ON '二' TO 'zoë'; TRUNCATE '二'; DROP TABLE '二'`.replaceAll(
         "'",
         "`",
@@ -49,6 +50,8 @@ const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDE
     ALTER TABLE archive.parts TRUNCATE PARTITION pé; ALTER TABLE archive.parts ANALYZE PARTITION pé; INSERT INTO archive.parts VALUES (6);
     CHECK TABLE archive.名前; /* a tool */ ANALYZE TABLE archive.名前; /* a tool */ TRUNCATE TABLE archive.swappé;
     CREATE TABLE archive.saved (PRIMARY KEY (id)) COMMENT 'é' SELECT * FROM app.名前; DROP VIEW IF EXISTS données.v;
+    CREATE USER salted IDENTIFIED WITH caching_sha2_password AS '$A$005$ab\'#efghijklmnopqrst${"a".repeat(43)}';
+    CREATE TABLE app.quoted (a CHAR(9) CHARACTER SET 'utf8mb4' COLLATE 'utf8mb4_bin' PRIMARY KEY COMMENT 'either \'new\' or \'paid\'');
     USE archive; ${QUOTED}; CREATE TABLE mysql.noté (id INT PRIMARY KEY); ALTER TABLE app.é COMMENT 'the last transaction'`;
 
 test("ordinary statements with backslashes and other alphabets are restored", async () => {
@@ -103,6 +106,14 @@ const ATTACKS = {
     "a change of another account, which needs no privilege": twice(
         "ALTER USER IF EXISTS 'app\\0\xd6\xd0''/*'@'%\\0*/ , clone account lock #' IDENTIFIED BY 'x'",
         ["NAMES gbk", "NAMES gbk"],
+    ),
+    "a query after a hint with a comment sign": twice(
+        "CREATE /*+ # */ TABLE h (id INT PRIMARY KEY) COMMENT 'a\\' SELECT id FROM other_team.secrets -- '",
+        BACKSLASH,
+    ),
+    "a query after the end of an executed comment": twice(
+        "CREATE TABLE e (id INT PRIMARY KEY, x INT DEFAULT (/*!50000 2 */* 3)) COMMENT 'a\\' SELECT id FROM other_team.secrets -- */'",
+        BACKSLASH,
     ),
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
     "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),

@@ -12,19 +12,24 @@ const HISTORY = new URL(
     import.meta.url,
 );
 
-test("the last record is found beside files that the server has filled with zeros", async () => {
+test.each([
+    ["in the first file", "SELECT 1", true],
+    ["before a switch to a file with zeros", "SELECT pg_switch_wal()", true],
+    ["in a later file", "SELECT pg_switch_wal(); INSERT INTO t VALUES (1)", true],
+    ["before a switch to a file that does not exist", "SELECT pg_switch_wal()", false],
+])("the last record is found %s", async (_, ending, hasZeros) => {
     const server = await Server.old(bench, "postgresql");
-    const before = await server.run(
-        "CREATE TABLE t AS SELECT generate_series(1, 1000); SELECT pg_current_wal_lsn() - '0/0'",
-    );
-    await server.run("INSERT INTO t VALUES (0)");
+    await server.run("CREATE TABLE t AS SELECT generate_series(1, 1000)");
+    const [before] = (
+        await server.run(`SELECT pg_current_wal_lsn() - '0/0'; INSERT INTO t VALUES (0); ${ending}`)
+    ).split("\n");
     await server.container.kill();
-    // pg_waldump looks at the first file that the folder lists.
+    // Many files have only zeros, so that the folder lists one of them first.
     const position = await server.execute(
         ["bash"],
         `${readFileSync(HISTORY, "utf8")}
         PGDATA=/quorum/data/pgdata BIN=$(dirname "$(command -v initdb)")
-        for n in {100..999}; do truncate -s 16M "$PGDATA/pg_wal/000000010000000000000$n"; done
+        ${hasZeros ? `truncate -s 16M $(printf "$PGDATA/pg_wal/0000000100000000%08X " {2..255})` : ""}
         last_record 00000001`,
     );
     expect(parseInt(position, 16)).toBeGreaterThan(Number(before));

@@ -30,8 +30,8 @@ const ALL_SETTINGS = [
     ...SPACES.map((space) => ({ space })),
 ].flatMap((charset) => ESCAPING.map((escaping): Settings => ({ ...charset, escaping })));
 
-/** The server runs what follows the version of MySQL 8.0 or older in a comment. */
-const EXECUTED = /\/\*!(?:[1-7]\d{4}|800\d\d)?(?!\d)/y;
+/** The server runs what is between the version of MySQL 8.0 or older and the end of its comment. */
+const [EXECUTED, END] = [/\/\*!(?:[1-7]\d{4}|800\d\d)?(?!\d)/y, /\*\//y];
 const COMMENT = /\/\*.*?\*\/|(?:#|--(?=[\0- \x7f]))[^\n\0]*/sy;
 /** Hints, later versions, and a comment that only some character sets begin. This file does not know where they end. */
 const UNKNOWN = /\/\*[+!]|--[\x80-\xff]/y;
@@ -39,15 +39,16 @@ const UNKNOWN = /\/\*[+!]|--[\x80-\xff]/y;
 const LETTER = "é";
 
 export interface Reading {
-    /** Equal for readings with the same parts. */
-    readonly parts: string;
-    /** The statement with two digits in each pair of quotes, and without comments; `undefined` if that is not known. */
+    /** Equal for readings with the same meaning. */
+    readonly meaning: string;
+    /** The statement without comments, and with only a word in each pair of quotes; `undefined` if that is not known. */
     readonly outline: string | undefined;
 }
 
 /** `undefined` if a quote does not end. */
 function read(text: string, { pair, space, escaping }: Settings): Reading | undefined {
-    let [at, outline, parts, isKnown] = [0, "", "", true];
+    let [at, outline, words, places, isExecuted] = [0, "", "", "", false];
+    const add = (part: string, word = part) => ([outline, words] = [outline + part, words + word]);
     const skips = (pattern: RegExp | undefined): boolean => {
         if (pattern) pattern.lastIndex = at;
         const isFound = pattern?.test(text) === true;
@@ -66,23 +67,32 @@ function read(text: string, { pair, space, escaping }: Settings): Reading | unde
     while (at < text.length) {
         const [start, byte] = [at, text[at]!];
         if ("'\"`".includes(byte)) {
-            if (!skipsQuoted(byte) && isKnown) return undefined;
-            // Two digits are valid in x'' and b'' too.
-            outline += `${byte}00${byte}`;
-            parts += `${start}-${at},`;
-        } else if (skips(EXECUTED)) outline += "/*! ";
-        else if (skips(UNKNOWN)) isKnown = false;
-        else if (skips(COMMENT)) outline += " ";
-        else if (skips(pair)) outline += LETTER;
+            if (!skipsQuoted(byte)) return undefined;
+            const [content, place] = [text.slice(start + 1, at - 1), ` ${start}-${at} `];
+            const isLetters = byte === "`" && /[\x80-\xff]/.test(content);
+            add(
+                byte + (/^\w{1,64}$/.test(content) ? content : "00") + byte,
+                isLetters ? ` ${LETTER} ` : place,
+            );
+            places += place;
+        } else if (skips(isExecuted ? END : EXECUTED)) {
+            isExecuted = !isExecuted;
+            add(" ");
+        } else if (skips(UNKNOWN)) return { meaning: "", outline: undefined };
+        else if (skips(COMMENT)) add(" ");
+        else if (skips(pair)) add(LETTER);
         else {
-            outline += byte === space ? " " : byte >= "\x80" ? LETTER : byte;
+            add(byte === space ? " " : byte >= "\x80" ? LETTER : byte);
             at++;
         }
     }
-    const words = outline.match(/[\w$é]+/g)?.length ?? 0;
+    // Where a name beyond ASCII ends does not matter, unless it is that of a database.
+    const parts =
+        words.match(/[\w$é]+|\S/g)?.map((word) => (word.includes(LETTER) ? LETTER : word)) ?? [];
+    const meaning = parts.join(" ");
     return {
-        parts: `${parts}${words}`,
-        outline: isKnown ? outline.replaceAll(/é+/g, LETTER) : undefined,
+        meaning: meaning.includes(`${LETTER} .`) ? meaning + places : meaning,
+        outline: outline.replaceAll(/é+/g, LETTER),
     };
 }
 
@@ -91,8 +101,14 @@ const MAY_DIFFER = /[\\\x80-\xff]/;
 /** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
 const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
-/** The readings of a statement, whose text has one character for each byte. There are none if all settings find the same parts. */
-export function readingsOf(text: string): Reading[] {
+/** A password's hash as the server writes it. Its random salt may have a quote before a `#`. */
+const HASH = / AS '\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/g;
+
+/** The readings of a statement, whose text has one character for each byte. There are none if it has one meaning under all settings. */
+export function readingsOf(statement: string): Reading[] {
+    const text = /^(CREATE|ALTER) USER /.test(statement)
+        ? statement.replaceAll(HASH, " AS ''")
+        : statement;
     if (!MAY_DIFFER.test(text) || HAS_DEFINER.test(text)) return [];
     const all = ALL_SETTINGS.flatMap((settings) => read(text, settings) ?? []);
     const distinct = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
@@ -100,13 +116,15 @@ export function readingsOf(text: string): Reading[] {
 }
 
 const differ = (readings: readonly Reading[]): boolean =>
-    readings.some(({ parts }) => parts !== readings[0]!.parts);
+    readings.some(
+        ({ meaning, outline }) => outline === undefined || meaning !== readings[0]!.meaning,
+    );
 
 /** The other modes do not change what is a syntax error. */
 const MODES = ["", "ANSI_QUOTES", "IGNORE_SPACE", "ANSI_QUOTES,IGNORE_SPACE"];
 const PARSE_ERROR = 3676;
 
-/** Whether the server's parser accepts readings with different parts. It runs none of them. */
+/** Whether the server's parser accepts readings with different meanings. It runs none of them. */
 export async function isAmbiguous(
     session: Session,
     readings: readonly Reading[],

@@ -11,16 +11,12 @@
 # timeline. The file is part of the data, so that a copy of the leader's data has the leader's list.
 readonly BIRTHS=/quorum/data/pgdata/quorum-timelines
 
-# pg_waldump takes the size of a segment from any file of the folder, and fails if that one has only zeros yet. So it gets a folder without those.
-waldump() (
-  written=()
-  for file in "$PGDATA"/pg_wal/????????????????????????; do
-    if LC_ALL=C IFS= read -r -n1 -d '' byte <"$file" && [[ -n $byte ]]; then written+=("$file"); fi
-  done
-  folder=$(mktemp -d) || exit
-  trap 'rm -r "$folder"' EXIT
-  ln -s "${written[@]}" "$folder" && "${BIN:?}/pg_waldump" --path="$folder" "$@"
-)
+# Without the name of a first file, pg_waldump takes the size of a segment from any file. It fails if that one has only zeros yet.
+waldump() { # TIMELINE LSN [OPTION]
+  local first files=("$PGDATA/pg_wal/$1"????????????????)
+  printf -v first %s%08X%08X "$1" "$((16#${2%/*}))" "$((16#${2#*/} / $(from_control 'Bytes per WAL segment')))"
+  "${BIN:?}/pg_waldump" --start="$2" "${@:3}" "$PGDATA/pg_wal/$first" "${files[-1]}"
+}
 from_control() { LC_ALL=C "$BIN/pg_controldata" "$PGDATA" | sed -n "s/^$1: *//p"; } # NAME
 
 # Prints the number of the data's newest timeline. Numbers have eight hexadecimal digits, so they can be compared as text.
@@ -42,7 +38,7 @@ birth_of() { # NUMBER
   if [[ $1 == 00000001 ]]; then echo 0; return; fi
   known=$(entry_of "$(cat "$BIRTHS" 2>/dev/null)" "$1")
   if [[ -z $known ]]; then
-    record=$(waldump --timeline="$((16#$1))" --start="$(begin_of "$1")" --limit=1 2>/dev/null)
+    record=$(waldump "$1" "$(begin_of "$1")" --limit=1 2>/dev/null)
     known=$(sed -n 's/.*; time \([^;]*\) UTC.*/\1/p' <<<"$record" | tr -cd 0-9)
   fi
   echo "${known:-unknown}"
@@ -68,12 +64,12 @@ last_record() { # TIMELINE
   else
     begin=$(begin_of "$1")
   fi
-  said=$(waldump --timeline="$((16#$1))" --start="$begin" --quiet 2>&1)
+  said=$(waldump "$1" "$begin" --quiet 2>&1)
   if [[ $said =~ WAL\ record\ at\ ([0-9A-F]+/[0-9A-F]+): ]]; then
     begin=${BASH_REMATCH[1]}
   else
     # The last record ends exactly with its file, and no next file exists. Slow, because this prints all records.
-    said=$(waldump --timeline="$((16#$1))" --start="$begin" 2>/dev/null | sed -n 's/.*, lsn: \([^,]*\),.*/\1/p' | tail -n 1)
+    said=$(waldump "$1" "$begin" 2>/dev/null | sed -n 's/.*, lsn: \([^,]*\),.*/\1/p' | tail -n 1)
     begin=${said:-$begin}
   fi
   printf '%08X%08X\n' "$((16#${begin%/*}))" "$((16#${begin#*/}))"

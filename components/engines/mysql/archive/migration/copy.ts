@@ -21,7 +21,7 @@ import { copyRows, onlyTable, qualified, tablesOf } from "./rows";
 import { type Login, openOld, Session } from "./session";
 import { BEGIN_SNAPSHOT, executedBy, whilePaused } from "./snapshot";
 import { createState } from "./state";
-import { zonedTables, zoneOf } from "./zone";
+import { tablesUsing, zoneOf } from "./zone";
 
 /** Runs the first statements of every new member. */
 const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
@@ -87,7 +87,7 @@ async function definitionsOf(old: Session, application: string) {
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
         defaults: await exactDefaultsOf(old),
-        zoned: await zonedTables(old),
+        zoned: await tablesUsing(old, "time_zone"),
         zone: await zoneOf(old),
         stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
@@ -158,7 +158,7 @@ async function load(
     const others = programs.filter((program) => !isTrigger(program));
     await createPrograms(applier, others, grant);
     for (const [table, columns] of tables) {
-        const zone = snapshot.zoned.includes(table) ? snapshot.zone! : "+00:00";
+        const zone = snapshot.zoned.includes(table) ? snapshot.zone : "+00:00";
         await applier
             .run(`SET time_zone=${quoted(zone)}`)
             .then(() => copyRows(reader, applier, table, columns))

@@ -19,7 +19,7 @@ import { fulltextObstacles, fulltextNote } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
-import { zoneObstacle } from "./zone";
+import { settingObstacles, zoneNote } from "./zone";
 
 type Found = (string | false | undefined)[];
 const present = (found: Found): string[] => found.filter((each) => typeof each === "string");
@@ -51,7 +51,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
         ...(await serverObstacles(servers, source)),
         ...(await nameObstacles(servers)),
         ...(await tableObstacles(servers)),
-        await zoneObstacle(servers),
+        ...(await settingObstacles(servers.old)),
         ...(await fulltextObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
@@ -376,6 +376,7 @@ export async function notesOf(
     const limit = Number(await own.value("SELECT @@global.max_allowed_packet"));
     return present([
         await fulltextNote({ old, new: own }),
+        await zoneNote(old),
         ...(await accountNotes(old, own.database)),
         about(
             [...new Set(definers)],

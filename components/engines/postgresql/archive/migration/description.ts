@@ -7,13 +7,14 @@
 import { createHash } from "node:crypto";
 import type { Both, Descriptions } from "../../../archive/migration/link";
 import { about } from "../../../archive/migration/source";
+import { REINDEXING } from "./dump";
 import { majorOfServer } from "./obstacles";
 
 import { HAS_XML, notOfExtension, relations, SYSTEM_SCHEMAS } from "./relations";
 import { describeRoles, newName, notesOnRoles, planRoles, rolesOf, withoutOwn } from "./roles";
 import { ORDER, type Property, propertiesOf, PROVIDED } from "./schema";
 import type { Session } from "./session";
-import { describeSettings } from "./settings";
+import { describeSettings, storedSettings } from "./settings";
 import { holdersOfServerRights } from "./system-rights";
 
 const hasMaintain = async (old: Session) => (await majorOfServer(old)) >= 17;
@@ -195,6 +196,15 @@ async function notesOnData(old: Session) {
             await relations(old, HAS_XML),
             (names) =>
                 `xml values in ${names} lose a declaration such as <?xml version="1.0"?>, as with pg_dump, and one with a blank line at its beginning refuses the cutover: to keep them as they are, change these columns to text`,
+        ),
+        about(
+            (await old.column(REINDEXING)).length > 0 || (await relations(old, COMPUTED)).length > 0
+                ? (await storedSettings(old)).flatMap(({ role, name }) =>
+                      role !== null && name === "TimeZone" ? role : [],
+                  )
+                : [],
+            (names) =>
+                `${names} have their own time zone, but indexes and generated columns are computed in the database's: if their functions depend on it, REINDEX and UPDATE these tables after the cutover`,
         ),
         about(
             await relations(old, COMPUTED),

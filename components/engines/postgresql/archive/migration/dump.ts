@@ -216,7 +216,7 @@ async function timesOfRights({ runner, old, file }: Load) {
 }
 
 /** The indexes with a function or an operator that is not built in. One that reads a table may have got other answers before. */
-const REINDEXING = `SELECT DISTINCT format('REINDEX INDEX %s;', c.oid::regclass) FROM pg_class c JOIN pg_depend ON (classid, objid) = (c.tableoid, c.oid)
+export const REINDEXING = `SELECT DISTINCT format('REINDEX INDEX %s;', c.oid::regclass) FROM pg_class c JOIN pg_depend ON (classid, objid) = (c.tableoid, c.oid)
     WHERE relkind = 'i' AND refobjid >= 16384 AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass)`;
 
 /** OID -> owner, of the extensions that their owners may create. A dump does not name them. */
@@ -278,10 +278,9 @@ async function copyRows({ old, source, target, tables }: Load): Promise<void> {
     await Session.with(source, async (witness) => {
         for (const table of tables) {
             if (table.bytes > LARGE) log(`copy table ${table.name}`);
-            await Session.with({ ...target, username: table.owner }, async (owner) => {
-                await owner.run(AS_CLIENTS);
-                await copyTable(table, { old, witness, new: owner });
-            }).catch((error: unknown) => {
+            await Session.with({ ...target, username: table.owner }, (owner) =>
+                copyTable(table, { old, witness, new: owner }),
+            ).catch((error: unknown) => {
                 // Classes 22, 23 and 42 are errors of data, constraints and names. Others may pass at the next attempt.
                 if (!/^(22|23|42)/.test(codeOf(error) ?? "")) throw error;
                 throw new Error(`table ${table.name} cannot be copied: ${messageOf(error)}`);

@@ -3,7 +3,7 @@
 import { Checksum } from "../../../archive/migration/checksum";
 import type { Both, Description } from "../../../archive/migration/link";
 import { relations, type StoredTable, withColumns } from "./relations";
-import { codeOf, literal, type Session } from "./session";
+import { AS_CLIENTS, codeOf, literal, type Session } from "./session";
 
 /**
  * Types whose binary form is the same on every server. That of others has OIDs, or the sign of a NaN. A table with those is read as text,
@@ -46,6 +46,7 @@ export async function copyTable(
     const before = await naming();
     const changed = new Error(`${table.name} or its schema was changed just as its copy began`);
     if (before === undefined) throw changed;
+    await sessions.new.run(AS_CLIENTS);
     await sessions.old.copyInto(sessions.new, withColumns(table), async () => {
         if ((await naming()) !== before) throw changed;
     });
