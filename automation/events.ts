@@ -4,7 +4,13 @@ import { runtime } from "@pulumi/pulumi";
 import type { EngineEvent, OpMap, OpType, StepEventMetadata } from "@pulumi/pulumi/automation";
 import { memberIn } from "../components/running/progress";
 import { type AcceptedSpec, membersOf } from "../components/rules/accept";
-import { refusalOf, remarksOn, remarksOnDrift, type Remark } from "../components/rules/guard";
+import {
+    refusalOf,
+    remarksOn,
+    remarksOnDrift,
+    type RecordedChange,
+    type Remark,
+} from "../components/rules/guard";
 import type { Running } from "../components/running/running";
 import type { Member } from "../components/plan/topology";
 
@@ -46,6 +52,8 @@ export class UpdateFailedError extends Error {
 }
 
 const DATABASE = "quorum:index:DatabaseCluster";
+/** The program registers it only after the change rules have accepted the update. */
+const LOCATION = "quorum:index:Location";
 /** Matches the URN of a component (`...::PARENT$TYPE::NAME`). Messages about other resources come from providers. */
 const OF_OURS = /[:$]quorum:index:\w+::/;
 const MEMBER_LABEL = "quorum.dev/member";
@@ -59,6 +67,7 @@ export class Listener {
     private before: readonly Member[] = [];
     private after: readonly Member[] = [];
     private remarks: readonly Remark[] = [];
+    private change: RecordedChange = {};
     private resources: OpMap = {};
     private readonly errors: string[] = [];
 
@@ -107,10 +116,17 @@ export class Listener {
         if (step.type === DATABASE) {
             this.compare(step);
         }
+        // The program waits for members that are down, and then sees another state than this listener has.
+        const isAcceptedLate = step.type === LOCATION && this.refused;
+        if (isAcceptedLate) {
+            this.remarks = remarksOn(this.change, { input: this.accepted!.input }).filter(
+                ({ severity }) => severity !== "error",
+            );
+        }
         if (planning) {
             return;
         }
-        if (step.type === DATABASE && step.op === "update" && !this.refused) {
+        if (isAcceptedLate || (step.type === DATABASE && step.op === "update" && !this.refused)) {
             const staying = new Set(this.after.map(({ name }) => name));
             this.before
                 .filter(({ name }) => !staying.has(name))
@@ -134,8 +150,11 @@ export class Listener {
         this.before = oldInputs ? membersOf(oldInputs) : [];
         this.after = newInputs ? membersOf(newInputs) : [];
         if (this.accepted && ["create", "update"].includes(op)) {
-            const change = { oldInputs, newInputs, oldOutputs: old?.outputs };
-            this.remarks = remarksOn(change, { input: this.accepted.input, running: this.running });
+            this.change = { oldInputs, newInputs, oldOutputs: old?.outputs };
+            this.remarks = remarksOn(this.change, {
+                input: this.accepted.input,
+                running: this.running,
+            });
         }
     }
 

@@ -54,7 +54,7 @@ export class Retention {
         }
         if (left.length > 0) {
             throw new Refusal(
-                `${database}: this update leaves ${left.join(", ")} out, so pulumi destroy would still delete data. Run it without --target and --exclude.`,
+                `${database}: this update leaves ${left.join(", ")} out, so pulumi destroy would still delete data. Run a whole pulumi up, without --target and --exclude. After an import of an older state, remove their mark ${ANNOTATION} by hand, and add --refresh.`,
             );
         }
     }

@@ -443,6 +443,13 @@ export function occupied(
             : `${where} runs already${reached ? `, of stack ${reached.stack}` : ""}: two stacks would each undo what the other ` +
                   "does. Choose another quorum:name, or another Kubernetes.";
     }
+    const owner =
+        namespace["app.kubernetes.io/part-of"] === "quorum"
+            ? namespace["app.kubernetes.io/instance"]
+            : undefined;
+    if (owner !== undefined && owner !== wanted.name) {
+        return `namespace ${wanted.namespace} belongs to the database ${owner}, whose destroy may delete it with all that is in it: choose another quorum:namespace. Databases can share only a namespace that you create.`;
+    }
     const away = wanted.createNamespace
         ? `kubectl delete namespace ${wanted.namespace}`
         : `kubectl --namespace ${wanted.namespace} delete pvc,secret,configmap,endpointslice --selector ` +

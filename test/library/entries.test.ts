@@ -2,10 +2,11 @@
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
 import type * as automation from "../../automation/index.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
-import { ScriptedCluster } from "./kubelets.js";
+import { ScriptedCluster, ZONES } from "./kubelets.js";
 import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
 
 let cluster: ScriptedCluster;
@@ -96,13 +97,33 @@ describe.each(ENTRIES)("through %s", (entry) => {
     });
 });
 
-test("quorum/automation refreshes, and so recreates a deleted Service", async () => {
-    const { environment } = await Stack.create(cluster, "unused", { entry: "program" });
+async function automationOf(name: string) {
+    const { environment } = await Stack.create(cluster, name, { entry: "program" });
+    // The Automation API finds the CLI on PATH.
+    vi.stubEnv("PATH", environment["PATH"]);
     const { deploy } = createRequire(join(inject("installation"), "service.js"))(
         "quorum/automation",
     ) as typeof automation;
-    // The Automation API finds the CLI on PATH.
-    vi.stubEnv("PATH", environment["PATH"]);
+    return { deploy, environment };
+}
+
+test("quorum/automation reports no refusal for an update that has waited for a member, and has failed later", async () => {
+    const { deploy, environment } = await automationOf("unused-too");
+    const request = { stack: "waited", spec: { engine: "postgresql", zones: ZONES } } as const;
+    await deploy({ environment }, request);
+    await cluster.setDown("waited", "waited-a-0", true);
+    cluster.failing.add("waited/membership");
+
+    const back = setTimeout(12_000).then(() => cluster.setDown("waited", "waited-a-0", false));
+    const spec = { ...request.spec, resources: { memory: "2Gi" }, membershipTimeout: 700 };
+    await expect(deploy({ environment }, { ...request, spec })).rejects.toMatchObject({
+        name: "UpdateFailedError",
+    });
+    await back;
+});
+
+test("quorum/automation refreshes, and so recreates a deleted Service", async () => {
+    const { deploy, environment } = await automationOf("unused");
     const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
     await deploy({ environment }, request);
     await cluster.delete("services", "called", "called-read");

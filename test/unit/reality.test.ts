@@ -343,6 +343,15 @@ describe("a new stack", () => {
             "namespace orders exists already and does not belong to this cluster",
         );
     });
+    test("is refused in the namespace of another database, whose destroy would delete it", () => {
+        const namespace = {
+            "app.kubernetes.io/part-of": "quorum",
+            "app.kubernetes.io/instance": "host",
+        };
+        expect(begin({ ...kept, namespace }, { ...base, createNamespace: false }).join()).toContain(
+            "namespace orders belongs to the database host",
+        );
+    });
     test("takes over kept data if it is told to", () => {
         expect(begin(kept).join()).toContain("pulumi config set quorum:adopt true");
         expect(begin(kept, { ...base, adopt: true })).toEqual([]);
