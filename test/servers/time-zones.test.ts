@@ -70,7 +70,9 @@ describe("MySQL", () => {
         CREATE TABLE named (id INT PRIMARY KEY, créé TIMESTAMP, KEY ((DATE(créé))));
         CREATE TABLE cast_as (id INT PRIMARY KEY, d DATETIME, at TIMESTAMP AS (d), KEY (at));
         CREATE TABLE ratios (id INT PRIMARY KEY, r DOUBLE AS (id / 3), KEY (r));
-        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, KEY ((id + 1)));
+        CREATE TABLE parsed (id INT PRIMARY KEY, doc JSON, at DATETIME AS (doc->>'$.at'), KEY (at));
+        CREATE TABLE weeks (id INT PRIMARY KEY, d CHAR(10), KEY ((EXTRACT(WEEK FROM d))));
+        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, mail CHAR(20), KEY ((LOWER(mail))), KEY ((CAST(doc->'$.tags' AS CHAR(9) ARRAY))));
         CREATE VIEW avatars AS SELECT MD5(CONCAT(id)) AS one, SHA1(CONCAT(id, (SELECT 1 AS x))) AS other FROM visits`;
     /** Berlin in 2026, for servers without time zone tables. */
     const BERLIN = `USE mysql; INSERT INTO time_zone VALUES (9000, 'N'); REPLACE INTO time_zone_name VALUES ('Europe/Berlin', 9000);
@@ -92,14 +94,18 @@ describe("MySQL", () => {
                 );
             await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
             await insert(TIMES);
-            await old.run("SET GLOBAL div_precision_increment = 8");
-            expect((await move.copy()).output).toMatch(
-                /\) cast_as, named have an index .* time_zone Europe\/Berlin.*\) ratios have an index .* div_precision_increment 8/,
-            );
-            await move.ask(
-                "old",
-                "SET GLOBAL div_precision_increment = DEFAULT; DROP TABLE named, cast_as",
-            );
+            const [, refused] =
+                /\) ([\w, ]+) have an index .* without the server's time_zone/.exec(
+                    (await move.copy()).output,
+                ) ?? [];
+            expect(refused?.split(", ").sort()).toEqual([
+                "cast_as",
+                "named",
+                "parsed",
+                "ratios",
+                "weeks",
+            ]);
+            await move.ask("old", `DROP TABLE ${refused!}`);
             await move.start();
             await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");
             await move.follow();

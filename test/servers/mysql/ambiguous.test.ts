@@ -115,6 +115,22 @@ const ATTACKS = {
         "CREATE TABLE e (id INT PRIMARY KEY, x INT DEFAULT (/*!50000 2 */* 3)) COMMENT 'a\\' SELECT id FROM other_team.secrets -- */'",
         BACKSLASH,
     ),
+    "a statement behind a false hash": twice(
+        `ALTER USER /* AS '$5$*/#${"a".repeat(60)}'\n IF EXISTS 'app\\0\\'/*'@'%' DEFAULT ROLE NONE -- */, clone ACCOUNT LOCK`,
+        BACKSLASH,
+    ),
+    ...Object.fromEntries(
+        Object.entries({
+            HIGH_NOT_PRECEDENCE: "1 = NOT 0",
+            PIPES_AS_CONCAT: "id BETWEEN 0||1 AND 9999",
+        }).map(([mode, condition]) => [
+            `a query that is valid only with ${mode}`,
+            twice(
+                `CREATE TABLE ${mode} (id INT PRIMARY KEY) COMMENT 'a\\' SELECT id FROM other_team.secrets WHERE ${condition} -- '`,
+                [`sql_mode = '${mode}'`, `sql_mode = '${mode},NO_BACKSLASH_ESCAPES'`],
+            ),
+        ]),
+    ),
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
     "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),
 };

@@ -101,14 +101,14 @@ const MAY_DIFFER = /[\\\x80-\xff]/;
 /** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
 const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
-/** A password's hash as the server writes it. Its random salt may have a quote before a `#`. */
-const HASH = / AS '\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/g;
+/** A password's hash as the server writes it, after a beginning that all settings read alike. Its random salt may have a quote before a `#`. */
+const HASH =
+    /^((?:CREATE|ALTER) USER (?:[\w @,]|'[\w .:%/-]*')* AS )'\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/;
 
 /** The readings of a statement, whose text has one character for each byte. There are none if it has one meaning under all settings. */
 export function readingsOf(statement: string): Reading[] {
-    const text = /^(CREATE|ALTER) USER /.test(statement)
-        ? statement.replaceAll(HASH, " AS ''")
-        : statement;
+    let text = statement;
+    while (HASH.test(text)) text = text.replace(HASH, "$1''");
     if (!MAY_DIFFER.test(text) || HAS_DEFINER.test(text)) return [];
     const all = ALL_SETTINGS.flatMap((settings) => read(text, settings) ?? []);
     const distinct = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
@@ -120,8 +120,23 @@ const differ = (readings: readonly Reading[]): boolean =>
         ({ meaning, outline }) => outline === undefined || meaning !== readings[0]!.meaning,
     );
 
-/** The other modes do not change what is a syntax error. */
-const MODES = ["", "ANSI_QUOTES", "IGNORE_SPACE", "ANSI_QUOTES,IGNORE_SPACE"];
+/** The other modes that the lexer asks for (sql/sql_lex.cc), and the text on which each has an effect. */
+const MODES = {
+    ANSI_QUOTES: /"/,
+    IGNORE_SPACE: /\w\s+[(.]/,
+    PIPES_AS_CONCAT: /\|\|/,
+    HIGH_NOT_PRECEDENCE: /NOT/i,
+};
+
+/** Each combination of those modes that matters for a text. */
+const modesFor = (text: string): string[][] =>
+    Object.entries(MODES)
+        .filter(([, pattern]) => pattern.test(text))
+        .reduce<string[][]>(
+            (all, [mode]) => all.flatMap((modes) => [modes, [...modes, mode]]),
+            [[]],
+        );
+
 const PARSE_ERROR = 3676;
 
 /** Whether the server's parser accepts readings with different meanings. It runs none of them. */
@@ -130,8 +145,8 @@ export async function isAmbiguous(
     readings: readonly Reading[],
 ): Promise<boolean> {
     const isValid = async (outline: string): Promise<boolean> => {
-        for (const mode of MODES) {
-            await session.run(`SET sql_mode='${mode}'`);
+        for (const modes of modesFor(outline)) {
+            await session.run(`SET sql_mode='${modes.join()}'`);
             const isAccepted = await session
                 .run(`SELECT STATEMENT_DIGEST(_utf8mb4 x'${Buffer.from(outline).toString("hex")}')`)
                 .then(

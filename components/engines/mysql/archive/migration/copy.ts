@@ -21,7 +21,7 @@ import { copyRows, onlyTable, qualified, tablesOf } from "./rows";
 import { type Login, openOld, Session } from "./session";
 import { BEGIN_SNAPSHOT, executedBy, whilePaused } from "./snapshot";
 import { createState } from "./state";
-import { tablesUsing, zoneOf } from "./zone";
+import { dependentTables, zoneOf } from "./zone";
 
 /** Runs the first statements of every new member. */
 const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
@@ -87,8 +87,8 @@ async function definitionsOf(old: Session, application: string) {
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
         defaults: await exactDefaultsOf(old),
-        zoned: await tablesUsing(old, "time_zone"),
-        zone: await zoneOf(old),
+        zoned: await dependentTables(old),
+        zone: (await zoneOf(old)).zone,
         stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
