@@ -237,6 +237,9 @@ const configOf = (values: object) =>
 interface Checkpoint {
     readonly resources?: readonly {
         readonly type: string;
+        readonly urn: string;
+        readonly dependencies?: readonly string[];
+        readonly delete?: boolean;
         readonly inputs?: unknown;
         readonly outputs?: Readonly<Record<string, unknown>>;
     }[];
@@ -255,10 +258,18 @@ function statusOf({ resources = [] }: Checkpoint): Status | undefined {
         ({ type, inputs }) =>
             type === "kubernetes:core/v1:Secret" && at(inputs, ["metadata", "name"]) === binding,
     );
+    // Pulumi deletes last. The resource Protection depends on all objects that are to stay.
+    const staying = new Set(find("quorum:index:Protection")?.dependencies);
+    const isLeft = resources.some(
+        (each) =>
+            each.urn.includes(":DatabaseCluster$") &&
+            each.type.startsWith("kubernetes:") &&
+            (each.delete === true || !staying.has(each.urn)),
+    );
     return {
         spec,
         members: membersOf(database.inputs),
-        completed: isBound && database.outputs?.["endpoints"] !== undefined,
+        completed: isBound && !isLeft && database.outputs?.["endpoints"] !== undefined,
         outputs: inClear(find("pulumi:pulumi:Stack")?.outputs ?? {}) as Partial<Outputs>,
     };
 }

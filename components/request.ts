@@ -13,7 +13,13 @@ import { NO_NAMESPACE } from "./plan/site";
 
 import { lookAt, type Running } from "./running/running";
 import { lookThrough, type Sight } from "./running/sight";
-import { awaitDependencies, knowsHooks, unknownText, valueIfKnown } from "./running/update";
+import {
+    awaitDependencies,
+    knowsHooks,
+    sharedInUpdate,
+    unknownText,
+    valueIfKnown,
+} from "./running/update";
 import { acceptSpec } from "./rules/accept";
 import { acceptPlaced } from "./rules/places";
 import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
@@ -60,6 +66,7 @@ export async function requestOf(asked: Asked) {
     const identity = await identify(asked, checked, { ...sight, isPending });
     const accepted = acceptPlaced(input, sight.running, wording);
     const { spec, engine, plan } = accepted;
+    claimNamespace(name, spec, running, wording);
     checkPasswords(running, spec, wording);
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
@@ -100,6 +107,23 @@ export async function requestOf(asked: Asked) {
             unknown
         >,
     };
+}
+
+/** @throws SpecError if another database of this program creates the same namespace in the same Kubernetes cluster. */
+function claimNamespace(
+    name: string,
+    spec: CompleteSpec,
+    running: Running | undefined,
+    wording: Wording,
+): void {
+    if (!spec.createNamespace || running?.identity === undefined) return;
+    const creators = sharedInUpdate(claimNamespace, () => new Map<string, string>());
+    const key = `${running.identity}/${spec.namespace}`;
+    const other = creators.get(key);
+    creators.set(key, other ?? name);
+    if (other === undefined) return;
+    const reason = `is also that of ${other}, and each would create and delete it: choose another. To share one, create it yourself, and set quorum:createNamespace false for both`;
+    throw new SpecError([{ path: "namespace", value: spec.namespace, reason }], wording);
 }
 
 /** Waits for the outputs in a specification. Those that a preview does not know keep their placeholders. */

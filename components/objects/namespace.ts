@@ -1,7 +1,7 @@
 // The namespace of a database cluster: its own, or an existing one.
 
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { CompleteSpec } from "../specification/spec";
 import { PLATFORMS } from "../rules/platforms";
 import type { Cluster } from "./cluster";
@@ -19,6 +19,11 @@ function registerNamespace({ spec, named, labels, parent, keeper }: Cluster): pu
             metadata: {
                 name: spec.namespace,
                 labels: { ...labels(), "pod-security.kubernetes.io/enforce": level },
+                // If two stacks create it at once, the second gets a conflict. Otherwise both would have it, and either could delete it.
+                annotations: {
+                    "quorum.dev/stack": `${pulumi.getProject()}/${pulumi.getStack()}`,
+                    ...(spec.adopt && { "pulumi.com/patchForce": "true" }),
+                },
             },
         },
         { parent, retainOnDelete: isKept(spec), provider: keeper },

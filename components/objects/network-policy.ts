@@ -3,7 +3,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
-import { memberSelector } from "../plan/names";
+import { clusterSelector, memberSelector } from "../plan/names";
 import { DOORS, isOpen, policySeesNodes, type Surroundings } from "../plan/outside";
 import type { Port } from "../engines/engine";
 import type { Cluster } from "./cluster";
@@ -21,7 +21,7 @@ export function registerNetworkPolicy(cluster: Cluster): void {
     const isBlind = spec.layout === "cluster-per-zone" && !policySeesNodes(spec.platform);
     const open = engine.ports(spec).filter(({ scope }) => scope !== "peer" || isBlind);
     const clients = clientsOf(spec, surroundings);
-    const own = { matchLabels: { "app.kubernetes.io/instance": spec.name } };
+    const own = { matchLabels: clusterSelector(spec) };
     new k8s.networking.v1.NetworkPolicy(
         cluster.named(`${spec.name}-ingress`),
         {
@@ -53,7 +53,7 @@ export function registerWayOut({ spec, named, metadata, options }: Cluster): pul
         {
             metadata: metadata(name),
             spec: {
-                podSelector: { matchLabels: { "app.kubernetes.io/instance": spec.name } },
+                podSelector: { matchLabels: clusterSelector(spec) },
                 policyTypes: ["Egress"],
                 egress: [{}],
             },

@@ -24,6 +24,23 @@ export function componentLabels(spec: Named, component: string): Record<string, 
     return { ...clusterLabels(spec), "app.kubernetes.io/component": component };
 }
 
+/** Selects the cluster's objects in its namespace. Helm and Argo CD give the first label to an application with the same name. */
+export function clusterSelector({ name }: Pick<Named, "name">): Record<string, string> {
+    return { "app.kubernetes.io/instance": name, "app.kubernetes.io/part-of": "quorum" };
+}
+
+/** The same for kubectl and the API. */
+export const selectorText = (spec: Pick<Named, "name">): string =>
+    Object.entries(clusterSelector(spec))
+        .map((pair) => pair.join("="))
+        .join();
+
+/** The name of the database cluster that has an object with these labels; `undefined` if none has. */
+export const ownerIn = (labels: Readonly<Record<string, string>> = {}): string | undefined =>
+    labels["app.kubernetes.io/part-of"] === "quorum"
+        ? labels["app.kubernetes.io/instance"]
+        : undefined;
+
 /** Selects the pods of all members. */
 export function memberSelector(spec: Named): Record<string, string> {
     return { "app.kubernetes.io/instance": spec.name, "app.kubernetes.io/component": "member" };

@@ -6,7 +6,7 @@ import { parseQuantity } from "../specification/quantity";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
-import { objectNames } from "../plan/names";
+import { objectNames, ownerIn, selectorText } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Running } from "../running/running";
@@ -419,7 +419,16 @@ export function checkParallel(
  * Running.reached}.
  */
 export function occupied(
-    { namespace, isNamespaceExpected, isEnding, members, reached, claims, leftovers = [] }: Running,
+    {
+        namespace,
+        isNamespaceExpected,
+        isEnding,
+        members,
+        reached,
+        claims,
+        leftovers = [],
+        hasForeignSecret,
+    }: Running,
     wanted: CompleteSpec,
     self = "",
 ): string | undefined {
@@ -443,28 +452,27 @@ export function occupied(
             : `${where} runs already${reached ? `, of stack ${reached.stack}` : ""}: two stacks would each undo what the other ` +
                   "does. Choose another quorum:name, or another Kubernetes.";
     }
-    const owner =
-        namespace["app.kubernetes.io/part-of"] === "quorum"
-            ? namespace["app.kubernetes.io/instance"]
-            : undefined;
+    const owner = ownerIn(namespace);
     if (owner !== undefined && owner !== wanted.name) {
         return `namespace ${wanted.namespace} belongs to the database ${owner}, whose destroy may delete it with all that is in it: choose another quorum:namespace. Databases can share only a namespace that you create.`;
     }
-    const away = wanted.createNamespace
-        ? `kubectl delete namespace ${wanted.namespace}`
-        : `kubectl --namespace ${wanted.namespace} delete pvc,secret,configmap,endpointslice --selector ` +
-          `app.kubernetes.io/instance=${wanted.name}`;
-    if (wanted.createNamespace && namespace["app.kubernetes.io/instance"] !== wanted.name) {
+    if (wanted.createNamespace && owner === undefined) {
         return (
             `namespace ${wanted.namespace} exists already and does not belong to this cluster, which needs a namespace of its own ` +
             "and may delete it: choose another quorum:namespace. To use this one anyway: pulumi config set " +
-            `quorum:createNamespace false. If nothing in it is needed: ${away}.`
+            "quorum:createNamespace false."
         );
+    }
+    if (hasForeignSecret) {
+        return `Secret ${objectNames(wanted).credentials} in namespace ${wanted.namespace} is not Quorum's, and the database needs that name for its passwords: choose another quorum:name.`;
     }
     const isEmpty = !wanted.createNamespace && claims.length + leftovers.length === 0;
     if (wanted.adopt || isEmpty) {
         return undefined;
     }
+    const away = wanted.createNamespace
+        ? `kubectl delete namespace ${wanted.namespace}`
+        : `kubectl --namespace ${wanted.namespace} delete pvc,secret,configmap,endpointslice --selector ${selectorText(wanted)}`;
     const disks = reached && STORAGE_DRIVERS[reviveSpec(reached.specification).storage.driver];
     const useless = disks?.leftBehind
         ? " The data on the nodes' disks is then useless, because its passwords are gone."

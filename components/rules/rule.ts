@@ -116,9 +116,7 @@ export const OTHER_CLUSTER =
 export const identity =
     (key: Key, more = ""): Rule =>
     (old, wanted, { isFormed }) => {
-        const anew =
-            "the cluster was not formed yet, but its objects depend on this key: run pulumi destroy, kubectl delete namespace " +
-            `${old.namespace} --ignore-not-found, and pulumi up.`;
+        const anew = `the cluster was not formed yet, but its objects depend on this key. Run pulumi destroy, and then pulumi up: it says how to remove what was kept.`;
         const reason = isFormed ? OTHER_CLUSTER + more : anew;
         return found(changeOf(key, [old, wanted], { severity: "refused", reason }));
     };

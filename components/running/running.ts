@@ -12,7 +12,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
-import { identifyingNamespace, objectNames, SYSTEM_NAMESPACE } from "../plan/names";
+import {
+    identifyingNamespace,
+    objectNames,
+    SYSTEM_NAMESPACE,
+    ownerIn,
+    selectorText,
+} from "../plan/names";
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../engines/archive/status";
 import { backupNames, followerStatus } from "../engines/archive/task";
@@ -42,6 +48,8 @@ export interface Running {
     readonly claims: readonly RunningClaim[];
     /** Whether the Secret with the passwords exists. Left out if the login may not read Secrets. */
     readonly hasPasswords?: boolean;
+    /** Whether a Secret has the name of that with the passwords, but not its labels. */
+    readonly hasForeignSecret?: true;
     /** Names of its Services. */
     readonly services?: readonly string[];
     /** Purposes of the jobs that still run (their label `component`). Clients and backups are left out: they change nothing. */
@@ -169,7 +177,7 @@ async function readRunning(
     const core = config.makeApiClient(CoreV1Api);
     const { record, reached, credentials } = objectNames(spec);
     const { namespace } = spec;
-    const ours = { namespace, labelSelector: `app.kubernetes.io/instance=${spec.name}` };
+    const ours = { namespace, labelSelector: selectorText(spec) };
     const [home, ...answers] = await Promise.all([
         unlessRefused(core.readNamespace({ name: namespace })),
         ...foreignReadsOf(spec).map(
@@ -227,6 +235,9 @@ async function readRunning(
         ...(status && { backup: readStatus(status.data ?? {}) }),
         ...(follower && { isCutOver: progress.done !== undefined }),
         ...(secrets && { hasPasswords: secrets.items.length > 0 }),
+        ...(secrets?.items.some(({ metadata }) => ownerIn(metadata?.labels) !== spec.name) && {
+            hasForeignSecret: true,
+        }),
         members: statefulSets.items.map((each) =>
             memberOf(
                 each,

@@ -6,6 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
 import type * as automation from "../../automation/index.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
+import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
 import { ScriptedCluster, ZONES } from "./kubelets.js";
 import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
 
@@ -101,10 +102,10 @@ async function automationOf(name: string) {
     const { environment } = await Stack.create(cluster, name, { entry: "program" });
     // The Automation API finds the CLI on PATH.
     vi.stubEnv("PATH", environment["PATH"]);
-    const { deploy } = createRequire(join(inject("installation"), "service.js"))(
+    const { deploy, status } = createRequire(join(inject("installation"), "service.js"))(
         "quorum/automation",
     ) as typeof automation;
-    return { deploy, environment };
+    return { deploy, status, environment };
 }
 
 test("quorum/automation reports no refusal for an update that has waited for a member, and has failed later", async () => {
@@ -121,6 +122,43 @@ test("quorum/automation reports no refusal for an update that has waited for a m
     });
     await back;
 });
+
+test.runIf(process.env["QUORUM_LONG"] === "1")(
+    "quorum/automation calls an update complete only after its deletions",
+    async () => {
+        const { deploy, status, environment } = await automationOf("unused-again");
+        const spec = { engine: "postgresql", zones: ZONES, replicas: 5 } as const;
+        await deploy({ environment }, { stack: "shrunk", spec });
+        expect((await status({ environment }, "shrunk"))!.completed).toBe(true);
+        const post = (kind: string, spec: TreeObject) =>
+            cluster.plane.request({
+                method: "POST",
+                path: `/apis/admissionregistration.k8s.io/v1/${kind}`,
+                body: { metadata: { name: "denial" }, spec },
+            });
+        await post("validatingadmissionpolicies", {
+            matchConstraints: {
+                resourceRules: [
+                    {
+                        apiGroups: ["apps"],
+                        apiVersions: ["v1"],
+                        resources: ["statefulsets"],
+                        operations: ["DELETE"],
+                    },
+                ],
+            },
+            validations: [{ expression: "oldObject.metadata.namespace != 'shrunk'" }],
+        });
+        await post("validatingadmissionpolicybindings", {
+            policyName: "denial",
+            validationActions: ["Deny"],
+        });
+        await expect(
+            deploy({ environment }, { stack: "shrunk", spec: { ...spec, replicas: 3 } }),
+        ).rejects.toThrow("denial");
+        expect((await status({ environment }, "shrunk"))!.completed).toBe(false);
+    },
+);
 
 test("quorum/automation refreshes, and so recreates a deleted Service", async () => {
     const { deploy, environment } = await automationOf("unused");

@@ -47,7 +47,16 @@ const statusOf = (result: RunResult, name: string) =>
     ) as string;
 const CLIENT_PORTS = [{ port: 3306, protocol: "TCP" }];
 const OWN_PODS = {
-    from: [{ podSelector: { matchLabels: { "app.kubernetes.io/instance": "orders" } } }],
+    from: [
+        {
+            podSelector: {
+                matchLabels: {
+                    "app.kubernetes.io/instance": "orders",
+                    "app.kubernetes.io/part-of": "quorum",
+                },
+            },
+        },
+    ],
     ports: CLIENT_PORTS,
 };
 

@@ -145,7 +145,14 @@ describe("each Kubernetes cluster", () => {
         const [clients, peers] = valueAt(inputs, ["spec", "ingress"]) as { from: unknown[] }[];
         const blocks = ACCESS.peerRanges.map((cidr) => ({ ipBlock: { cidr } }));
         expect(peers!.from).toEqual([
-            { podSelector: { matchLabels: { "app.kubernetes.io/instance": "orders" } } },
+            {
+                podSelector: {
+                    matchLabels: {
+                        "app.kubernetes.io/instance": "orders",
+                        "app.kubernetes.io/part-of": "quorum",
+                    },
+                },
+            },
             ...blocks,
         ]);
         expect(clients!.from).toEqual([

@@ -98,7 +98,14 @@ test("Pulumi reaches control planes by name, and pods of the other clusters reac
     );
     const policy = named(first, "NetworkPolicy", "database-europe-west1-c-ingress");
     expect(valueAt(policy.inputs, ["spec", "ingress", 1, "from"])).toEqual([
-        { podSelector: { matchLabels: { "app.kubernetes.io/instance": "orders" } } },
+        {
+            podSelector: {
+                matchLabels: {
+                    "app.kubernetes.io/instance": "orders",
+                    "app.kubernetes.io/part-of": "quorum",
+                },
+            },
+        },
         ...peers.map((cidr) => ({ ipBlock: { cidr } })),
     ]);
 });

@@ -341,7 +341,10 @@ test("a node that is not ready yet counts, and a cordoned node does not", async 
 
 test("manual changes of pods, missing Services and the rest of a quota are detected", async () => {
     const spec = { ...acceptSpec(ORDERS).spec, name: "edited", namespace: "edited" };
-    const labels = { "app.kubernetes.io/instance": "edited" };
+    const labels = {
+        "app.kubernetes.io/instance": "edited",
+        "app.kubernetes.io/part-of": "quorum",
+    };
     const metadata = { name: "edited-a-0", labels };
     const containers = [{ name: "postgresql", image: "one" }];
     const template = { metadata: { labels }, spec: { containers } };

@@ -38,7 +38,7 @@ const reachedBy = (asked: ClusterSpecInput, stack = "quorum/prod") => ({
     reached: { stack, asked, specification: acceptSpec(asked).spec },
 });
 const healthy: Running = {
-    namespace: { "app.kubernetes.io/instance": "orders" },
+    namespace: { "app.kubernetes.io/instance": "orders", "app.kubernetes.io/part-of": "quorum" },
     record: { "cluster-id": "1", members: NAMES.join(",") },
     members: NAMES.map((name) => member(name)),
     claims: NAMES.map(claim),
