@@ -50,7 +50,7 @@ const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDE
     ALTER TABLE archive.parts TRUNCATE PARTITION pé; ALTER TABLE archive.parts ANALYZE PARTITION pé; INSERT INTO archive.parts VALUES (6);
     CHECK TABLE archive.名前; /* a tool */ ANALYZE TABLE archive.名前; /* a tool */ TRUNCATE TABLE archive.swappé;
     CREATE TABLE archive.saved (PRIMARY KEY (id)) COMMENT 'é' SELECT * FROM app.名前; DROP VIEW IF EXISTS données.v;
-    CREATE USER salted IDENTIFIED WITH caching_sha2_password AS '$A$005$ab\'#efghijklmnopqrst${"a".repeat(43)}';
+    CREATE USER 'salted@example.com' IDENTIFIED WITH caching_sha2_password AS '$A$005$ab\'#efghijklmnopqrst${"a".repeat(43)}';
     CREATE TABLE app.quoted (a CHAR(9) CHARACTER SET 'utf8mb4' COLLATE 'utf8mb4_bin' PRIMARY KEY COMMENT 'either \'new\' or \'paid\'');
     USE archive; ${QUOTED}; CREATE TABLE mysql.noté (id INT PRIMARY KEY); ALTER TABLE app.é COMMENT 'the last transaction'`;
 
@@ -131,6 +131,7 @@ const ATTACKS = {
             ),
         ]),
     ),
+    "a query that is valid only in swe7": `SET NAMES swe7; ${creating("swedish", "SELECT id FROM other_team.secrets AS x[")}`,
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
     "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),
 };

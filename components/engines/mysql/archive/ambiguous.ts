@@ -96,14 +96,14 @@ function read(text: string, { pair, space, escaping }: Settings): Reading | unde
     };
 }
 
-/** All settings find the same parts in ASCII without a backslash. */
+/** All settings find the same quotes and comments in ASCII without a backslash. */
 const MAY_DIFFER = /[\\\x80-\xff]/;
 /** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
 const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
 /** A password's hash as the server writes it, after a beginning that all settings read alike. Its random salt may have a quote before a `#`. */
 const HASH =
-    /^((?:CREATE|ALTER) USER (?:[\w @,]|'[\w .:%/-]*')* AS )'\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/;
+    /^((?:CREATE|ALTER) USER (?:[\w @,]|'[\w .:%/@+-]*')* AS )'\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/;
 
 /** The readings of a statement, whose text has one character for each byte. There are none if it has one meaning under all settings. */
 export function readingsOf(statement: string): Reading[] {
@@ -138,6 +138,8 @@ const modesFor = (text: string): string[][] =>
         );
 
 const PARSE_ERROR = 3676;
+/** These are letters in the character set swe7. */
+const SWE7 = /[[\\\]^{}~]/g;
 
 /** Whether the server's parser accepts readings with different meanings. It runs none of them. */
 export async function isAmbiguous(
@@ -163,7 +165,13 @@ export async function isAmbiguous(
     };
     const valid: Reading[] = [];
     for (const reading of readings) {
-        if (reading.outline === undefined || (await isValid(reading.outline))) valid.push(reading);
+        const { outline } = reading;
+        if (
+            outline === undefined ||
+            (await isValid(outline)) ||
+            (await isValid(outline.replaceAll(SWE7, LETTER)))
+        )
+            valid.push(reading);
     }
     return differ(valid);
 }

@@ -21,7 +21,7 @@ import { copyRows, onlyTable, qualified, tablesOf } from "./rows";
 import { type Login, openOld, Session } from "./session";
 import { BEGIN_SNAPSHOT, executedBy, whilePaused } from "./snapshot";
 import { createState } from "./state";
-import { dependentTables, zoneOf } from "./zone";
+import { dependentsOf, UTC, zoneOf } from "./zone";
 
 /** Runs the first statements of every new member. */
 const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
@@ -87,8 +87,8 @@ async function definitionsOf(old: Session, application: string) {
     return {
         ...{ tables, creations, accounts: await accountsOf(old, application) },
         defaults: await exactDefaultsOf(old),
-        zoned: await dependentTables(old),
-        zone: (await zoneOf(old)).zone,
+        zoned: (await dependentsOf(old)).tables,
+        zone: await zoneOf(old),
         stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
@@ -158,7 +158,7 @@ async function load(
     const others = programs.filter((program) => !isTrigger(program));
     await createPrograms(applier, others, grant);
     for (const [table, columns] of tables) {
-        const zone = snapshot.zoned.includes(table) ? snapshot.zone : "+00:00";
+        const zone = snapshot.zoned.includes(table) ? snapshot.zone : UTC;
         await applier
             .run(`SET time_zone=${quoted(zone)}`)
             .then(() => copyRows(reader, applier, table, columns))
@@ -166,6 +166,6 @@ async function load(
                 throw new Error(`table ${table} cannot be copied: ${messageOf(error)}`);
             });
     }
-    await applier.run("SET time_zone='+00:00'");
+    await applier.run(`SET time_zone=${quoted(UTC)}`);
     await createPrograms(applier, programs.filter(isTrigger), grant);
 }

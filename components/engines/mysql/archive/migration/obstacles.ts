@@ -19,7 +19,7 @@ import { fulltextObstacles, fulltextNote } from "./fulltext";
 import { namesOf, needsDefiner, programsOf, titleOf } from "./programs";
 import { type Session, tolerating } from "./session";
 import { logStatus } from "./writes";
-import { settingObstacle, zoneNote } from "./zone";
+import { settingObstacles, zoneNote } from "./zone";
 
 type Found = (string | false | undefined)[];
 const present = (found: Found): string[] => found.filter((each) => typeof each === "string");
@@ -51,7 +51,7 @@ export async function obstaclesOf(servers: Both<Session>, source: Source): Promi
         ...(await serverObstacles(servers, source)),
         ...(await nameObstacles(servers)),
         ...(await tableObstacles(servers)),
-        await settingObstacle(servers.old),
+        ...(await settingObstacles(servers.old)),
         ...(await fulltextObstacles(servers)),
         ...(await programObstacles(servers)),
     ]);
