@@ -1,5 +1,6 @@
 // The functions for a database: plan, deploy, status, destroy. Most calls run one command of Pulumi's CLI on one stack.
 
+import { isDeepStrictEqual } from "util";
 import * as pulumi from "@pulumi/pulumi";
 import { StackNotFoundError, type PreviewOptions, type Stack } from "@pulumi/pulumi/automation";
 import { hasKubeconfig } from "../components/running/client";
@@ -259,7 +260,8 @@ function statusOf({ resources = [] }: Checkpoint): Status | undefined {
             type === "kubernetes:core/v1:Secret" && at(inputs, ["metadata", "name"]) === binding,
     );
     // Pulumi deletes last. The resource Protection depends on all objects that are to stay.
-    const staying = new Set(find("quorum:index:Protection")?.dependencies);
+    const protection = find("quorum:index:Protection");
+    const staying = new Set(protection?.dependencies);
     const isLeft = resources.some(
         (each) =>
             each.urn.includes(":DatabaseCluster$") &&
@@ -269,7 +271,11 @@ function statusOf({ resources = [] }: Checkpoint): Status | undefined {
     return {
         spec,
         members: membersOf(database.inputs),
-        completed: isBound && !isLeft && database.outputs?.["endpoints"] !== undefined,
+        completed:
+            isBound &&
+            !isLeft &&
+            isDeepStrictEqual(protection?.outputs?.["applied"], database.inputs) &&
+            database.outputs?.["endpoints"] !== undefined,
         outputs: inClear(find("pulumi:pulumi:Stack")?.outputs ?? {}) as Partial<Outputs>,
     };
 }

@@ -72,7 +72,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
     const { outputs, job, ready } = children.register(cluster, { ...request, guard }, () =>
         withPlainStacks(() => registerResources(inNamespace(cluster), request, guard)),
     );
-    const protection = children.registerProtection(cluster);
+    const protection = children.registerProtection(cluster, request.inputs);
 
     const stopTelling = tellRefusedPods({
         connection,

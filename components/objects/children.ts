@@ -9,6 +9,7 @@ import type { Cluster } from "./cluster";
 import type { Platform } from "./platform";
 import { replacementHook } from "./replacement";
 import { Retention } from "./retention";
+import { strangersHook } from "./strangers";
 
 const JOB = "kubernetes:batch/v1:Job";
 
@@ -30,7 +31,7 @@ export class Children {
     public readonly retention = new Retention();
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
-    private readonly hooks = new Map<pulumi.ProviderResource, pulumi.ResourceHook>();
+    private readonly hooks = new Map<pulumi.ProviderResource, pulumi.ResourceHook[]>();
 
     /** For the component's options. */
     public readonly transformation: pulumi.ResourceTransformation = (child) => {
@@ -64,17 +65,20 @@ export class Children {
         };
     };
 
-    /** Adds the refusal of a replacement to the hooks of an object with a fixed name. A new database has nothing to replace. */
+    /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no strangers. */
     private hooksOf(type: string, { hooks, provider, parent }: pulumi.ResourceOptions) {
         const { cluster, guard, running, kubernetes } = this.current!;
-        if (!running?.claims.length || !type.startsWith("kubernetes:") || type === JOB)
-            return hooks;
+        const needed = [
+            ...(running && !cluster.spec.createNamespace ? [strangersHook] : []),
+            ...(running?.claims.length ? [replacementHook] : []),
+        ];
+        if (needed.length === 0 || !type.startsWith("kubernetes:") || type === JOB) return hooks;
         const own =
             provider ??
             (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type))!;
-        const hook = this.hooks.get(own) ?? replacementHook(guard, own);
-        this.hooks.set(own, hook);
-        return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), hook] };
+        const added = this.hooks.get(own) ?? needed.map((create) => create(guard, own));
+        this.hooks.set(own, added);
+        return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), ...added] };
     }
 
     /** Runs a function that registers the resources. */
@@ -91,14 +95,24 @@ export class Children {
      * Registers a resource without an object that depends on all others, and inherits `protect`. So Pulumi deletes it first, and a
      * `destroy` of a protected database stops before it has deleted anything: also with `--skip-preview` or `--exclude-protected`.
      */
-    public registerProtection({ instance, parent }: Cluster): pulumi.Resource {
+    public registerProtection(
+        { instance, parent }: Cluster,
+        applied: pulumi.Inputs,
+    ): pulumi.Resource {
         const dependsOn = this.all.filter((each) => pulumi.CustomResource.isInstance(each));
-        return new pulumi.ComponentResource(
-            "quorum:index:Protection",
-            instance,
-            {},
-            { parent, dependsOn },
-        );
+        return new Protection(instance, applied, { parent, dependsOn });
+    }
+}
+
+/** Its output `applied` has the component's inputs, once all objects have got them. */
+class Protection extends pulumi.ComponentResource {
+    public constructor(
+        name: string,
+        applied: pulumi.Inputs,
+        opts: pulumi.ComponentResourceOptions,
+    ) {
+        super("quorum:index:Protection", name, {}, opts);
+        this.registerOutputs({ applied });
     }
 }
 

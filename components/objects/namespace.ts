@@ -22,6 +22,7 @@ function registerNamespace({ spec, named, labels, parent, keeper }: Cluster): pu
                 // If two stacks create it at once, the second gets a conflict. Otherwise both would have it, and either could delete it.
                 annotations: {
                     "quorum.dev/stack": `${pulumi.getProject()}/${pulumi.getStack()}`,
+                    ...(spec.adopt && { "pulumi.com/patchForce": "true" }),
                 },
             },
         },

@@ -8,13 +8,28 @@ export interface ObjectName {
     readonly metadata: { readonly name: string; readonly namespace?: string };
 }
 
+interface Metadata {
+    readonly uid: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly deletionTimestamp?: string;
+}
+
+/** @internal */
+export const readUid = async (
+    config: KubeConfig,
+    object: ObjectName,
+): Promise<string | undefined> => (await readMetadata(config, object))?.uid;
+
 /**
- * The UID of an object; `undefined` if it does not exist, or is being deleted.
+ * The metadata of an object; `undefined` if it does not exist, or is being deleted.
  *
  * @throws Error if Kubernetes does not answer, or refuses; `code` is the HTTP status.
  * @internal
  */
-export async function readUid(config: KubeConfig, object: ObjectName): Promise<string | undefined> {
+export async function readMetadata(
+    config: KubeConfig,
+    object: ObjectName,
+): Promise<Metadata | undefined> {
     const { HttpMethod, IsomorphicFetchHttpLibrary, RequestContext } =
         await import("@kubernetes/client-node");
     const request = new RequestContext(
@@ -32,8 +47,8 @@ export async function readUid(config: KubeConfig, object: ObjectName): Promise<s
             new Error(`HTTP status ${httpStatusCode} for ${object.kind} ${object.metadata.name}`),
             { code: httpStatusCode },
         );
-    const { metadata } = JSON.parse(text) as { metadata: Record<string, string | undefined> };
-    return metadata["deletionTimestamp"] ? undefined : metadata["uid"];
+    const { metadata } = JSON.parse(text) as { metadata: Metadata };
+    return metadata.deletionTimestamp ? undefined : metadata;
 }
 
 function pathOf({ apiVersion, kind, metadata: { name, namespace } }: ObjectName): string {

@@ -155,12 +155,15 @@ const inClear = (value: unknown): unknown =>
 
 /** A state in the form of `stack export --show-secrets`. */
 const checkpointOf = (last: RunResult | undefined) => ({
-    resources: [...(last?.state.values() ?? [])].map(({ type, urn, checkedInputs, outputs }) => ({
-        type,
-        urn,
-        inputs: stored(checkedInputs),
-        outputs: stored(outputs),
-    })),
+    resources: [...(last?.state.values() ?? [])].map(
+        ({ type, urn, checkedInputs, outputs, dependencies }) => ({
+            dependencies,
+            type,
+            urn,
+            inputs: stored(checkedInputs),
+            outputs: stored(outputs),
+        }),
+    ),
 });
 
 function stored(value: Value): unknown {

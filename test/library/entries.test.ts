@@ -124,7 +124,7 @@ test("quorum/automation reports no refusal for an update that has waited for a m
 });
 
 test.runIf(process.env["QUORUM_LONG"] === "1")(
-    "quorum/automation calls an update complete only after its deletions",
+    "quorum/automation calls an update complete only after all of its steps",
     async () => {
         const { deploy, status, environment } = await automationOf("unused-again");
         const spec = { engine: "postgresql", zones: ZONES, replicas: 5 } as const;
@@ -140,6 +140,12 @@ test.runIf(process.env["QUORUM_LONG"] === "1")(
             matchConstraints: {
                 resourceRules: [
                     {
+                        apiGroups: [""],
+                        apiVersions: ["v1"],
+                        resources: ["configmaps"],
+                        operations: ["UPDATE"],
+                    },
+                    {
                         apiGroups: ["apps"],
                         apiVersions: ["v1"],
                         resources: ["statefulsets"],
@@ -147,16 +153,24 @@ test.runIf(process.env["QUORUM_LONG"] === "1")(
                     },
                 ],
             },
-            validations: [{ expression: "oldObject.metadata.namespace != 'shrunk'" }],
+            validations: [
+                {
+                    expression:
+                        "oldObject.metadata.namespace != 'shrunk' || (object != null && object.data.all(key, !object.data[key].contains('4711')))",
+                },
+            ],
         });
         await post("validatingadmissionpolicybindings", {
             policyName: "denial",
             validationActions: ["Deny"],
         });
-        await expect(
-            deploy({ environment }, { stack: "shrunk", spec: { ...spec, replicas: 3 } }),
-        ).rejects.toThrow("denial");
-        expect((await status({ environment }, "shrunk"))!.completed).toBe(false);
+        // The first fails at the record of the update, for which no output waits. The second fails at a deletion.
+        for (const change of [{ allowChanges: ["image:unused-4711"] }, { replicas: 3 }]) {
+            await expect(
+                deploy({ environment }, { stack: "shrunk", spec: { ...spec, ...change } }),
+            ).rejects.toThrow("denial");
+            expect((await status({ environment }, "shrunk"))!.completed).toBe(false);
+        }
     },
 );
 

@@ -26,7 +26,21 @@ test("an application with the database's name keeps its objects", async () => {
         "Secret shop-credentials in namespace shop is not Quorum's",
     );
     await cluster.delete("secrets", "shop", "shop-credentials");
-    succeeded(await stack.preview());
+    await cluster.create(
+        "services",
+        { metadata: { name: "shop", labels }, spec: { ports: [{ port: 80 }] } },
+        "shop",
+    );
+    expect(refused(await stack.preview())).toContain(
+        "Service shop exists and is not this database's",
+    );
+    await cluster.delete("services", "shop", "shop");
+    await cluster.create("configmaps", { metadata: { name: "shop-config" } }, "shop");
+    expect(refused(await stack.preview())).toContain(
+        "ConfigMap shop-config exists and is not this database's",
+    );
+    await cluster.delete("configmaps", "shop", "shop-config");
+    succeeded(await stack.up());
 });
 
 test("two databases of one program cannot both create one namespace", async () => {

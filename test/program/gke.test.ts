@@ -457,7 +457,8 @@ describe("data that is kept", () => {
         expect(JSON.stringify(adopted.outputs["connection"])).toContain(":kept-by-somebody@");
         expect(secretsSweep(adopted, ["kept-by-somebody"])).toEqual([]);
         const out = await run({}, { preview: true, previous: adopted });
-        expect(stepsOf(planBetween(adopted, out))).toEqual([]);
+        // Only the annotation that let it take the namespace over goes.
+        expect(stepsOf(planBetween(adopted, out))).toEqual(["update Namespace database-namespace"]);
     });
 });
 

@@ -1,0 +1,58 @@
+// Refuses to take over an object of somebody else, in a namespace that Quorum has not created.
+//
+// The provider creates an object by server-side apply. That merges it into an existing one unless a field conflicts, and `destroy` then deletes both.
+
+import type * as pulumi from "@pulumi/pulumi";
+import { asKnown } from "../specification/late";
+import { Refusal } from "../specification/refusal";
+import { ownerIn } from "../plan/names";
+import { clientOf } from "../running/client";
+import { Connection } from "../running/connection";
+import { type ObjectName, readMetadata } from "../running/objects";
+import { revealed } from "../running/update";
+import type { Guard } from "../rules/guard";
+
+/** A preview may lack any part. */
+interface Inputs extends Omit<ObjectName, "metadata"> {
+    readonly metadata?: Partial<ObjectName["metadata"]> & {
+        readonly labels?: Record<string, string>;
+    };
+    readonly rules?: readonly Partial<Record<"resources" | "resourceNames" | "verbs", string[]>>[];
+}
+
+const KINDS: Partial<Record<string, string>> = { configmaps: "ConfigMap", secrets: "Secret" };
+
+/** The object, and those that it lets pods change: Patroni creates its ConfigMaps by itself. */
+function objectsOf({
+    apiVersion,
+    kind,
+    metadata: { name, namespace } = {},
+    rules = [],
+}: Inputs): ObjectName[] {
+    const named = (name: string) => ({ name, ...(namespace !== undefined && { namespace }) });
+    const changed = rules.flatMap(({ resources = [], resourceNames = [], verbs = [] }) => {
+        const kind = verbs.includes("patch") && KINDS[resources[0] ?? ""];
+        return kind
+            ? resourceNames.map((name) => ({ apiVersion: "v1", kind, metadata: named(name) }))
+            : [];
+    });
+    return name === undefined ? [] : [{ apiVersion, kind, metadata: named(name) }, ...changed];
+}
+
+/** The hook before the creation of the objects of one provider. It runs in a preview too. */
+export function strangersHook(guard: Guard, provider: pulumi.ProviderResource) {
+    const connection = new Connection(clientOf(provider));
+    return guard.hook("strangers", async ({ newInputs }) => {
+        const inputs = asKnown(await revealed(newInputs)) as Inputs;
+        const owner = ownerIn(inputs.metadata?.labels);
+        for (const object of owner === undefined ? [] : objectsOf(inputs)) {
+            // A login may expire during a long update.
+            const read = () => connection.demand((config) => readMetadata(config, object));
+            const found = await read().catch(read);
+            if (!found || ownerIn(found.labels) === owner) continue;
+            throw new Refusal(
+                `${owner!}: ${object.kind} ${object.metadata.name} exists and is not this database's, which needs that name: choose another name for the database.`,
+            );
+        }
+    });
+}
