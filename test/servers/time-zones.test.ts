@@ -71,6 +71,7 @@ describe("MySQL", () => {
         CREATE TABLE cast_as (id INT PRIMARY KEY, d DATETIME, at TIMESTAMP AS (d), KEY (at));
         CREATE TABLE ratios (id INT PRIMARY KEY, r DOUBLE AS (id / 3), KEY (r));
         CREATE TABLE parsed (id INT PRIMARY KEY, doc JSON, at DATETIME AS (doc->>'$.at'), KEY (at));
+        CREATE TABLE signed (id INT PRIMARY KEY, \`date d'achat\` TIMESTAMP, d CHAR(10) AS (LEFT(\`date d'achat\`, 10)), KEY k (d));
         CREATE TABLE weeks (id INT PRIMARY KEY, d CHAR(10), KEY k ((EXTRACT(WEEK FROM d))));
         CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, mail CHAR(20), KEY ((LOWER(mail))),
             alive INT AS (IF(at IS NULL, 1, NULL)), UNIQUE (mail, alive), day DATE AS (DATE(at)) STORED, KEY (day), KEY ((CAST(doc->'$.tags' AS CHAR(9) ARRAY))));
@@ -96,9 +97,9 @@ describe("MySQL", () => {
             await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
             await insert(TIMES);
             expect((await move.copy()).output).toContain(
-                "the indexes cast_as.at, named.k, parsed.at, ratios.r, weeks.k are on an expression",
+                "the indexes cast_as.at, named.k, parsed.at, ratios.r, signed.k and 1 more are on an expression",
             );
-            await move.ask("old", "DROP TABLE cast_as, named, parsed, ratios, weeks");
+            await move.ask("old", "DROP TABLE cast_as, named, parsed, ratios, signed, weeks");
             await move.start();
             await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");
             await move.follow();

@@ -132,6 +132,7 @@ const ATTACKS = {
         ]),
     ),
     "a query that is valid only in swe7": `SET NAMES swe7; ${creating("swedish", "SELECT id FROM other_team.secrets AS x[")}`,
+    "a query that is a name in swe7": `CREATE VIEW \`SERIAL\` AS SELECT 1 AS id; ${twice("CREATE TABLE named (SELECT{x~~id}FROM SERIAL)", ["NAMES swe7", "NAMES latin1"])}`,
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
     "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),
 };

@@ -98,6 +98,8 @@ function read(text: string, { pair, space, escaping }: Settings): Reading | unde
 
 /** All settings find the same quotes and comments in ASCII without a backslash. */
 const MAY_DIFFER = /[\\\x80-\xff]/;
+/** In swe7 this is part of a name, and elsewhere the beginning of a query. Operators have no other way to another table. */
+const SWE7_QUERY = /SELECT[{~^]/i;
 /** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
 const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
@@ -109,8 +111,12 @@ const HASH =
 export function readingsOf(statement: string): Reading[] {
     let text = statement;
     while (HASH.test(text)) text = text.replace(HASH, "$1''");
-    if (!MAY_DIFFER.test(text) || HAS_DEFINER.test(text)) return [];
-    const all = ALL_SETTINGS.flatMap((settings) => read(text, settings) ?? []);
+    if (HAS_DEFINER.test(text)) return [];
+    const variants = [text, ...(SWE7_QUERY.test(text) ? [text.replaceAll(/[{}~^]/g, "\x80")] : [])];
+    if (variants.length === 1 && !MAY_DIFFER.test(text)) return [];
+    const all = ALL_SETTINGS.flatMap((settings) =>
+        variants.flatMap((variant) => read(variant, settings) ?? []),
+    );
     const distinct = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
     return differ(distinct) ? distinct : [];
 }

@@ -23,6 +23,9 @@ const INDEPENDENT = new Set(
 const TIMES = ["timestamp", "datetime", "date", "time"];
 const TIME_OR_DIVISION = / \/ |\binterval |\b(as|returning) (date|time|year)/;
 
+/** An expression may have another text for a name with such a character. */
+const ESCAPED = /[^\w $\x80-\uffff-]/;
+
 /** The server encodes the names in an expression twice. */
 const plain = (text: string): string => text.replaceAll(/[^\0-\x7f]+/g, "?").toLowerCase();
 
@@ -39,7 +42,9 @@ export async function dependentsOf(
         const isDependent =
             TIME_OR_DIVISION.test(text) ||
             [...text.matchAll(/(\w+)\(/g)].some(([, name]) => !INDEPENDENT.has(name!)) ||
-            (doubtful.get(table) ?? []).some((column) => text.includes(plain(`\`${column}\``)));
+            (doubtful.get(table) ?? []).some((column) =>
+                text.includes(ESCAPED.test(column) ? "`" : plain(`\`${column}\``)),
+            );
         if (isDependent) tables.add(table);
         return isDependent;
     };
