@@ -60,7 +60,10 @@ export interface Status {
     /** The specification of the last update, whether it completed or not. */
     readonly spec: CompleteSpec;
     readonly members: readonly Member[];
-    /** Whether the last update completed. If not, `deploy` continues it. */
+    /**
+     * Whether an update has applied all of `spec`. If not, `deploy` continues it. It stays true if a later `deploy` of the same specification
+     * fails, for example a repair with `refresh`: only the error of that call tells.
+     */
     readonly completed: boolean;
     /** The outputs of the last completed update. */
     readonly outputs: Partial<Outputs>;

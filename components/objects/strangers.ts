@@ -51,7 +51,7 @@ export function strangersHook(guard: Guard, provider: pulumi.ProviderResource) {
             const found = await read().catch(read);
             if (!found || ownerIn(found.labels) === owner) continue;
             throw new Refusal(
-                `${owner!}: ${object.kind} ${object.metadata.name} exists and is not this database's, which needs that name: choose another name for the database.`,
+                `${owner!}: ${object.kind} ${object.metadata.name} exists and is not this database's, which needs that name: choose another name for the database. If an update has begun to create it, run pulumi destroy first.`,
             );
         }
     });

@@ -428,6 +428,7 @@ export function occupied(
         claims,
         leftovers = [],
         hasForeignSecret,
+        namespaceStack,
     }: Running,
     wanted: CompleteSpec,
     self = "",
@@ -461,6 +462,12 @@ export function occupied(
             `namespace ${wanted.namespace} exists already and does not belong to this cluster, which needs a namespace of its own ` +
             "and may delete it: choose another quorum:namespace. To use this one anyway: pulumi config set " +
             "quorum:createNamespace false."
+        );
+    }
+    if (reached === undefined && (namespaceStack ?? self) !== self) {
+        return (
+            `stack ${namespaceStack!} has begun to create ${where}, and may still continue or destroy it: choose another quorum:name. If that stack is ` +
+            `gone: kubectl annotate namespace ${wanted.namespace} quorum.dev/stack-`
         );
     }
     if (hasForeignSecret) {

@@ -36,6 +36,8 @@ export interface Running {
     readonly isNamespaceExpected?: true;
     /** Labels of the cluster's namespace; left out if the namespace does not exist. */
     readonly namespace?: Readonly<Record<string, string>>;
+    /** The stack that has created or adopted the namespace. */
+    readonly namespaceStack?: string | undefined;
     /** Whether the namespace is being deleted, with everything in it. */
     readonly isEnding?: true;
     /**
@@ -229,6 +231,7 @@ async function readRunning(
         isNew && !spec.createNamespace ? await core.listNamespacedConfigMap(ours) : undefined;
     return {
         namespace: home.metadata?.labels ?? {},
+        namespaceStack: home.metadata?.annotations?.["quorum.dev/stack"],
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
         ...(slice && { record: ownAnnotations(slice.metadata?.annotations ?? {}) }),
         ...(kept?.data && { reached: readReached(kept.data) }),

@@ -352,6 +352,16 @@ describe("a new stack", () => {
             "namespace orders belongs to the database host",
         );
     });
+    test("does not adopt what another stack is still creating", () => {
+        const begun = {
+            ...kept,
+            reached: undefined,
+            namespaceStack: "quorum/other",
+        } as unknown as Running;
+        expect(begin(begun, { ...base, adopt: true }).join()).toContain(
+            "stack quorum/other has begun to create orders",
+        );
+    });
     test("takes over kept data if it is told to", () => {
         expect(begin(kept).join()).toContain("pulumi config set quorum:adopt true");
         expect(begin(kept, { ...base, adopt: true })).toEqual([]);
