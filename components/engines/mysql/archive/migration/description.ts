@@ -28,6 +28,14 @@ const withCharacters = (expression: string): string =>
         JSON.stringify(set === "latin1" ? text : Buffer.from(text, "latin1").toString()),
     );
 
+/** MySQL 8.0 keeps the name of a column as an expression has spelled it. */
+const withoutCase = (expression: string): string =>
+    expression.replaceAll(
+        /"(?:\\.|[^"\\])*"|(`\w+`)/g,
+        (token, name?: string) => name?.toLowerCase() ?? token,
+    );
+const WITH_EXPRESSION = ["expression", "columns", "condition", "method"];
+
 /** The parts of the schema: the name for people, the properties, and where they are. `$` is the database. */
 const PARTS: readonly (readonly [
     title: string,
@@ -118,9 +126,10 @@ async function tableEntries(session: Session): Promise<Entry[]> {
         for (const [key, ...values] of await session.rows(
             query.replace("$", () => quoted(session.database)),
         )) {
-            const found = names.map(
-                (name, at) => [name, modern(withCharacters(values[at]!))] as const,
-            );
+            const found = names.map((name, at) => {
+                const value = modern(withCharacters(values[at]!));
+                return [name, WITH_EXPRESSION.includes(name) ? withoutCase(value) : value] as const;
+            });
             objects.set(key!, { ...objects.get(key!), ...Object.fromEntries(found) });
         }
     }

@@ -23,9 +23,6 @@ const INDEPENDENT = new Set(
 const TIMES = ["timestamp", "datetime", "date", "time"];
 const TIME_OR_DIVISION = / \/ |\binterval |\b(as|returning) (date|time|year)/;
 
-/** An expression may have another text for a name with such a character. */
-const ESCAPED = /[^\w $\x80-\uffff-]/;
-
 /** The server encodes the names in an expression twice. */
 const plain = (text: string): string => text.replaceAll(/[^\0-\x7f]+/g, "?").toLowerCase();
 
@@ -35,21 +32,23 @@ export async function dependentsOf(
 ): Promise<Record<"tables" | "indexes", string[]>> {
     const database = quoted(session.database);
     const [tables, indexes] = [new Set<string>(), new Set<string>()];
-    /** Table -> its columns that have a time, or depend on a setting. */
-    const doubtful = new Map<string, string[]>();
+    const nameOf = (table: string, quotedColumn: string) => table + plain(quotedColumn);
+    const all = await session.rows(
+        `SELECT table_name, column_name FROM information_schema.columns WHERE table_schema = ${database}`,
+    );
+    /** The columns that have no time, and depend on no setting. An expression that spells a name in another way is not exempt. */
+    const harmless = new Set(all.map(([table, column]) => nameOf(table!, `\`${column!}\``)));
     const depends = (table: string, expression: string): boolean => {
-        const text = plain(expression).replaceAll(/`[^`]*` is (not )?null/g, "");
+        const text = plain(expression);
         const isDependent =
             TIME_OR_DIVISION.test(text) ||
             [...text.matchAll(/(\w+)\(/g)].some(([, name]) => !INDEPENDENT.has(name!)) ||
-            (doubtful.get(table) ?? []).some((column) =>
-                text.includes(ESCAPED.test(column) ? "`" : plain(`\`${column}\``)),
+            [...text.matchAll(/(`[\w ?$@.-]+`)( is (?:not )?null)?|`/g)].some(
+                ([, name, isNull]) => !name || (!isNull && !harmless.has(nameOf(table, name))),
             );
         if (isDependent) tables.add(table);
         return isDependent;
     };
-    const doubt = (table: string, column: string) =>
-        doubtful.set(table, [...(doubtful.get(table) ?? []), column]);
     // A generated column can use only those generated columns that precede it.
     const columns =
         await session.rows(`SELECT table_name, column_name, data_type IN (${TIMES.map(quoted).join()}), generation_expression,
@@ -58,7 +57,7 @@ export async function dependentsOf(
     const virtual = new Set<string>();
     for (const [table, column, isTime, expression, isVirtual] of columns) {
         if (isTime === "0" && !depends(table!, expression!)) continue;
-        doubt(table!, column!);
+        harmless.delete(nameOf(table!, `\`${column!}\``));
         if (expression !== "") tables.add(table!);
         if (isVirtual === "1") virtual.add(`${table!}.${column!}`);
     }
