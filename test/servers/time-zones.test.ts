@@ -73,8 +73,9 @@ describe("MySQL", () => {
         CREATE TABLE parsed (id INT PRIMARY KEY, doc JSON, at DATETIME AS (doc->>'$.at'), KEY (at));
         CREATE TABLE signed (id INT PRIMARY KEY, \`date d'achat\` TIMESTAMP, d CHAR(10) AS (LEFT(\`date d'achat\`, 10)), KEY k (d));
         CREATE TABLE ticked (id INT PRIMARY KEY, at TIMESTAMP, d CHAR(40) AS (CONCAT(at, '\` is null')), KEY k (d));
+        CREATE TABLE twice (a INT PRIMARY KEY, b INT, \`a\`\`b\` TIMESTAMP, d CHAR(10) AS (LEFT(\`a\`\`b\`, 10)), KEY k (d));
         CREATE TABLE weeks (id INT PRIMARY KEY, d CHAR(10), KEY k ((EXTRACT(WEEK FROM d))));
-        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, Mail CHAR(20), KEY ((LOWER(mail))), \`@time\` DATE,
+        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, Mail CHAR(20), KEY ((LOWER(mail))), \`@time\` DATE, \`Order #\` INT, KEY ((\`order #\` + 1)),
             alive INT AS (IF(at IS NULL, 1, NULL)), UNIQUE (mail, alive), day DATE AS (DATE(at)) STORED, KEY (day), KEY ((CAST(doc->'$.tags' AS CHAR(9) ARRAY))));
         CREATE VIEW avatars AS SELECT MD5(CONCAT(id)) AS one, SHA1(CONCAT(id, (SELECT 1 AS x))) AS other FROM visits`;
     /** Berlin in 2026, for servers without time zone tables. */
@@ -98,11 +99,11 @@ describe("MySQL", () => {
             await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
             await insert(TIMES);
             expect((await move.copy()).output).toContain(
-                "the indexes cast_as.at, named.k, parsed.at, ratios.r, signed.k and 2 more are on an expression",
+                "the indexes cast_as.at, named.k, parsed.at, ratios.r, signed.k and 3 more are on an expression",
             );
             await move.ask(
                 "old",
-                "DROP TABLE cast_as, named, parsed, ratios, signed, ticked, weeks",
+                "DROP TABLE cast_as, named, parsed, ratios, signed, ticked, twice, weeks",
             );
             await move.start();
             await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");

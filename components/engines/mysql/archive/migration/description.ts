@@ -28,12 +28,15 @@ const withCharacters = (expression: string): string =>
         JSON.stringify(set === "latin1" ? text : Buffer.from(text, "latin1").toString()),
     );
 
-/** MySQL 8.0 keeps the name of a column as an expression has spelled it. */
+/** MySQL 8.0 keeps the name of a column as an expression has spelled it. Where a backslash is left, the ends of the texts are not known. */
 const withoutCase = (expression: string): string =>
-    expression.replaceAll(
-        /"(?:\\.|[^"\\])*"|(`\w+`)/g,
-        (token, name?: string) => name?.toLowerCase() ?? token,
-    );
+    expression.includes("\\")
+        ? expression
+        : expression.replaceAll(
+              /"[^"]*"|(`[^`]+`)/g,
+              (token, name?: string) =>
+                  name?.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase()) ?? token,
+          );
 const WITH_EXPRESSION = ["expression", "columns", "condition", "method"];
 
 /** The parts of the schema: the name for people, the properties, and where they are. `$` is the database. */

@@ -43,7 +43,7 @@ export async function dependentsOf(
         const isDependent =
             TIME_OR_DIVISION.test(text) ||
             [...text.matchAll(/(\w+)\(/g)].some(([, name]) => !INDEPENDENT.has(name!)) ||
-            [...text.matchAll(/(`[\w ?$@.-]+`)( is (?:not )?null)?|`/g)].some(
+            [...text.matchAll(/(`[^`\\]+`)(?!`)( is (?:not )?null)?|`/g)].some(
                 ([, name, isNull]) => !name || (!isNull && !harmless.has(nameOf(table, name))),
             );
         if (isDependent) tables.add(table);
