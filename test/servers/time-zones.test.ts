@@ -75,7 +75,7 @@ describe("MySQL", () => {
         CREATE TABLE ticked (id INT PRIMARY KEY, at TIMESTAMP, d CHAR(40) AS (CONCAT(at, '\` is null')), KEY k (d));
         CREATE TABLE twice (a INT PRIMARY KEY, b INT, \`a\`\`b\` TIMESTAMP, d CHAR(10) AS (LEFT(\`a\`\`b\`, 10)), KEY k (d));
         CREATE TABLE weeks (id INT PRIMARY KEY, d CHAR(10), KEY k ((EXTRACT(WEEK FROM d))));
-        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, Mail CHAR(20), KEY ((LOWER(mail))), \`@time\` DATE, \`Order #\` INT, KEY ((\`order #\` + 1)),
+        CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, Mail CHAR(20), KEY ((REPLACE(mail, '"', ''))), \`@time\` DATE, \`Order #\` INT, KEY ((\`order #\` + 1)),
             alive INT AS (IF(at IS NULL, 1, NULL)), UNIQUE (mail, alive), day DATE AS (DATE(at)) STORED, KEY (day), KEY ((CAST(doc->'$.tags' AS CHAR(9) ARRAY))));
         CREATE VIEW avatars AS SELECT MD5(CONCAT(id)) AS one, SHA1(CONCAT(id, (SELECT 1 AS x))) AS other FROM visits`;
     /** Berlin in 2026, for servers without time zone tables. */

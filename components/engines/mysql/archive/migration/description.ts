@@ -28,12 +28,12 @@ const withCharacters = (expression: string): string =>
         JSON.stringify(set === "latin1" ? text : Buffer.from(text, "latin1").toString()),
     );
 
-/** MySQL 8.0 keeps the name of a column as an expression has spelled it. Where a backslash is left, the ends of the texts are not known. */
+/** MySQL 8.0 keeps the name of a column as an expression has spelled it. Where a quote is left, the ends of the texts are not known. */
 const withoutCase = (expression: string): string =>
-    expression.includes("\\")
+    expression.includes("\\'")
         ? expression
         : expression.replaceAll(
-              /"[^"]*"|(`[^`]+`)/g,
+              /"(?:\\.|[^"\\])*"|(`[^`]+`)/g,
               (token, name?: string) =>
                   name?.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase()) ?? token,
           );
