@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { withUnknown } from "../specification/late";
-import { unknownText, valueIfKnown } from "../running/update";
+import { knowsHooks, unknownText, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
@@ -72,7 +72,8 @@ export class Children {
             ...(running && !cluster.spec.createNamespace ? [strangersHook] : []),
             ...(running?.claims.length ? [replacementHook] : []),
         ];
-        if (needed.length === 0 || !type.startsWith("kubernetes:") || type === JOB) return hooks;
+        if (needed.length === 0 || !knowsHooks() || !type.startsWith("kubernetes:") || type === JOB)
+            return hooks;
         const own =
             provider ??
             (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type))!;
