@@ -16,6 +16,7 @@ import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { layFoundation } from "./objects/foundation";
 import { Location } from "./objects/location";
+import { type Holder, registerHolder } from "./objects/lock";
 import { type MemberArgs, MemberResource } from "./objects/member";
 import { memberHooks, MembershipWatch, reachedHooks } from "./objects/member-checks";
 import { Membership } from "./objects/membership";
@@ -55,6 +56,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         parent,
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,
     );
+    const holder = await registerHolder(request, parent, guard);
     const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
     // A single step waits for no other.
     const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
@@ -70,7 +72,11 @@ export async function registerDatabase(request: Request, { parent, children, gua
         isProtected: isProtected(parent),
     });
     const { outputs, job, ready } = children.register(cluster, { ...request, guard }, () =>
-        withPlainStacks(() => registerResources(inNamespace(cluster), request, guard)),
+        withPlainStacks(() => {
+            const locked = inNamespace(cluster, holder);
+            children.waitFor(locked.options.dependsOn);
+            return registerResources(locked, { ...request, holder }, guard);
+        }),
     );
     const protection = children.registerProtection(cluster, request.inputs);
 
@@ -93,7 +99,11 @@ export async function registerDatabase(request: Request, { parent, children, gua
     };
 }
 
-function registerResources(cluster: Cluster, request: Request, guard: Guard) {
+function registerResources(
+    cluster: Cluster,
+    request: Request & { readonly holder: Holder },
+    guard: Guard,
+) {
     const { engine, facts, spec, connection } = cluster;
     const { kubernetes, running, stack, input } = request;
     const { founded, places, record, ...foundation } = layFoundation(cluster, request);

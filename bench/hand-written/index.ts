@@ -31,6 +31,8 @@ for (const { type, name, inputs } of resources) {
             Record<string, Record<string, ResourceClass>>
         >;
         new groups[group.split(".")[0]!]![version]![kind]!(name, inputs, { provider });
+    } else if (kind === "RandomUuid") {
+        new random.RandomUuid(name);
     } else if (pkg === "random") {
         new random.RandomPassword(name, inputs as unknown as random.RandomPasswordArgs);
     } else if (pkg === "quorum") {

@@ -1,6 +1,7 @@
 // What the options of a database cluster mean for its resources.
 
 import * as pulumi from "@pulumi/pulumi";
+import { at } from "../specification/input";
 import { withUnknown } from "../specification/late";
 import { knowsHooks, unknownText, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
@@ -12,6 +13,8 @@ import { Retention } from "./retention";
 import { strangersHook } from "./strangers";
 
 const JOB = "kubernetes:batch/v1:Job";
+
+type HookOf = (guard: Guard, provider: pulumi.ProviderResource) => pulumi.ResourceHook;
 
 interface Circumstances {
     readonly guard: Guard;
@@ -31,7 +34,8 @@ export class Children {
     public readonly retention = new Retention();
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
-    private readonly hooks = new Map<pulumi.ProviderResource, pulumi.ResourceHook[]>();
+    private readonly hooks = new Map<pulumi.ProviderResource, Map<HookOf, pulumi.ResourceHook>>();
+    private first: readonly pulumi.Resource[] = [];
 
     /** For the component's options. */
     public readonly transformation: pulumi.ResourceTransformation = (child) => {
@@ -60,16 +64,38 @@ export class Children {
                 ...(!isPermanent && { protect: false }),
                 // `false` would cancel the option of a component above.
                 retainOnDelete: opts.retainOnDelete === true || undefined,
-                hooks: this.hooksOf(type, opts),
+                hooks: this.hooksOf(child),
+                ...(/^(kubernetes|gcp):/.test(type) && { dependsOn: this.withFirst(opts) }),
             },
         };
     };
 
+    /** All later resources depend on these, also those outside of the namespace. */
+    public waitFor(resources: readonly pulumi.Resource[]): void {
+        this.first = resources;
+    }
+
+    private withFirst({ dependsOn = [] }: pulumi.ResourceOptions) {
+        // The SDK makes an output of each entry, so a repeated one costs time.
+        return Array.isArray(dependsOn)
+            ? [...new Set([...dependsOn, ...this.first])]
+            : pulumi.mergeOptions({ dependsOn }, { dependsOn: [...this.first] }).dependsOn;
+    }
+
     /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no strangers. */
-    private hooksOf(type: string, { hooks, provider, parent }: pulumi.ResourceOptions) {
+    private hooksOf({
+        type,
+        props,
+        opts: { hooks, provider, parent },
+    }: pulumi.ResourceTransformationArgs) {
         const { cluster, guard, running, kubernetes } = this.current!;
-        const needed = [
-            ...(running && !cluster.spec.createNamespace ? [strangersHook] : []),
+        const { createNamespace, namespace } = cluster.spec;
+        // The name of an admission policy contains the namespace and Quorum's domain.
+        const isInside =
+            type.includes(":ValidatingAdmissionPolicy") ||
+            (createNamespace && at(props, ["metadata", "namespace"]) === namespace);
+        const needed: HookOf[] = [
+            ...(running && !isInside ? [strangersHook] : []),
             ...(running?.claims.length ? [replacementHook] : []),
         ];
         if (needed.length === 0 || !knowsHooks() || !type.startsWith("kubernetes:") || type === JOB)
@@ -77,8 +103,10 @@ export class Children {
         const own =
             provider ??
             (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type))!;
-        const added = this.hooks.get(own) ?? needed.map((create) => create(guard, own));
-        this.hooks.set(own, added);
+        const made = this.hooks.get(own) ?? new Map<HookOf, pulumi.ResourceHook>();
+        this.hooks.set(own, made);
+        for (const create of needed) if (!made.has(create)) made.set(create, create(guard, own));
+        const added = needed.map((create) => made.get(create)!);
         return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), ...added] };
     }
 

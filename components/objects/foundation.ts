@@ -10,6 +10,7 @@ import { Certificates } from "./certificates";
 import type { Cluster } from "./cluster";
 import { registerCredentials } from "./credentials";
 import { registerFiles } from "./files";
+import type { Holder } from "./lock";
 import { membershipHash } from "./membership";
 import type { Platform } from "./platform";
 import { type Newest, registerRecord } from "./record";
@@ -18,6 +19,7 @@ import { type Place, registerRemoteClusters } from "./remote";
 export interface FoundationArgs {
     readonly input: AcceptedSpec["input"];
     readonly kubernetes: Platform;
+    readonly holder: Holder;
     /** The running state before this update; `undefined` if Kubernetes could not be asked. */
     readonly running: Running | undefined;
     /** Whether this is a preview that cannot reach Kubernetes yet. */
@@ -37,7 +39,7 @@ export function layFoundation(cluster: Cluster, args: FoundationArgs) {
     if (args.isPoliced) {
         registerPolicy(cluster);
     }
-    const remotes = registerRemoteClusters(cluster, passwords.values, args.kubernetes);
+    const remotes = registerRemoteClusters(cluster, passwords.values, args);
     const basis: pulumi.Resource[] = [
         passwords.resource,
         ...registerFiles(cluster),

@@ -11,6 +11,7 @@ import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
 import { copyCredentials } from "./credentials";
 import { registerFiles } from "./files";
+import type { Holder } from "./lock";
 import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
 import type { Platform, ZoneCluster } from "./platform";
@@ -44,6 +45,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         zone: string,
         clusters: ZoneClusters,
         credentials: Passwords,
+        holder: Holder,
     ) {
         const { engine, spec, parent } = home;
         const onZone = clusters[zone]!.options;
@@ -52,7 +54,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);
         const parts = { ...home, parent: this, dependsOn: [], zone, keeper };
-        const cluster = inNamespace(clusterOf(parts));
+        const cluster = inNamespace(clusterOf(parts), holder);
         const { named, metadata, options } = cluster;
         const access = new Access(cluster);
         const record = registerRecordToken(home, zone);
@@ -108,7 +110,7 @@ function registerJobsToken(cluster: Cluster): AccountToken {
 export function registerRemoteClusters(
     home: Cluster,
     credentials: Passwords,
-    platform: Platform,
+    { kubernetes, holder }: { readonly kubernetes: Platform; readonly holder: Holder },
 ): { clusters: RemoteCluster[]; foundation: pulumi.Resource[] } {
     const { facts, spec } = home;
     // These include zones without members, where the membership job removes what retired members have left.
@@ -116,7 +118,7 @@ export function registerRemoteClusters(
     if (zones.length === 0) {
         return { clusters: [], foundation: [] };
     }
-    const clusters = platform.clusters ?? {};
+    const clusters = kubernetes.clusters ?? {};
     const missing = spec.zones.filter((zone) => !Object.hasOwn(clusters, zone));
     if (missing.length > 0) {
         const reason =
@@ -124,7 +126,9 @@ export function registerRemoteClusters(
             "set `kubernetes` to the result of existingPlatforms";
         throw new SpecError([{ path: "layout", value: spec.layout, reason }]);
     }
-    const remotes = zones.map((zone) => new RemoteCluster(home, zone, clusters, credentials));
+    const remotes = zones.map(
+        (zone) => new RemoteCluster(home, zone, clusters, credentials, holder),
+    );
     return { clusters: remotes, foundation: [registerRemotes(home, remotes, clusters)] };
 }
 

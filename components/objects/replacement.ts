@@ -20,9 +20,7 @@ export function replacementHook(guard: Guard, provider: pulumi.ProviderResource)
     const check = async ({ urn, newInputs }: pulumi.ResourceHookArgs) => {
         const object = (await revealed(newInputs)) as ObjectName;
         const { kind, metadata } = object;
-        // A login may expire during a long update.
-        const read = () => connection.demand((config) => readUid(config, object));
-        const uid = await read().catch(read);
+        const uid = await connection.demand((config) => readUid(config, object));
         if (uid === undefined) return;
         // An object that the state lacks comes from a killed update, or is adopted.
         const isStored = (await (state ??= storedResources())).some(

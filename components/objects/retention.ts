@@ -6,9 +6,10 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
+import { ON_DELETE_ANNOTATION as ANNOTATION } from "../plan/names";
 import { valueIfKnown } from "../running/update";
 
-const [ANNOTATION, LABEL] = ["quorum.dev/on-delete", "quorum-on-delete"];
+const LABEL = "quorum-on-delete";
 
 /** The resources of one database that set `retainOnDelete`. */
 export class Retention {

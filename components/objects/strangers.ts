@@ -1,4 +1,4 @@
-// Refuses to take over an object of somebody else, in a namespace that Quorum has not created.
+// Refuses to take over an object of somebody else, outside of the database's own namespace.
 //
 // The provider creates an object by server-side apply. That merges it into an existing one unless a field conflicts, and `destroy` then deletes both.
 
@@ -46,9 +46,7 @@ export function strangersHook(guard: Guard, provider: pulumi.ProviderResource) {
         const inputs = asKnown(await revealed(newInputs)) as Inputs;
         const owner = ownerIn(inputs.metadata?.labels);
         for (const object of owner === undefined ? [] : objectsOf(inputs)) {
-            // A login may expire during a long update.
-            const read = () => connection.demand((config) => readMetadata(config, object));
-            const found = await read().catch(read);
+            const found = await connection.demand((config) => readMetadata(config, object));
             if (!found || ownerIn(found.labels) === owner) continue;
             throw new Refusal(
                 `${owner!}: ${object.kind} ${object.metadata.name} exists and is not this database's, which needs that name: choose another name for the database. If an update has begun to create it, run pulumi destroy first.`,

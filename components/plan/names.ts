@@ -85,6 +85,7 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     certificates: `${spec.name}-certificates`,
     authority: `${spec.name}-ca`,
     record: `${spec.name}-write`,
+    lock: `${spec.name}-lock`,
     reached: `${spec.name}-reached`,
     membership: `${spec.name}-membership`,
     rotation: `${spec.name}-rotation`,
@@ -102,6 +103,15 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
  * pools set them, and the members' pods select and tolerate them.
  */
 export const MEMBERS_LABEL = "quorum.dev/members";
+
+/** Annotation of the lock and of the database's own namespace: `project/stack` of the stack that has them. */
+export const STACK_ANNOTATION = "quorum.dev/stack";
+
+/** Annotation of the database's own namespace: the random ID of that stack. */
+export const STACK_ID_ANNOTATION = "quorum.dev/stack-id";
+
+/** Annotation of an object with data that `pulumi destroy` would delete. */
+export const ON_DELETE_ANNOTATION = "quorum.dev/on-delete";
 
 /** Label of a node: its zone. */
 export const ZONE_LABEL = "topology.kubernetes.io/zone";

@@ -338,6 +338,8 @@ const waitsForMembers = (remarks: readonly Remark[]): boolean => {
 export class Guard {
     /** For the component: compares the specification of the last attempted update with the new one, before any child is planned. */
     public readonly ofCluster: pulumi.ResourceHookBinding = {};
+    /** Whether this update creates the component. Known once the component is registered. */
+    public isCreation = false;
 
     private readonly context: Promise<GuardContext>;
     private judged: Promise<void> | undefined;
@@ -358,8 +360,12 @@ export class Guard {
         this.context.catch(() => undefined);
         if (!knowsHooks()) return;
         const ofChange = (change: RecordedChange) => (this.judged = this.judgeChange(change));
+        const ofCreation = (change: RecordedChange) => {
+            this.isCreation = true;
+            return ofChange(change);
+        };
         this.ofCluster = {
-            beforeCreate: [this.hook("openings", ofChange)],
+            beforeCreate: [this.hook("openings", ofCreation)],
             beforeUpdate: [this.hook("change-rules", ofChange)],
         };
     }
@@ -400,6 +406,11 @@ export class Guard {
             oldOutputs: { endpoints: {} },
         };
         await this.judgeChange(change, { isQuiet: true });
+    }
+
+    /** Applies the rules for a new database, although the state has the component. */
+    public async judgeAsNew(): Promise<void> {
+        await this.judgeChange({ newInputs: (await this.context).wanted }, { isQuiet: true });
     }
 
     /** Runs before a member is created. Pulumi would delete a replaced StatefulSet without any check, and after its successor. */

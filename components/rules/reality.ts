@@ -6,10 +6,10 @@ import { parseQuantity } from "../specification/quantity";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
-import { objectNames, ownerIn, selectorText } from "../plan/names";
+import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
-import type { Running } from "../running/running";
+import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
@@ -285,6 +285,11 @@ export function driftOf(running: Running, wanted: Side): string[] {
                   "the cluster record was deleted: the next update recreates it, and its job fills it from the members.",
               ]
             : []),
+        ...(running.hasLockObject === false
+            ? [
+                  `ConfigMap ${objectNames(wanted).lock} is gone, which keeps other stacks out: pulumi up --refresh recreates it.`,
+              ]
+            : []),
         ...(missing.length > 0
             ? [`Service ${list(missing)} is gone: pulumi up --refresh recreates it.`]
             : []),
@@ -414,6 +419,16 @@ export function checkParallel(
     }
 }
 
+export const lockedBy = ({ stack, id }: Lock, { name, namespace }: CompleteSpec): string =>
+    `${name} in namespace ${namespace} is locked by stack ${stack} (ID ${id})`;
+
+/** The commands that take a database away from the stack that has it. */
+export const unlocking = (spec: CompleteSpec): string =>
+    `kubectl --namespace ${spec.namespace} delete configmap ${objectNames(spec).lock} --ignore-not-found` +
+    (spec.createNamespace
+        ? ` && kubectl annotate namespace ${spec.namespace} ${STACK_ID_ANNOTATION}-`
+        : "");
+
 /**
  * Why a stack may not create a cluster here; `undefined` if it may. `self` is the name of the stack, as in {@link
  * Running.reached}.
@@ -428,7 +443,7 @@ export function occupied(
         claims,
         leftovers = [],
         hasForeignSecret,
-        namespaceStack,
+        lock,
     }: Running,
     wanted: CompleteSpec,
     self = "",
@@ -448,8 +463,8 @@ export function occupied(
     const where = `${wanted.name} in namespace ${wanted.namespace}`;
     if (members.length > 0) {
         return reached !== undefined && reached.stack === self
-            ? `${where} runs already. This stack has created it, but its state no longer knows it. If the component was renamed or moved, give it the option aliases. Otherwise restore the state from a backup ` +
-                  "(pulumi stack import), or bring the objects back with pulumi import."
+            ? `${where} runs already. A stack with this name has created it: one in another backend, or this one, and its state no longer knows it. If the component was renamed or moved, give it the option aliases. Otherwise restore the state from a backup ` +
+                  '(pulumi stack import), or adopt the data (docs/day-2.md, "When Pulumi\'s state is lost").'
             : `${where} runs already${reached ? `, of stack ${reached.stack}` : ""}: two stacks would each undo what the other ` +
                   "does. Choose another quorum:name, or another Kubernetes.";
     }
@@ -464,11 +479,8 @@ export function occupied(
             "quorum:createNamespace false."
         );
     }
-    if (reached === undefined && (namespaceStack ?? self) !== self) {
-        return (
-            `stack ${namespaceStack!} has begun to create ${where}, and may still continue or destroy it: choose another quorum:name. If that stack is ` +
-            `gone: kubectl annotate namespace ${wanted.namespace} quorum.dev/stack-`
-        );
+    if (lock) {
+        return `${lockedBy(lock, wanted)}, which may still continue or destroy it: choose another quorum:name. If that stack or its state no longer exists: ${unlocking(wanted)}`;
     }
     if (hasForeignSecret) {
         return `Secret ${objectNames(wanted).credentials} in namespace ${wanted.namespace} is not Quorum's, and the database needs that name for its passwords: choose another quorum:name.`;

@@ -12,11 +12,15 @@ export class Connection {
 
     /** Returns the answer to a request; `undefined` if there is no kubeconfig, or if the request is refused or fails. */
     public ask<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
-        return this.demand(request).catch(() => undefined);
+        return this.send(request).catch(() => undefined);
     }
 
-    /** The same, but a failure is thrown. The next request then logs in again. */
-    public async demand<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+    /** The same with a second try, because a login may expire during a long update. A second failure is thrown. */
+    public demand<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+        return this.send(request).catch(() => this.send(request));
+    }
+
+    private async send<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
         const login = (this.login ??= this.open());
         try {
             const config = await login;

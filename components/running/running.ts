@@ -2,8 +2,10 @@
 
 import type {
     KubeConfig,
+    V1ConfigMap,
     V1LimitRange,
     V1ManagedFieldsEntry,
+    V1Namespace,
     V1Pod,
     V1ResourceQuota,
     V1StatefulSet,
@@ -15,6 +17,9 @@ import type { CompleteSpec } from "../specification/spec";
 import {
     identifyingNamespace,
     objectNames,
+    ON_DELETE_ANNOTATION,
+    STACK_ANNOTATION,
+    STACK_ID_ANNOTATION,
     SYSTEM_NAMESPACE,
     ownerIn,
     selectorText,
@@ -36,8 +41,13 @@ export interface Running {
     readonly isNamespaceExpected?: true;
     /** Labels of the cluster's namespace; left out if the namespace does not exist. */
     readonly namespace?: Readonly<Record<string, string>>;
-    /** The stack that has created or adopted the namespace. */
-    readonly namespaceStack?: string | undefined;
+    /** The ID of the stack that has created or adopted the namespace. */
+    readonly namespaceHolder?: string | undefined;
+    /** The stack that has the database: the one in the lock (objects/lock.ts), or else one whose `destroy` would delete the namespace. */
+    readonly lock?: Lock | undefined;
+    readonly hasLockObject?: boolean;
+    /** UIDs of the objects that hold data: the database's own namespace, its claims and its passwords. */
+    readonly uids?: readonly string[];
     /** Whether the namespace is being deleted, with everything in it. */
     readonly isEnding?: true;
     /**
@@ -79,6 +89,12 @@ export interface Running {
     readonly quotas?: readonly Quota[];
     /** The inventory of the Kubernetes cluster. */
     readonly inventory?: Inventory;
+}
+
+export interface Lock {
+    readonly id: string;
+    /** `project/stack` */
+    readonly stack: string;
 }
 
 /** The resources of pods that a quota counts. */
@@ -216,6 +232,9 @@ async function readRunning(
             unlessRefused(core.listNamespacedLimitRange({ namespace })),
             unlessRefused(core.listNamespacedResourceQuota({ namespace })),
         ]);
+    const lock = await unlessRefused(
+        core.readNamespacedConfigMap({ namespace, name: objectNames(spec).lock }),
+    );
     const status =
         spec.backup &&
         (await unlessRefused(
@@ -231,7 +250,12 @@ async function readRunning(
         isNew && !spec.createNamespace ? await core.listNamespacedConfigMap(ours) : undefined;
     return {
         namespace: home.metadata?.labels ?? {},
-        namespaceStack: home.metadata?.annotations?.["quorum.dev/stack"],
+        ...holdersOf(spec, home, lock),
+        uids: [
+            ...(spec.createNamespace ? [home] : []),
+            ...claims.items,
+            ...(secrets?.items ?? []),
+        ].map(({ metadata }) => metadata!.uid!),
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
         ...(slice && { record: ownAnnotations(slice.metadata?.annotations ?? {}) }),
         ...(kept?.data && { reached: readReached(kept.data) }),
@@ -272,6 +296,25 @@ async function readRunning(
         ...(left && { leftovers: left.items.map(({ metadata }) => metadata?.name ?? "") }),
         ...common,
     };
+}
+
+function holdersOf(
+    { name }: CompleteSpec,
+    namespace: V1Namespace,
+    object: V1ConfigMap | undefined,
+): Pick<Running, "lock" | "hasLockObject" | "namespaceHolder"> {
+    const lockOf = (id: string | undefined, { metadata }: Pick<V1Namespace, "metadata">) =>
+        id === undefined
+            ? undefined
+            : { id, stack: metadata?.annotations?.[STACK_ANNOTATION] ?? "" };
+    const annotations = namespace.metadata?.annotations ?? {};
+    const namespaceHolder = annotations[STACK_ID_ANNOTATION];
+    const hasLockObject = ownerIn(object?.metadata?.labels) === name;
+    // Pulumi creates the namespace before the lock, and deletes it after the lock.
+    const lock = hasLockObject
+        ? lockOf(object!.data?.["id"], object!)
+        : lockOf(annotations[ON_DELETE_ANNOTATION] && namespaceHolder, namespace);
+    return { lock, hasLockObject, namespaceHolder };
 }
 
 function leastOf(ranges: readonly V1LimitRange[]): Running["least"] {

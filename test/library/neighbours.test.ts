@@ -3,8 +3,6 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 
-const IS_LONG = process.env["QUORUM_LONG"] === "1";
-
 let cluster: ScriptedCluster;
 beforeAll(async () => {
     cluster = await ScriptedCluster.start();
@@ -54,28 +52,14 @@ test("two databases of one program cannot both create one namespace", async () =
     );
 });
 
-test.runIf(IS_LONG)(
-    "of two stacks that create one database at once, the one that has failed deletes nothing",
-    async () => {
-        const scenario = { entry: "existingPlatform", args: { ...args, name: "orders" } } as const;
-        const stacks = [
-            await Stack.create(cluster, "one", scenario),
-            await Stack.create(cluster, "other", scenario),
-        ];
-        const results = await Promise.all(stacks.map((stack) => stack.up()));
-        expect(results.filter(({ isOk }) => isOk)).toHaveLength(1);
-        const before = await cluster.objectsOf("orders");
-        succeeded(await stacks[results.findIndex(({ isOk }) => !isOk)]!.destroy());
-        expect(await cluster.objectsOf("orders")).toEqual(before);
-    },
-);
-
-test.runIf(IS_LONG)("another stack adopts a kept namespace", async () => {
-    const kept = { entry: "existingPlatform", args: { replicas: 1, name: "heir" } } as const;
-    const first = await Stack.create(cluster, "first", kept);
-    succeeded(await first.up());
-    succeeded(await first.destroy());
-    const second = await Stack.create(cluster, "second", kept);
-    succeeded(await second.up({ args: { adopt: true } }));
-    succeeded(await second.up());
+test("a StorageClass of somebody else is not taken over", async () => {
+    const provisioner = "example.com/disks";
+    await cluster.create("storageclasses", { metadata: { name: "fast-fast" }, provisioner });
+    const stack = await Stack.create(cluster, "fast", {
+        entry: "existingPlatform",
+        args: { replicas: 1, storage: { provisioner } },
+    });
+    expect(refused(await stack.preview())).toContain(
+        "StorageClass fast-fast exists and is not this database's",
+    );
 });

@@ -1,10 +1,11 @@
 // A stack of somebody who has installed the package: the real CLI and Pulumi's Kubernetes provider, on a scripted cluster.
 import { execa } from "execa";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { expect, inject } from "vitest";
 import { parse, stringify } from "yaml";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
+import { binary } from "../../sandbox/tools.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
 
 /** The ways to a database: Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */
@@ -30,6 +31,8 @@ export interface Scenario {
         readonly name?: string;
     };
     readonly hook?: boolean;
+    /** A folder in which two updates wait for each other, after both have looked at Kubernetes. */
+    readonly meeting?: string;
     /** The database depends on its parent, or on a component whose child needs the database. */
     readonly dependency?: "parent" | "circle";
     /** Whether the program adds a ConfigMap below the component. */
@@ -108,6 +111,14 @@ export class Stack {
             [...args, "--non-interactive", "--color=never"],
             change,
         );
+    }
+
+    /** Runs a command line that a message has printed. */
+    public async shell(line: string): Promise<void> {
+        const { environment, folder } = this;
+        const PATH = [dirname(binary("kubernetes")), environment["PATH"]].join(delimiter);
+        const env = { ...environment, PATH, PULUMI_SKIP_CONFIRMATIONS: "true" };
+        await execa("bash", ["-ec", line], { cwd: folder, env });
     }
 
     /** The resources in the state. */

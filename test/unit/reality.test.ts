@@ -356,10 +356,10 @@ describe("a new stack", () => {
         const begun = {
             ...kept,
             reached: undefined,
-            namespaceStack: "quorum/other",
+            lock: { id: "1", stack: "quorum/other" },
         } as unknown as Running;
         expect(begin(begun, { ...base, adopt: true }).join()).toContain(
-            "stack quorum/other has begun to create orders",
+            "orders in namespace orders is locked by stack quorum/other",
         );
     });
     test("takes over kept data if it is told to", () => {
