@@ -16,7 +16,7 @@ import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { layFoundation } from "./objects/foundation";
 import { Location } from "./objects/location";
-import { type Holder, registerHolder } from "./objects/lock";
+import { type Holder, registerHolder, whenCreated } from "./objects/lock";
 import { type MemberArgs, MemberResource } from "./objects/member";
 import { memberHooks, MembershipWatch, reachedHooks } from "./objects/member-checks";
 import { Membership } from "./objects/membership";
@@ -57,9 +57,6 @@ export async function registerDatabase(request: Request, { parent, children, gua
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,
     );
     const holder = await registerHolder(request, parent, guard);
-    const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
-    // A single step waits for no other.
-    const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
     const connection = new Connection(kubernetes.client);
     const keeper = spec.adopt ? kubernetes.keeper?.() : undefined;
     // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.
@@ -71,12 +68,16 @@ export async function registerDatabase(request: Request, { parent, children, gua
         connection,
         isProtected: isProtected(parent),
     });
-    const { outputs, job, ready } = children.register(cluster, { ...request, guard }, () =>
-        withPlainStacks(() => {
-            const locked = inNamespace(cluster, holder);
-            children.waitFor(locked.options.dependsOn);
-            return registerResources(locked, { ...request, holder }, guard);
-        }),
+    const register = <T>(work: () => T) =>
+        children.register(cluster, { ...request, guard }, () => withPlainStacks(work));
+    const locked = register(() => inNamespace(cluster, holder));
+    await whenCreated(spec, locked.lock);
+    children.waitFor(locked.options.dependsOn);
+    const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
+    // A single step waits for no other.
+    const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
+    const { outputs, job, ready } = register(() =>
+        registerResources(locked, { ...request, holder }, guard),
     );
     const protection = children.registerProtection(cluster, request.inputs);
 
@@ -146,6 +147,7 @@ function registerResources(
             stack,
             asked: input,
             specification: spec,
+            holder: request.holder.id,
         },
         reachedHooks(cluster, guard, listed, membership.job),
     );

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Refusal } from "../specification/refusal";
 import type { KubernetesIdentity } from "../plan/site";
-import { unknownText, valueIfKnown } from "../running/update";
+import { knowsHooks, unknownText, valueIfKnown } from "../running/update";
 import type { Platform } from "./platform";
 
 /** The UID of an object. For a new object, a preview has that of a dry run, which the update would not repeat. So it is unknown there. */
@@ -20,7 +20,7 @@ export function idAfter(
     { namespace, name }: { readonly namespace: string; readonly name: string },
 ): pulumi.Output<string> {
     const checked = valueIfKnown(job.id).then((id) => {
-        if (id || pulumi.runtime.isDryRun()) return `${namespace}/${name}`;
+        if (id || pulumi.runtime.isDryRun() || !knowsHooks()) return `${namespace}/${name}`;
         throw new Refusal(
             `The job that writes ${name} has failed or was left out. An update that creates a database needs all its resources: run it without --target and --exclude.`,
         );

@@ -5,19 +5,24 @@
 // creates it before the database's other objects, and deletes it after them.
 
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 import { at } from "../specification/input";
+import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames, ownerIn, STACK_ANNOTATION } from "../plan/names";
+import { clientOf } from "../running/client";
+import { Connection } from "../running/connection";
+import { readUid } from "../running/objects";
 import type { Running } from "../running/running";
 import { storedResources } from "../running/state";
-import { knowsHooks, valueIfKnown } from "../running/update";
+import { knowsHooks, revealed, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
 import type { Guard } from "../rules/guard";
 import { lockedBy, unlocking } from "../rules/reality";
 import type { Cluster } from "./cluster";
+import type { Platform } from "./platform";
 
 /** The stack that runs this update, as the holder of a lock. */
 export interface Holder {
@@ -26,9 +31,14 @@ export interface Holder {
     readonly stack: string;
     /** The running state before this update; `undefined` if Kubernetes could not be asked. */
     readonly running: Running | undefined;
+    /** With `adopt` and layout `cluster-per-zone`: the zones whose Kubernetes cluster has the namespace. */
+    readonly adoptedZones: readonly string[];
+    /** The hooks of a lock. */
+    readonly hooks: pulumi.ResourceHookBinding | undefined;
 }
 
-interface HolderArgs extends Omit<Holder, "id"> {
+interface HolderArgs extends Pick<Holder, "stack" | "running"> {
+    readonly kubernetes: Platform;
     readonly name: string;
     readonly accepted: Pick<AcceptedSpec, "spec">;
 }
@@ -39,7 +49,7 @@ interface HolderArgs extends Omit<Holder, "id"> {
  * @throws Refusal if another stack has the database, or has kept data that this one may not adopt.
  */
 export async function registerHolder(
-    { name, accepted: { spec }, stack, running }: HolderArgs,
+    { name, accepted: { spec }, stack, running, kubernetes }: HolderArgs,
     parent: pulumi.Resource,
     guard: Guard,
 ): Promise<Holder> {
@@ -50,21 +60,81 @@ export async function registerHolder(
     };
     // A new ID cannot be that of the lock. The hook keeps the old one in the state, if `--replace` asks for another.
     const hooks = lock && knowsHooks() ? { beforeCreate: [guard.hook("stack-id", refuse)] } : {};
-    const { result } = new random.RandomUuid(
+    const stackId = new random.RandomUuid(
         `${name}-stack-id`,
         {},
         { parent, protect: false, hooks },
     );
-    const id = await valueIfKnown(result);
+    await whenCreated(spec, stackId);
+    const id = await valueIfKnown(stackId.result);
     if (lock && lock.id !== id) await refuse();
-    // A stack whose first update has failed has the component, and may have none of the objects.
-    if (!lock && running?.uids?.length && !guard.isCreation) {
-        const isOwn =
-            (id !== undefined && running.namespaceHolder === id) ||
-            (await storedUids(spec)).some((uid) => running.uids!.includes(uid));
+    if (running && !lock && !guard.isCreation) await judgeWithoutLock(spec, running, id, guard);
+    return {
+        ...{ id: stackId.result, stack, running },
+        adoptedZones: spec.adopt && running ? await zonesWithNamespace(spec, kubernetes) : [],
+        hooks: knowsHooks() ? labelHooks(spec, guard) : undefined,
+    };
+}
+
+/** The state has the component, and Kubernetes has no lock: the first update has failed, the state is old, or somebody has deleted it. */
+async function judgeWithoutLock(
+    spec: CompleteSpec,
+    { uids = [], lastHolder, members }: Running,
+    id: string | undefined,
+    guard: Guard,
+): Promise<void> {
+    if (uids.length > 0) {
+        // UIDs are the weaker proof, because a refresh copies them from objects with the same names.
+        const isOwn = lastHolder
+            ? lastHolder === id
+            : (await storedUids(spec)).some((uid) => uids.includes(uid));
         if (!isOwn) await guard.judgeAsNew();
+    } else if (members.length === 0) {
+        await pulumi.log.warn(
+            `${spec.name}: Kubernetes has no member, claim or password of it. If it had data, pulumi up --refresh does not bring that back, but creates a new database.`,
+        );
     }
-    return { id: result, stack, running };
+}
+
+async function zonesWithNamespace(
+    { namespace }: CompleteSpec,
+    { clusters = {} }: Platform,
+): Promise<string[]> {
+    const object = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
+    const zones = [];
+    for (const [zone, { options }] of Object.entries(clusters)) {
+        const connection = new Connection(clientOf(options.provider!));
+        if (await connection.demand((config) => readUid(config, object))) zones.push(zone);
+    }
+    return zones;
+}
+
+/** Refuses a transform of the labels by which Quorum finds its objects. The lock comes first, so no object with data has changed by then. */
+function labelHooks({ name }: CompleteSpec, guard: Guard): pulumi.ResourceHookBinding {
+    const hook = guard.hook("labels", async ({ newInputs }) => {
+        const labels = at(asKnown(await revealed(newInputs)), ["metadata", "labels"]) as
+            Record<string, string> | undefined;
+        if (labels === undefined ? pulumi.runtime.isDryRun() : ownerIn(labels) === name) return;
+        throw new Refusal(
+            `${name}: a transform changes the label app.kubernetes.io/instance or app.kubernetes.io/part-of, by which Quorum finds its objects. Take that out.`,
+        );
+    });
+    return { beforeCreate: [hook], beforeUpdate: [hook] };
+}
+
+/**
+ * Waits for the stack's ID or the lock. A dependency is not enough: Pulumi creates the dependents of a resource that `--exclude` leaves out.
+ *
+ * @throws Refusal if the update has not created it.
+ */
+export async function whenCreated(
+    { name }: CompleteSpec,
+    resource: pulumi.CustomResource,
+): Promise<[]> {
+    if (pulumi.runtime.isDryRun() || !knowsHooks() || (await valueIfKnown(resource.id))) return [];
+    throw new Refusal(
+        `${name}: this stack has not got the database's lock. An update that creates a database needs all its resources: run it without --target and --exclude.`,
+    );
 }
 
 /** The UIDs of the database's objects in the stack's state. */
@@ -90,14 +160,14 @@ async function remedyFor(spec: CompleteSpec, id: string, component: string): Pro
             : "This stack has none of its objects.";
     return (
         `${removal} Choose another name, after this command has removed the component and what depends on it from the state: pulumi state delete '${component}' --target-dependents --force . ` +
-        `If the other stack no longer exists, unlock the database and run pulumi up --refresh: ${unlocking(spec)}`
+        `If no other stack has it, for example because this state is from before an adoption, unlock the database and run pulumi up --refresh: ${unlocking(spec)}`
     );
 }
 
 /** Registers the lock in one Kubernetes cluster. */
 export function registerLock(
     cluster: Cluster,
-    { id, stack, running }: Holder,
+    { id, stack, running, hooks }: Holder,
 ): k8s.core.v1.ConfigMap {
     const { spec, named, metadata, options, zone } = cluster;
     const name = objectNames(spec).lock;
@@ -110,6 +180,6 @@ export function registerLock(
             immutable: true,
             data: { id },
         },
-        { ...options, ...(exists && { import: `${spec.namespace}/${name}` }) },
+        { ...options, hooks, ...(exists && { import: `${spec.namespace}/${name}` }) },
     );
 }

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "util";
 import { at } from "../specification/input";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
+import { ownerIn } from "../plan/names";
 import { rerunJob } from "../running/rerun";
 import { POD_ANNOTATION, type Running } from "../running/running";
 import { knowsHooks, revealed, valueIfKnown } from "../running/update";
@@ -109,9 +110,12 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
         []) as readonly object[];
     const data = volumes.find((volume) => at(volume, ["name"]) === "data");
     const claim = at(data, ["persistentVolumeClaim"]);
+    const labels = at(inputs, ["metadata", "labels"]) as Record<string, string> | undefined;
     const changed = Object.entries({
         name: at(inputs, ["metadata", "name"]) === member,
         namespace: at(inputs, ["metadata", "namespace"]) === spec.namespace,
+        "labels instance or part-of":
+            labels === undefined ? pulumi.runtime.isDryRun() : ownerIn(labels) === spec.name,
         "number of pods": at(inputs, ["spec", "replicas"]) === 1,
         // A preview may not know the name of a new claim.
         disk: claim !== undefined && (at(claim, ["claimName"]) ?? member) === member,

@@ -2,7 +2,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { objectNames } from "../plan/names";
+import { objectNames, STACK_ID_ANNOTATION } from "../plan/names";
 import type { Engine } from "../engines/engine";
 import { type Reached, type Running, writeReached } from "../running/running";
 import { unknownText } from "../running/update";
@@ -96,7 +96,7 @@ function registerSlice(
  */
 export function registerReached(
     { spec, named, metadata, options, keeper }: Cluster,
-    reached: Reached,
+    reached: Reached & { readonly holder: pulumi.Output<string> },
     hooks?: pulumi.ResourceHookBinding,
 ): void {
     const name = objectNames(spec).reached;
@@ -106,7 +106,10 @@ export function registerReached(
             metadata: {
                 ...metadata(name),
                 // The fields of an object that an earlier stack left belong to that stack's provider.
-                annotations: { "pulumi.com/patchForce": "true" },
+                annotations: {
+                    "pulumi.com/patchForce": "true",
+                    [STACK_ID_ANNOTATION]: reached.holder,
+                },
             },
             data: writeReached(reached),
         },

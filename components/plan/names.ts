@@ -104,10 +104,10 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
  */
 export const MEMBERS_LABEL = "quorum.dev/members";
 
-/** Annotation of the lock and of the database's own namespace: `project/stack` of the stack that has them. */
+/** Annotation of the lock: `project/stack` of the stack that has it. */
 export const STACK_ANNOTATION = "quorum.dev/stack";
 
-/** Annotation of the database's own namespace: the random ID of that stack. */
+/** Annotation of the database's own namespace, and of the result of its last update: the random ID of that stack. */
 export const STACK_ID_ANNOTATION = "quorum.dev/stack-id";
 
 /** Annotation of an object with data that `pulumi destroy` would delete. */

@@ -420,14 +420,15 @@ export function checkParallel(
 }
 
 export const lockedBy = ({ stack, id }: Lock, { name, namespace }: CompleteSpec): string =>
-    `${name} in namespace ${namespace} is locked by stack ${stack} (ID ${id})`;
+    `${name} in namespace ${namespace} is locked by ${stack ? `stack ${stack}` : "another stack"} (ID ${id})`;
 
 /** The commands that take a database away from the stack that has it. */
 export const unlocking = (spec: CompleteSpec): string =>
     `kubectl --namespace ${spec.namespace} delete configmap ${objectNames(spec).lock} --ignore-not-found` +
     (spec.createNamespace
         ? ` && kubectl annotate namespace ${spec.namespace} ${STACK_ID_ANNOTATION}-`
-        : "");
+        : ` && kubectl --namespace ${spec.namespace} annotate configmaps --selector ${selectorText(spec)} ${STACK_ID_ANNOTATION}-`) +
+    (homeOf(spec) === undefined ? "" : " # in the Kubernetes cluster of each zone");
 
 /**
  * Why a stack may not create a cluster here; `undefined` if it may. `self` is the name of the stack, as in {@link

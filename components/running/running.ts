@@ -41,8 +41,8 @@ export interface Running {
     readonly isNamespaceExpected?: true;
     /** Labels of the cluster's namespace; left out if the namespace does not exist. */
     readonly namespace?: Readonly<Record<string, string>>;
-    /** The ID of the stack that has created or adopted the namespace. */
-    readonly namespaceHolder?: string | undefined;
+    /** The ID of the stack that had the database last. It stays with kept data. */
+    readonly lastHolder?: string | undefined;
     /** The stack that has the database: the one in the lock (objects/lock.ts), or else one whose `destroy` would delete the namespace. */
     readonly lock?: Lock | undefined;
     readonly hasLockObject?: boolean;
@@ -93,8 +93,8 @@ export interface Running {
 
 export interface Lock {
     readonly id: string;
-    /** `project/stack` */
-    readonly stack: string;
+    /** `project/stack`; left out if only the namespace is left. */
+    readonly stack?: string | undefined;
 }
 
 /** The resources of pods that a quota counts. */
@@ -250,7 +250,7 @@ async function readRunning(
         isNew && !spec.createNamespace ? await core.listNamespacedConfigMap(ours) : undefined;
     return {
         namespace: home.metadata?.labels ?? {},
-        ...holdersOf(spec, home, lock),
+        ...holdersOf(spec, home, lock, kept),
         uids: [
             ...(spec.createNamespace ? [home] : []),
             ...claims.items,
@@ -299,22 +299,24 @@ async function readRunning(
 }
 
 function holdersOf(
-    { name }: CompleteSpec,
+    { name, createNamespace }: CompleteSpec,
     namespace: V1Namespace,
     object: V1ConfigMap | undefined,
-): Pick<Running, "lock" | "hasLockObject" | "namespaceHolder"> {
-    const lockOf = (id: string | undefined, { metadata }: Pick<V1Namespace, "metadata">) =>
-        id === undefined
-            ? undefined
-            : { id, stack: metadata?.annotations?.[STACK_ANNOTATION] ?? "" };
+    reached: V1ConfigMap | undefined,
+): Pick<Running, "lock" | "hasLockObject" | "lastHolder"> {
     const annotations = namespace.metadata?.annotations ?? {};
-    const namespaceHolder = annotations[STACK_ID_ANNOTATION];
     const hasLockObject = ownerIn(object?.metadata?.labels) === name;
     // Pulumi creates the namespace before the lock, and deletes it after the lock.
-    const lock = hasLockObject
-        ? lockOf(object!.data?.["id"], object!)
-        : lockOf(annotations[ON_DELETE_ANNOTATION] && namespaceHolder, namespace);
-    return { lock, hasLockObject, namespaceHolder };
+    const id = hasLockObject
+        ? object!.data?.["id"]
+        : annotations[ON_DELETE_ANNOTATION] && annotations[STACK_ID_ANNOTATION];
+    return {
+        lock: id ? { id, stack: object?.metadata?.annotations?.[STACK_ANNOTATION] } : undefined,
+        hasLockObject,
+        lastHolder: (createNamespace ? namespace : reached)?.metadata?.annotations?.[
+            STACK_ID_ANNOTATION
+        ],
+    };
 }
 
 function leastOf(ranges: readonly V1LimitRange[]): Running["least"] {
@@ -409,7 +411,7 @@ function memberOf({ metadata, spec, status }: V1StatefulSet, process?: V1Pod): R
 
 /**
  * The command of kubectl that has changed the containers of a pod template. Pulumi is another field manager, and takes the
- * fields back when it applies them. `kubectl rollout restart` changes no container.
+ * fields back when it applies them. `kubectl rollout restart` changes no container, and `kubectl create` restores an object.
  */
 function editedBy(
     fields: readonly Pick<V1ManagedFieldsEntry, "manager" | "fieldsV1">[],
@@ -417,6 +419,7 @@ function editedBy(
     const entry = fields.find(
         ({ manager, fieldsV1 }) =>
             manager?.startsWith("kubectl") &&
+            manager !== "kubectl-create" &&
             at(fieldsV1, ["f:spec", "f:template", "f:spec"]) !== undefined,
     );
     return entry?.manager === undefined ? {} : { editedBy: entry.manager };

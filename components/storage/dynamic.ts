@@ -6,6 +6,9 @@ import { objectNames } from "../plan/names";
 import type { Cluster } from "../objects/cluster";
 import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 
+/** After an adoption, the earlier stack is still a manager of the size. Providers before 4.29 would refuse to change it. */
+const FORCED = { "pulumi.com/patchForce": "true" };
+
 export function openDynamic(cluster: Cluster): Storage {
     const { spec, keeper, isProtected } = cluster;
     const { storage } = spec;
@@ -21,7 +24,10 @@ export function openDynamic(cluster: Cluster): Storage {
             const claim = new k8s.core.v1.PersistentVolumeClaim(
                 named(`${member.name}-disk`),
                 {
-                    metadata: { ...metadata(member.name), annotations: NOT_AWAITED },
+                    metadata: {
+                        ...metadata(member.name),
+                        annotations: { ...NOT_AWAITED, ...FORCED },
+                    },
                     spec: {
                         accessModes: ["ReadWriteOnce"],
                         storageClassName: className,

@@ -14,6 +14,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const KEEPING = { args: { storage: { onDelete: "keep" } } };
+const GROWN = { args: { adopt: false, storage: { onDelete: "keep", size: "20Gi" } } };
 
 const stackOf = (name: string, args: object = {}) =>
     Stack.create(cluster, name, {
@@ -42,6 +43,7 @@ describe.each([
     { name: "own", createNamespace: true },
     ...(IS_LONG ? [{ name: "shared", createNamespace: false }] : []),
 ])("with createNamespace $createNamespace", ({ name, createNamespace }) => {
+    let first: Stack;
     let winner: Stack;
     let loser: Stack;
 
@@ -56,7 +58,9 @@ describe.each([
     });
 
     test("the stack that has failed takes no kept data over without adopt", async () => {
-        succeeded(await winner.destroy());
+        first = winner;
+        succeeded(await first.pulumi({}, "stack", "export", "--file=old.json"));
+        succeeded(await first.destroy());
         await unchanged(name, async () => {
             const deleting = { args: { storage: { onDelete: "delete" } } };
             expect(refused(await loser.up(deleting))).toContain("To take it over: adopt true");
@@ -64,13 +68,44 @@ describe.each([
         });
     });
 
+    test.runIf(IS_LONG)("an adoption that leaves the lock out gets no object", async () => {
+        const stack = await stackOf(name, { createNamespace, adopt: true });
+        await unchanged(name, async () => {
+            expect(refused(await stack.up({}, "--exclude", "**::database-lock"))).toContain(
+                "has not got the database's lock",
+            );
+            succeeded(await stack.destroy());
+        });
+    });
+
     test("only one of two stacks adopts it, and the other's destroy deletes nothing", async () => {
         [winner, loser] = await race(name, { createNamespace, adopt: true }, "--continue-on-error");
         await unchanged(name, async () => {
             succeeded(await loser.destroy());
-            succeeded(await winner.up({ args: { adopt: false } }));
         });
     });
+
+    test("the stack that has adopted it can be renamed, and its disks grow", async () => {
+        succeeded(await winner.up({ args: { ...KEEPING.args, adopt: false } }));
+        succeeded(await winner.pulumi({}, "stack", "rename", "renamed"));
+        succeeded(await winner.up(GROWN));
+        expect(await cluster.list("persistentvolumeclaims", name)).toMatchObject([
+            { spec: { resources: { requests: { storage: "20Gi" } } } },
+        ]);
+    });
+
+    test.runIf(IS_LONG)(
+        "an old state takes no data that another stack has kept, also after a refresh",
+        async () => {
+            succeeded(await winner.destroy());
+            succeeded(await first.pulumi({}, "stack", "import", "--file=old.json"));
+            await unchanged(name, async () => {
+                expect(refused(await first.up(GROWN, "--refresh"))).toContain(
+                    "To take it over: adopt true",
+                );
+            });
+        },
+    );
 });
 
 describe.runIf(IS_LONG)("a stack that has the lock", () => {
@@ -86,6 +121,16 @@ describe.runIf(IS_LONG)("a stack that has the lock", () => {
                 refused(await stack.up(KEEPING, "--replace", "**::database-stack-id")),
             ).toContain("its ID cannot be replaced");
             succeeded(await stack.pulumi({}, "stack", "rename", "renamed"));
+            succeeded(await stack.up(KEEPING));
+        });
+    });
+
+    test("is refused with a transform of the labels by which Quorum finds its objects", async () => {
+        const transform = { common: { "app.kubernetes.io/part-of": "shop" } };
+        await unchanged("held", async () => {
+            expect(refused(await stack.up({ ...KEEPING, transform }))).toContain(
+                "a transform changes the label",
+            );
             succeeded(await stack.up(KEEPING));
         });
     });

@@ -27,6 +27,8 @@ export interface Scenario {
     /** A transform of the whole stack: it adds a label or a secret variable to the members' pods, or a suffix to the names of their StatefulSets. */
     readonly transform?: {
         readonly label?: string;
+        /** Labels that all objects get. */
+        readonly common?: object;
         readonly secret?: string;
         readonly name?: string;
     };
