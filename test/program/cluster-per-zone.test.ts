@@ -67,6 +67,7 @@ describe("each Kubernetes cluster", () => {
         expect(objects(first).filter((each) => zoneOf(each) === "none")).toEqual([]);
         expect(inZone("b")).toEqual([
             "ConfigMap database-b-configuration",
+            "ConfigMap database-b-lock",
             "ConfigMap database-b-scripts",
             "EndpointSlice database-b-write",
             "Namespace database-b-namespace",

@@ -69,6 +69,10 @@ test("a default that another release has changed does not change machines that e
     objects["/api/v1/namespaces/orders/configmaps/orders-reached"] = {
         data: { ...reached, "asked.json": JSON.stringify(asked) },
     };
+    objects["/api/v1/namespaces/orders/configmaps/orders-lock"] = {
+        metadata: inputOf(first, "ConfigMap database-lock", "metadata"),
+        data: inputOf(first, "ConfigMap database-lock", "data"),
+    };
     objects["/apis/apps/v1/namespaces/orders/statefulsets"] = {
         items: first.resources
             .filter(({ type }) => type.endsWith(":StatefulSet"))

@@ -34,7 +34,7 @@ const ofType = ({ resources }: RunResult, type: string) =>
 /** The passwords that the random provider made. */
 const passwordsOf = ({ resources }: RunResult): string[] =>
     resources
-        .filter(({ type }) => type.startsWith("random:"))
+        .filter(({ type }) => type.endsWith(":RandomPassword"))
         .map(({ outputs }) => withoutSecrets(outputs["result"]!) as string);
 
 let first: RunResult;
@@ -164,11 +164,10 @@ describe("order", () => {
         expect(dependsOnTransitively(first, member, disk)).toBe(true);
     });
 
-    test("a disk waits for no cluster", () => {
+    test("a disk comes after the lock, so that only the stack with the lock gets it", () => {
         const disk = named(first, DISK, "database-europe-west1-c-0").urn;
-        expect(dependsOnTransitively(first, disk, named(first, CLUSTER, "kubernetes").urn)).toBe(
-            false,
-        );
+        const lock = named(first, "kubernetes:core/v1:ConfigMap", "database-lock").urn;
+        expect(dependsOnTransitively(first, disk, lock)).toBe(true);
     });
 
     test("a destroy deletes members before nodes, nodes before the cluster, and the cluster before its network", () => {
@@ -457,8 +456,7 @@ describe("data that is kept", () => {
         expect(JSON.stringify(adopted.outputs["connection"])).toContain(":kept-by-somebody@");
         expect(secretsSweep(adopted, ["kept-by-somebody"])).toEqual([]);
         const out = await run({}, { preview: true, previous: adopted });
-        // Only the annotation that let it take the namespace over goes.
-        expect(stepsOf(planBetween(adopted, out))).toEqual(["update Namespace database-namespace"]);
+        expect(stepsOf(planBetween(adopted, out))).toEqual([]);
     });
 });
 

@@ -235,6 +235,7 @@ describe("adopt", () => {
             managed: true,
         });
         expect(JSON.stringify(adopted.outputs["connection"])).toContain(":kept@");
+        // This run sees no Kubernetes, and so no namespace to take over. test/library/lock.test.ts adopts one.
         const overwriting = adopted.resources
             .filter(({ provider }) => provider.includes("::kubernetes-kept::"))
             .map(({ name }) => name);
@@ -244,7 +245,6 @@ describe("adopt", () => {
             "database-c-0-disk",
             "database-ca",
             "database-certificates",
-            "database-namespace",
             "database-reached",
         ]);
         const providers = adopted.resources.filter(

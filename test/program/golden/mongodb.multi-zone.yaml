@@ -774,6 +774,7 @@ PersistentVolumeClaim database-a-0-disk:
   kind: PersistentVolumeClaim
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: member

@@ -734,6 +734,7 @@ PersistentVolumeClaim database-a-0-disk:
   kind: PersistentVolumeClaim
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: member
@@ -753,6 +754,7 @@ PersistentVolumeClaim database-master-a-0-disk:
   kind: PersistentVolumeClaim
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: member
