@@ -90,7 +90,8 @@ export class DatabaseCluster extends pulumi.ComponentResource {
     public readonly readme: pulumi.Output<string>;
     /** @internal Fails if the update must not go on to its deletions. */
     public readonly completed: Promise<void>;
-    private readonly registered: Promise<Registered>;
+    // A program may export the component, and Pulumi then stores all fields that it can list.
+    readonly #registered: Promise<Registered>;
 
     public constructor(
         name: string,
@@ -137,7 +138,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         const registered = request.then((found) =>
             registerDatabase(found, { parent: this, children, guard }),
         );
-        this.registered = registered;
+        this.#registered = registered;
         this.completed = beforeDeletions(
             name,
             registered.then(({ completed }) => completed),
@@ -181,7 +182,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
     protected override async initialize(): Promise<void> {
         // The base class calls this method before the constructor has set any field.
         await Promise.resolve();
-        await this.registered;
+        await this.#registered;
         this.registerOutputs(outputsOf(this));
     }
 }

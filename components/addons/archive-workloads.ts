@@ -76,11 +76,7 @@ export function registerDeployment(crew: Crew, name: string, replicas: number, p
         {
             metadata: {
                 ...cluster.metadata(name, component),
-                // The receiver, or a person, may have become the owner of `replicas`.
-                annotations: {
-                    "pulumi.com/patchForce": "true",
-                    ...(replicas === 0 && { "pulumi.com/skipAwait": "true" }),
-                },
+                ...(replicas === 0 && { annotations: { "pulumi.com/skipAwait": "true" } }),
             },
             spec: {
                 replicas,

@@ -51,10 +51,12 @@ export class Children {
         const unnamed = isLater && type === JOB && { metadata: unknownText() };
         // Updates replace or delete everything else: jobs, members that leave with their claims, add-ons.
         const isPermanent = [`${instance}-namespace`, `${instance}-credentials`].includes(name);
+        const marked = this.retention.marked(child);
+        const props = type.startsWith("kubernetes:") && !isPermanent ? forced(marked) : marked;
         this.all.push(resource);
         return {
             props: {
-                ...withUnknown(asPlanned(this.retention.marked(child)), unknownTexts),
+                ...withUnknown(asPlanned(props), unknownTexts),
                 ...unnamed,
             },
             opts: {
@@ -143,6 +145,25 @@ class Protection extends pulumi.ComponentResource {
         super("quorum:index:Protection", name, {}, opts);
         this.registerOutputs({ applied });
     }
+}
+
+/**
+ * Lets an update take back the fields of an object that have another manager: kubectl after a change by hand, or an earlier stack. Without
+ * this, the next change of such a field would fail with a conflict. The namespace needs that conflict (namespace.ts).
+ */
+function forced(props: pulumi.Inputs): pulumi.Inputs {
+    const metadata = props["metadata"] as { readonly annotations?: object };
+    const add = (others?: object) => ({ ...others, "pulumi.com/patchForce": "true" });
+    const { annotations } = metadata;
+    return {
+        ...props,
+        metadata: {
+            ...metadata,
+            annotations: pulumi.Output.isInstance<object>(annotations)
+                ? annotations.apply(add)
+                : add(annotations),
+        },
+    };
 }
 
 /**

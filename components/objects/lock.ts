@@ -58,8 +58,17 @@ export async function registerHolder(
         const remedy = await remedyFor(spec, lock!.id, (await valueIfKnown(parent.urn))!);
         throw new Refusal(`${spec.name}: ${lockedBy(lock!, spec)}. ${remedy}`);
     };
+    const last = running?.lastHolder;
     // A new ID cannot be that of the lock. The hook keeps the old one in the state, if `--replace` asks for another.
-    const hooks = lock && knowsHooks() ? { beforeCreate: [guard.hook("stack-id", refuse)] } : {};
+    const beforeNewId = async () => {
+        if (lock) await refuse();
+        if (await isStored(last!))
+            throw new Refusal(`${spec.name}: ${objectNames(spec).lock} is gone. ${OWN_ID}`);
+    };
+    const hooks =
+        (lock ?? last) && knowsHooks()
+            ? { beforeCreate: [guard.hook("stack-id", beforeNewId)] }
+            : {};
     const stackId = new random.RandomUuid(
         `${name}-stack-id`,
         {},
@@ -89,7 +98,7 @@ async function judgeWithoutLock(
             ? lastHolder === id
             : (await storedUids(spec)).some((uid) => uids.includes(uid));
         if (!isOwn) await guard.judgeAsNew();
-    } else if (members.length === 0) {
+    } else if (members.length === 0 && (await storedUids(spec)).length > 0) {
         await pulumi.log.warn(
             `${spec.name}: Kubernetes has no member, claim or password of it. If it had data, pulumi up --refresh does not bring that back, but creates a new database.`,
         );
@@ -150,10 +159,15 @@ async function storedUids({ name, namespace }: CompleteSpec): Promise<string[]> 
     });
 }
 
+const isStored = async (id: string): Promise<boolean> =>
+    (await storedResources()).some(({ outputs }) => at(outputs, ["result"]) === id);
+
+const OWN_ID =
+    "This stack has the database, and its ID cannot be replaced or used by a second component. Leave --replace out, or take a mark back with pulumi state untaint.";
+
 /** What a stack can do about a lock with another ID than this update has. */
 async function remedyFor(spec: CompleteSpec, id: string, component: string): Promise<string> {
-    if ((await storedResources()).some(({ outputs }) => at(outputs, ["result"]) === id))
-        return "That is this stack, and its ID cannot be replaced or used by a second component. Leave --replace out, or take a mark back with pulumi state untaint.";
+    if (await isStored(id)) return OWN_ID;
     const removal =
         (await storedUids(spec)).length > 0
             ? "This stack's state has objects with the same names, so PULUMI DESTROY WOULD DELETE THAT DATABASE, and so would the removal of the component."

@@ -71,8 +71,6 @@ export class MemberResource extends pulumi.ComponentResource {
                     ...metadata,
                     annotations: {
                         [POD_ANNOTATION]: files.pods[member.name]!,
-                        // `kubectl scale` makes kubectl the owner of `replicas`. Without this, every later update would fail there.
-                        "pulumi.com/patchForce": "true",
                     },
                 },
                 spec: {

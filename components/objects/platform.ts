@@ -6,6 +6,12 @@ import type { Owner } from "../plan/site";
 import type { ClientSettings } from "../running/client";
 import type { CostOutput } from "../rules/gke/cost-table";
 
+/**
+ * Settings of every provider, which the SDK would otherwise take from environment variables. With either of them, two stacks could both
+ * create one namespace, and the `destroy` of each would delete it. Other objects ask for force by an annotation (children.ts).
+ */
+export const OVERWRITES_NOTHING = { enablePatchForce: false, upsertExistingObjects: false };
+
 /** The providers with which Pulumi creates objects in a Kubernetes cluster. */
 export interface OnKubernetes {
     /** Options of a component whose objects belong there. */

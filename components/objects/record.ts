@@ -105,11 +105,7 @@ export function registerReached(
         {
             metadata: {
                 ...metadata(name),
-                // The fields of an object that an earlier stack left belong to that stack's provider.
-                annotations: {
-                    "pulumi.com/patchForce": "true",
-                    [STACK_ID_ANNOTATION]: reached.holder,
-                },
+                annotations: { [STACK_ID_ANNOTATION]: reached.holder },
             },
             data: writeReached(reached),
         },

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClientSettings } from "../running/client";
 import { providerHooks } from "../objects/location";
 
-import type { OnKubernetes, Platform } from "../objects/platform";
+import { type OnKubernetes, OVERWRITES_NOTHING, type Platform } from "../objects/platform";
 
 /** An existing Kubernetes cluster. */
 export interface ExistingClusterArgs {
@@ -84,8 +84,7 @@ export function openCluster(
         // ConfigMaps and Secrets change in place. Pods that must restart after a change have a checksum of the content.
         enableConfigMapMutable: true,
         enableSecretMutable: true,
-        // A field that was changed by hand belongs to kubectl. Without this, the next change of that field would fail with a conflict.
-        enablePatchForce: true,
+        ...OVERWRITES_NOTHING,
         // A changed kubeconfig may still lead to the same Kubernetes cluster. Without a fixed identifier, it would replace every resource.
         // The change rules recognise another Kubernetes cluster by its identity.
         clusterIdentifier: "existing",

@@ -149,6 +149,16 @@ export function repeating(pause: number, task: () => Promise<void>) {
     return { start, stop: () => void (isStopped = true) };
 }
 
+/** The connection to the engine of each copy of the SDK. A program that pins another version runs on another copy than Quorum. */
+function allMonitors() {
+    const copies = Object.entries(require.cache)
+        .filter(([file]) => /@pulumi.pulumi.runtime.settings\.js$/.test(file))
+        .map(([, module]) => module!.exports as Pick<typeof pulumi.runtime, "getMonitor">);
+    const monitors = new Set([pulumi.runtime, ...copies].map((copy) => copy.getMonitor()));
+    // Old versions report nothing.
+    return [...monitors].flatMap((each) => (each?.signalAndWaitForShutdown ? [each] : []));
+}
+
 /**
  * Keeps the update running until some work has ended. Pulumi deletes nothing unless the work succeeds.
  *
@@ -156,9 +166,9 @@ export function repeating(pause: number, task: () => Promise<void>) {
  * for each other, and an inline program also after an error in a promise. So that report is held back here.
  */
 export async function beforeDeletions<T>(name: string, work: Promise<T>): Promise<T> {
-    const [monitor, done] = [pulumi.runtime.getMonitor(), pulumi.runtime.rpcKeepAlive()];
+    const done = pulumi.runtime.rpcKeepAlive();
     let outcome: "waiting" | "succeeded" | "failed" = "waiting";
-    if (monitor && knowsHooks()) {
+    for (const monitor of knowsHooks() ? allMonitors() : []) {
         const report = monitor.signalAndWaitForShutdown.bind(monitor) as (
             ...args: unknown[]
         ) => void;

@@ -6,7 +6,7 @@ import { objectNames } from "../plan/names";
 import type { Cluster } from "../objects/cluster";
 import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 
-/** After an adoption, the earlier stack is still a manager of the size. Providers before 4.29 would refuse to change it. */
+/** After an adoption, the earlier stack is still a manager of the size. `MemberDisks` has no other source of this annotation. */
 const FORCED = { "pulumi.com/patchForce": "true" };
 
 export function openDynamic(cluster: Cluster): Storage {

@@ -108,6 +108,22 @@ describe.each([
     );
 });
 
+test.runIf(IS_LONG)(
+    "of two stacks that create a database with onDelete delete, only one gets the namespace",
+    async () => {
+        const [, loser] = await race("deleting");
+        await unchanged("deleting", async () => {
+            succeeded(await loser.destroy());
+        });
+    },
+);
+
+test.runIf(IS_LONG)("a first update that has created nothing causes no warning", async () => {
+    const stack = await stackOf("empty");
+    refused(await stack.up({}, "--exclude", "**::database-stack-id"));
+    expect(succeeded(await stack.preview())).not.toContain("has no member, claim or password");
+});
+
 describe.runIf(IS_LONG)("a stack that has the lock", () => {
     let stack: Stack;
     beforeAll(async () => {
@@ -135,8 +151,11 @@ describe.runIf(IS_LONG)("a stack that has the lock", () => {
         });
     });
 
-    test("recreates it after a deletion by hand", async () => {
+    test("keeps its ID after a deletion by hand, and recreates the lock", async () => {
         await cluster.delete("configmaps", "held", "held-lock");
+        expect(refused(await stack.up(KEEPING, "--replace", "**::database-stack-id"))).toContain(
+            "its ID cannot be replaced",
+        );
         expect(succeeded(await stack.up(KEEPING, "--refresh"))).toContain("held-lock is gone");
         expect(await cluster.names("configmaps", "held")).toContain("held-lock");
     });

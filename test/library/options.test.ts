@@ -333,6 +333,15 @@ describe("a database below a parent", () => {
         );
         expect(await cluster.objectsOf("below")).toEqual(before);
     });
+
+    test("is not deleted either if the program runs on another copy of Pulumi's SDK", async () => {
+        const before = await cluster.objectsOf("below");
+        const environment = stack.installOwnSdk();
+        expect(refused(await stack.up({ dependency: "circle", environment }))).toContain(
+            "waits for a resource that waits for it",
+        );
+        expect(await cluster.objectsOf("below")).toEqual(before);
+    });
 });
 
 test("--target and --exclude: no member is added without the membership job, and no change rule is skipped", async () => {

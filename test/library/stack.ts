@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { expect, inject } from "vitest";
 import { parse, stringify } from "yaml";
+import { programDirectory } from "../../sandbox/places.js";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
 import { binary } from "../../sandbox/tools.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
@@ -104,6 +105,15 @@ export class Stack {
     /** The environment of the CLI. */
     public get environment(): Record<string, string> {
         return { ...this.prepared.env, KUBECONFIG: join(this.folder, "kubeconfig") };
+    }
+
+    /** Gives the program a copy of Pulumi's SDK that Quorum does not load. Returns the environment in which it finds its dependencies. */
+    public installOwnSdk(): Record<string, string> {
+        const packages = join(programDirectory, "node_modules");
+        cpSync(join(packages, "@pulumi/pulumi"), join(this.folder, "node_modules/@pulumi/pulumi"), {
+            recursive: true,
+        });
+        return { NODE_PATH: packages };
     }
 
     /** Runs any command of the CLI. */

@@ -302,7 +302,19 @@ describe("a new cluster", () => {
     test("takes back manual changes", async () => {
         const result = await runProgram({ config: CONFIG, preview: true });
         const { inputs } = named(result, "pulumi:providers:kubernetes", "kubernetes");
-        expect(inputs["enablePatchForce"]).toBe("true");
+        // With force, two stacks could both create the namespace. So each other object asks for it, except one that never changes.
+        expect(inputs).toMatchObject({ enablePatchForce: "false", upsertExistingObjects: "false" });
+        const force = ["metadata", "annotations", "pulumi.com/patchForce"];
+        const unforced = first.resources.filter(
+            (each) =>
+                each.managed &&
+                each.type.startsWith("kubernetes:") &&
+                valueAt(each.inputs, force) !== "true",
+        );
+        expect(unforced.map(({ name }) => name).sort()).toEqual([
+            "database-credentials",
+            "database-namespace",
+        ]);
     });
 
     test("has the outputs that a user needs next", () => {

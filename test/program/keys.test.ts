@@ -253,7 +253,7 @@ describe("adopt", () => {
         expect(
             providers.map(({ name, inputs }) => [name, valueAt(inputs, "upsertExistingObjects")]),
         ).toEqual([
-            ["kubernetes", undefined],
+            ["kubernetes", "false"],
             ["kubernetes-kept", "true"],
         ]);
     });

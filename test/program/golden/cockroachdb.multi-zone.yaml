@@ -7,6 +7,8 @@ CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -201,6 +203,7 @@ Job database-certificates-job:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: certificates
@@ -379,6 +382,7 @@ Job database-membership:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: membership
@@ -591,6 +595,7 @@ Job database-membership-upgrade:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
@@ -802,6 +807,8 @@ Role database-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -831,6 +838,8 @@ Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -866,6 +875,8 @@ Role database-client-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -883,6 +894,8 @@ Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: membership
     name: orders-membership
@@ -919,6 +932,8 @@ Role database-membership-upgrade-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
     name: orders-membership-upgrade
@@ -937,6 +952,8 @@ Service database-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -962,6 +979,7 @@ Service database-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client
@@ -982,6 +1000,8 @@ Service database-peers:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: peers
     name: orders-peers

@@ -7,6 +7,8 @@ CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -200,6 +202,7 @@ Job database-certificates-job:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: certificates
@@ -374,6 +377,7 @@ Job database-membership:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: membership
@@ -581,6 +585,7 @@ Job database-membership-upgrade:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
@@ -793,6 +798,8 @@ Role database-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -822,6 +829,8 @@ Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -857,6 +866,8 @@ Role database-client-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -874,6 +885,8 @@ Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: membership
     name: orders-membership
@@ -910,6 +923,8 @@ Role database-membership-upgrade-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
     name: orders-membership-upgrade
@@ -928,6 +943,8 @@ Service database-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -950,6 +967,7 @@ Service database-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client
@@ -970,6 +988,8 @@ Service database-peers:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: peers
     name: orders-peers
@@ -990,6 +1010,7 @@ Service database-read-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client

@@ -7,6 +7,8 @@ CronJob database-certificates:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -186,6 +188,8 @@ CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -409,6 +413,7 @@ Job database-certificates-job:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: certificates
@@ -583,6 +588,7 @@ Job database-membership:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: membership
@@ -817,6 +823,7 @@ Job database-membership-upgrade:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
@@ -1055,6 +1062,8 @@ Role database-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1092,6 +1101,8 @@ Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -1127,6 +1138,8 @@ Role database-client-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -1144,6 +1157,8 @@ Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: membership
     name: orders-membership
@@ -1180,6 +1195,8 @@ Role database-membership-upgrade-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
     name: orders-membership-upgrade
@@ -1198,6 +1215,8 @@ Service database-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1220,6 +1239,7 @@ Service database-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client
@@ -1236,6 +1256,8 @@ Service database-peers:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: peers
     name: orders-peers
@@ -1256,6 +1278,7 @@ Service database-read-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client

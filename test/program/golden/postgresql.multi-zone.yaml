@@ -7,6 +7,8 @@ CronJob database-certificates:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -186,6 +188,8 @@ CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -417,6 +421,7 @@ Job database-certificates-job:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: certificates
@@ -591,6 +596,7 @@ Job database-membership:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: membership
@@ -841,6 +847,7 @@ Job database-membership-upgrade:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
@@ -1091,6 +1098,8 @@ Role database-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1170,6 +1179,8 @@ Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -1205,6 +1216,8 @@ Role database-client-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -1246,6 +1259,8 @@ Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: membership
     name: orders-membership
@@ -1292,6 +1307,8 @@ Role database-membership-upgrade-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
     name: orders-membership-upgrade
@@ -1310,6 +1327,8 @@ Service database-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1335,6 +1354,7 @@ Service database-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client
@@ -1351,6 +1371,8 @@ Service database-peers:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: peers
     name: orders-peers
@@ -1375,6 +1397,7 @@ Service database-read-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client

@@ -7,6 +7,8 @@ CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: client
     name: orders-client
@@ -146,6 +148,7 @@ Job database-certificates-job:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: certificates
@@ -320,6 +323,7 @@ Job database-membership:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: membership
@@ -537,6 +541,7 @@ Job database-membership-upgrade:
   kind: Job
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/replaceUnready: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
@@ -773,6 +778,8 @@ Role database-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -802,6 +809,8 @@ Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: certificates
     name: orders-certificates
@@ -837,6 +846,8 @@ Role database-master-a-0-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-master-a-0
@@ -866,6 +877,8 @@ Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: membership
     name: orders-membership
@@ -902,6 +915,8 @@ Role database-membership-upgrade-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: upgrade-check
     name: orders-membership-upgrade
@@ -920,6 +935,8 @@ Service database-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -957,6 +974,7 @@ Service database-clients:
   kind: Service
   metadata:
     annotations:
+      pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
     labels:
       app.kubernetes.io/component: client
@@ -977,6 +995,8 @@ Service database-master-a-0-service:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-master-a-0
@@ -1013,6 +1033,8 @@ Service database-peers:
   apiVersion: v1
   kind: Service
   metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
     labels:
       app.kubernetes.io/component: peers
     name: orders-peers
