@@ -52,7 +52,9 @@ export class Children {
         // Updates replace or delete everything else: jobs, members that leave with their claims, add-ons.
         const isPermanent = [`${instance}-namespace`, `${instance}-credentials`].includes(name);
         const marked = this.retention.marked(child);
-        const props = type.startsWith("kubernetes:") && !isPermanent ? forced(marked) : marked;
+        // A resource with an ID is only read.
+        const isApplied = type.startsWith("kubernetes:") && opts.id === undefined;
+        const props = isApplied && !isPermanent ? forced(marked) : marked;
         this.all.push(resource);
         return {
             props: {

@@ -6,6 +6,7 @@ import { ResourceInvokeRequest } from "@pulumi/pulumi/proto/resource_pb";
 import type * as protobuf from "google-protobuf/google/protobuf/struct_pb";
 import { createRequire } from "module";
 import { promisify } from "util";
+import { knowsHooks } from "./update";
 
 export type Outputs = Readonly<Record<string, unknown>>;
 
@@ -25,6 +26,8 @@ export interface StoredResource {
 
 /** All resources of the stack, also those that this update has not registered yet. The engine loads the whole state for it. */
 export async function storedResources(): Promise<StoredResource[]> {
+    // Pulumi's mocks have no state.
+    if (!knowsHooks()) return [];
     const monitor = pulumi.runtime.getMonitor()!;
     const stackName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
     const requireOfSdk = createRequire(require.resolve("@pulumi/pulumi"));

@@ -78,6 +78,7 @@ describe("a load balancer for each member", () => {
                 annotations: {
                     "example.com/type": "x",
                     "external-dns.alpha.kubernetes.io/hostname": "orders-a-0.db.example.com",
+                    "pulumi.com/patchForce": "true",
                     "pulumi.com/waitFor":
                         "jsonpath={.status.loadBalancer.ingress[0].ip}=192.0.2.10",
                 },

@@ -46,6 +46,9 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
         "apiVersion": "admissionregistration.k8s.io/v1",
         "kind": "ValidatingAdmissionPolicy",
         "metadata": {
+          "annotations": {
+            "pulumi.com/patchForce": "true",
+          },
           "labels": {
             "app.kubernetes.io/instance": "orders",
             "app.kubernetes.io/managed-by": "pulumi",

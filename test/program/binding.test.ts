@@ -78,6 +78,7 @@ describe.each([
             metadata: {
                 name: "orders-binding",
                 namespace: "shop",
+                annotations: { "pulumi.com/patchForce": "true" },
                 labels: {
                     "app.kubernetes.io/name": engine,
                     "app.kubernetes.io/instance": "orders",

@@ -140,6 +140,7 @@ test("the size to wait for is written as Kubernetes writes it", async () => {
     expect(claims).toHaveLength(3);
     for (const { inputs } of claims) {
         expect(valueAt(inputs, "metadata.annotations")).toEqual({
+            "pulumi.com/patchForce": "true",
             "pulumi.com/waitFor": "jsonpath={.status.capacity.storage}=1Ti",
         });
     }
