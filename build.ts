@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
 import { ARCHIVE_FILE, archiveProgram } from "./components/engines/archive/bundle";
 import { AGENT_FILE, agentProgram } from "./components/engines/mysql/agent-program";
-import { bundleClient } from "./bundle-client";
+import { bundleClient, bundleZod } from "./bundle-libraries";
 import { withComments } from "./describe-keys";
 
 const ENGINES = join("components", "engines");
@@ -44,6 +44,7 @@ cpSync("components", join(values.outDir, "components"), {
         ),
 });
 bundleClient(join(values.outDir, "components", "running"));
+bundleZod(join(values.outDir, "components"));
 writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
 for (const folder of BACKED_UP) {
     writeFileSync(join(values.outDir, folder, ARCHIVE_FILE), archiveProgram(resolve(folder)));

@@ -7,6 +7,7 @@ import { Refusal } from "./specification/refusal";
 import { type CompleteSpec, SPEC_KEYS } from "./specification/spec";
 import { inArguments, type Wording } from "./specification/wording";
 import { objectNames } from "./plan/names";
+import { skipUnreadStacks } from "./running/stack-traces";
 import { beforeDeletions } from "./running/update";
 import { acceptSpec } from "./rules/accept";
 import { Guard } from "./rules/guard";
@@ -99,6 +100,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         opts: pulumi.ComponentResourceOptions = {},
     ) {
         const { keys, wording, spec, engine } = checkArguments(name, args, opts);
+        skipUnreadStacks();
         declareDatabase({ spec, wording });
         const kubernetes = args.kubernetes ?? inheritedPlatform(name, opts);
         // The resources behind outputs are dependencies too, so that they are deleted after the database.

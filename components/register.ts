@@ -5,7 +5,6 @@ import type { Member } from "./plan/topology";
 import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
-import { withPlainStacks } from "./running/stack-traces";
 import { reserveSteps } from "./running/steps";
 import { isProtected, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
@@ -68,8 +67,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         connection,
         isProtected: isProtected(parent),
     });
-    const register = <T>(work: () => T) =>
-        children.register(cluster, { ...request, guard }, () => withPlainStacks(work));
+    const register = <T>(work: () => T) => children.register(cluster, { ...request, guard }, work);
     const locked = register(() => inNamespace(cluster, holder));
     await whenCreated(spec, locked.lock);
     children.waitFor(locked.options.dependsOn);

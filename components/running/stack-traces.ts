@@ -1,22 +1,20 @@
-// Cheaper stack traces while resources are registered.
+// Cheaper stack traces for the promises of Pulumi's SDK.
+
+let isSkipping = false;
 
 /**
- * Runs synchronous work. Meanwhile, the stack of an error without a message is not translated by source maps.
+ * Stops the translation of stacks that nobody reads. All other stacks stay as they are.
  *
- * Pulumi's SDK takes such a stack for every property of a resource, and only prints it if a promise leaks. Their translation took a tenth
- * of a preview (measured with `--cpu-prof`). Errors with a message keep their usual stack.
+ * Pulumi's SDK takes a stack for every property of a resource and for every message, and only prints it with
+ * `PULUMI_DEBUG_PROMISE_LEAKS`. Their translation by source maps took a sixth of a preview (measured with `--cpu-prof`).
  */
-export function withPlainStacks<T>(work: () => T): T {
+export function skipUnreadStacks(): void {
     const usual: unknown = Reflect.get(Error, "prepareStackTrace");
-    if (typeof usual !== "function") return work();
-    const plain = (error: Error, frames: readonly unknown[]): unknown =>
-        error.message === ""
-            ? `${error.name}\n    at ${frames.join("\n    at ")}`
+    if (isSkipping || typeof usual !== "function" || process.env["PULUMI_DEBUG_PROMISE_LEAKS"])
+        return;
+    isSkipping = true;
+    Error.prepareStackTrace = (error, frames): unknown =>
+        error.message === "" && frames[0]?.getFunctionName() === "debuggablePromise"
+            ? error.name
             : Reflect.apply(usual, Error, [error, frames]);
-    Reflect.set(Error, "prepareStackTrace", plain);
-    try {
-        return work();
-    } finally {
-        Reflect.set(Error, "prepareStackTrace", usual);
-    }
 }

@@ -1,14 +1,13 @@
-// Puts the used parts of the Kubernetes client into the package, as one file. The client is 850 ES modules, and loading them costs every
-// preview more than a second (make bench ARGS=preview).
+// Puts two libraries into the package, each as one file. The Kubernetes client is 850 ES modules, and loading them costs every preview more
+// than a second. As one file, zod loads in half of the time (make bench ARGS=preview).
 
 import { buildSync } from "esbuild";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 
 const CLIENT = "@kubernetes/client-node";
 const IMPORT = `import("${CLIENT}")`;
 const BUNDLE = "kubernetes-client.js";
-const LICENCES = "kubernetes-client-licences.txt";
 
 /** The two forms of use: `const { A, B } = await import(CLIENT)` and `(await import(CLIENT)).A`. */
 const USE = new RegExp(
@@ -29,15 +28,39 @@ export function bundleClient(folder: string): void {
         writeFileSync(join(folder, file), code.replaceAll(IMPORT, `require("./${BUNDLE}")`));
     }
     names.delete("KubeConfig");
+    // The client's index would add WebSockets and tar.
+    writeBundle(
+        join(folder, BUNDLE),
+        CLIENT,
+        `export { KubeConfig } from "${CLIENT}/dist/config.js";
+        export { ${[...names].join()} } from "${CLIENT}/dist/gen/index.js";`,
+    );
+}
+
+/** Writes zod and its licence into a folder, and makes the compiled files in and below that folder load it. */
+export function bundleZod(folder: string): void {
+    const bundle = join(folder, "zod.js");
+    const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+    for (const file of names
+        .filter((name) => name.endsWith(".js"))
+        .map((name) => join(folder, name))) {
+        const path = `./${relative(dirname(file), bundle)}`;
+        writeFileSync(
+            file,
+            readFileSync(file, "utf8").replace('require("zod")', `require("${path}")`),
+        );
+    }
+    writeBundle(bundle, "zod", 'export { z } from "zod";');
+}
+
+function writeBundle(outfile: string, library: string, contents: string): void {
+    const licences = outfile.replace(/\.js$/, "-licences.txt");
     const { metafile } = buildSync({
-        stdin: {
-            // The client's index would add WebSockets and tar.
-            contents: `export { KubeConfig } from "${CLIENT}/dist/config.js";
-                export { ${[...names].join()} } from "${CLIENT}/dist/gen/index.js";`,
-            resolveDir: __dirname,
+        stdin: { contents, resolveDir: __dirname },
+        outfile,
+        banner: {
+            js: `// Parts of ${library} and its dependencies, bundled. See ${basename(licences)}.`,
         },
-        outfile: join(folder, BUNDLE),
-        banner: { js: `// Parts of ${CLIENT} and its dependencies, bundled. See ${LICENCES}.` },
         bundle: true,
         minifyWhitespace: true,
         metafile: true,
@@ -46,7 +69,7 @@ export function bundleClient(folder: string): void {
         target: "es2022",
         logLevel: "error",
     });
-    writeFileSync(join(folder, LICENCES), licencesOf(Object.keys(metafile.inputs)));
+    writeFileSync(licences, licencesOf(Object.keys(metafile.inputs)));
 }
 
 /** The licence of each package that one of the files belongs to. */
