@@ -50,7 +50,7 @@ export type Registered = Awaited<ReturnType<typeof registerDatabase>>;
 export async function registerDatabase(request: Request, { parent, children, guard }: Component) {
     const { name, accepted, kubernetes, running } = request;
     const { spec } = accepted;
-    const location = { spec, platform: kubernetes, identity: request.inputs["kubernetes"] };
+    const location = { spec, platform: kubernetes, inputs: request.inputs };
     await guard.accept(
         parent,
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,

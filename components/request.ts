@@ -26,6 +26,7 @@ import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./ru
 import { hasPolicy } from "./objects/admission-policy";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
+import { checkNamespaceStays, warnOfNamespace } from "./objects/namespace";
 import type { Platform } from "./objects/platform";
 import { kubeconfigProblems } from "./platforms/existing-settings";
 
@@ -52,7 +53,7 @@ export async function requestOf(asked: Asked) {
     const { name, wording, kubernetes } = asked;
     const { input, unknown } = await valuesOf(asked);
     const checked = acceptSpec(input, [], wording).spec;
-    const { urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
+    const { resources, urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
     const sight = await lookThrough(kubernetes.client, checked, urns.join());
     // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
     if (!pulumi.runtime.isDryRun() && (sight.isLater || unknown.length > 0)) {
@@ -67,6 +68,8 @@ export async function requestOf(asked: Asked) {
     const accepted = acceptPlaced(input, sight.running, wording);
     const { spec, engine, plan } = accepted;
     claimNamespace(name, spec, running, wording);
+    if (running?.claims.length) await checkNamespaceStays(spec, running.identity, resources);
+    else await warnOfNamespace(spec, resources);
     checkPasswords(running, spec, wording);
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
@@ -199,7 +202,7 @@ async function identify(
     const uid = knowsHooks() ? await valueIfKnown(first) : undefined;
     if (uid !== undefined && !running) {
         throw new Refusal(
-            `${spec.name}: the running database could not be read from Kubernetes (${failure}), so nothing was changed.${sight.settings ? " Run the update again when Kubernetes answers." : ` ${INLINE}`}`,
+            `${spec.name}: the running database could not be read from Kubernetes (${failure}), so nothing was changed.${sight.settings ? " Run the update again when Kubernetes answers. A proxy must be the kubeconfig's proxy-url: Quorum does not read HTTPS_PROXY." : ` ${INLINE}`}`,
         );
     }
     if (uid !== undefined && uid !== running?.identity) {

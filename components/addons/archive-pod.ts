@@ -162,6 +162,12 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
     const usesStore = hasStore && !["check", "first-check"].includes(pod.role);
     const limit = PROGRAM_MEMORY + 3 * partBytes(parseQuantity(spec.storage.size));
     const main = mounting(container(cluster, own), [...shared, rclone]);
+    const initContainers = [
+        ...(usesStore
+            ? [mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone])]
+            : []),
+        ...(pod.work ? [toolsContainer(cluster, tools, shared)] : []),
+    ];
     return {
         metadata: podMetadata(
             spec,
@@ -178,12 +184,8 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
             enableServiceLinks: false,
             ...placement(spec, { tolerations: LOST_NODE }),
             securityContext: podSecurity(engine.user),
-            initContainers: [
-                ...(usesStore
-                    ? [mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone])]
-                    : []),
-                ...(pod.work ? [toolsContainer(cluster, tools, shared)] : []),
-            ],
+            // An empty list would violate a saved plan.
+            ...(initContainers.length > 0 && { initContainers }),
             containers: [
                 {
                     ...main,

@@ -8,6 +8,7 @@ import type { Running } from "../running/running";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import type { Platform } from "./platform";
+import { Prerequisites } from "./prerequisites";
 import { replacementHook } from "./replacement";
 import { Retention } from "./retention";
 import { strangersHook } from "./strangers";
@@ -32,6 +33,7 @@ interface Circumstances {
  */
 export class Children {
     public readonly retention = new Retention();
+    private readonly prerequisites = new Prerequisites();
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
     private readonly hooks = new Map<pulumi.ProviderResource, Map<HookOf, pulumi.ResourceHook>>();
@@ -68,7 +70,7 @@ export class Children {
                 ...(!isPermanent && { protect: false }),
                 // `false` would cancel the option of a component above.
                 retainOnDelete: opts.retainOnDelete === true || undefined,
-                hooks: this.hooksOf(child),
+                hooks: this.prerequisites.checking(child, this.hooksOf(child), this.current),
                 ...(/^(kubernetes|gcp):/.test(type) && { dependsOn: this.withFirst(opts) }),
             },
         };

@@ -91,6 +91,9 @@ export const textsIn = (folder: string, names: RegExp): Record<string, string> =
             ]),
     );
 
+/** Has {@link Files.checksum}. An old value shows that an update has left the ConfigMap out. */
+export const FILES_ANNOTATION = "quorum.dev/files";
+
 /** Registers the two ConfigMaps that every pod mounts. */
 export function registerFiles({
     files,
@@ -104,7 +107,13 @@ export function registerFiles({
         (kind) =>
             new k8s.core.v1.ConfigMap(
                 named(names[kind]),
-                { metadata: metadata(names[kind]), data: files[kind] },
+                {
+                    metadata: {
+                        ...metadata(names[kind]),
+                        annotations: { [FILES_ANNOTATION]: files.checksum },
+                    },
+                    data: files[kind],
+                },
                 options,
             ),
     );

@@ -41,15 +41,16 @@ interface Stored {
 export interface LocationArgs {
     readonly spec: ClusterSpec;
     readonly platform: Platform;
-    readonly identity: unknown;
+    /** The inputs of the database's component. */
+    readonly inputs: Readonly<Record<string, unknown>>;
     /** Whether to compare with the state. The change rules do that if they run. */
     readonly mustCompare: boolean;
 }
 
 /** A resource without an object and without inputs. So the state keeps its outputs, also if an update fails or leaves it out. */
 export class Location extends pulumi.ComponentResource {
-    /** Fails with a Refusal if the database is elsewhere than the state says. */
-    public readonly checked: Promise<void>;
+    /** Resolves to the inputs that the change rules have accepted last. Fails with a Refusal if the database is elsewhere than the state says. */
+    public readonly checked: Promise<unknown>;
 
     public constructor(name: string, args: LocationArgs, parent: pulumi.Resource) {
         super(TYPE, name, {}, { parent });
@@ -65,9 +66,13 @@ export class Location extends pulumi.ComponentResource {
 
     private async checkAndStore(
         name: string,
-        { spec, platform, identity, mustCompare }: LocationArgs,
+        { spec, platform, inputs, mustCompare }: LocationArgs,
     ) {
-        const place = { name: spec.name, namespace: spec.namespace, kubernetes: identity };
+        const place = {
+            name: spec.name,
+            namespace: spec.namespace,
+            kubernetes: inputs["kubernetes"],
+        };
         const urn = (await valueIfKnown(this.urn))!;
         const stored = mustCompare ? await storedOutputs(urn) : {};
         const differs = ([key, value]: [string, unknown]) =>
@@ -79,8 +84,10 @@ export class Location extends pulumi.ComponentResource {
             );
         }
         const { clusters, options } = platform;
+        const accepted = stored["accepted"] ?? inputs;
         this.registerOutputs({
             ...place,
+            accepted,
             identifyingNamespace: identifyingNamespace(spec),
             providers: clusters
                 ? Object.fromEntries(
@@ -91,6 +98,7 @@ export class Location extends pulumi.ComponentResource {
                   )
                 : options.provider!.id,
         });
+        return accepted;
     }
 }
 

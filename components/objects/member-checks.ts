@@ -104,7 +104,7 @@ export function reachedHooks(
     return { beforeUpdate: [hook] };
 }
 
-/** Refuses a transform that makes a StatefulSet another member, or gives it another disk. */
+/** Refuses a transform that makes a StatefulSet another member, gives it another disk, or lets all members restart at once. */
 function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void {
     const volumes = (at(inputs, ["spec", "template", "spec", "volumes"]) ??
         []) as readonly object[];
@@ -116,6 +116,12 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
         namespace: at(inputs, ["metadata", "namespace"]) === spec.namespace,
         "labels instance or part-of":
             labels === undefined ? pulumi.runtime.isDryRun() : ownerIn(labels) === spec.name,
+        "wait for readiness (pulumi.com/skipAwait, pulumi.com/waitFor)": [
+            "skipAwait",
+            "waitFor",
+        ].every(
+            (name) => at(inputs, ["metadata", "annotations", `pulumi.com/${name}`]) === undefined,
+        ),
         "number of pods": at(inputs, ["spec", "replicas"]) === 1,
         // A preview may not know the name of a new claim.
         disk: claim !== undefined && (at(claim, ["claimName"]) ?? member) === member,

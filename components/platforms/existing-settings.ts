@@ -120,9 +120,8 @@ const kubeconfigSchema = z.object({
     "current-context": z.string().nullish(),
 });
 
-function problemsOfOne(prefix: string, settings: ClientSettings): Problem[] {
-    const { kubeconfig, context } = settings;
-    const found = sourcesOf(settings).flatMap((source) => {
+const readKubeconfigs = (settings: ClientSettings) =>
+    sourcesOf(settings).flatMap((source) => {
         try {
             const text = existsSync(source) ? readFileSync(source, "utf8") : source;
             return [kubeconfigSchema.parse(load(text))];
@@ -131,12 +130,24 @@ function problemsOfOne(prefix: string, settings: ClientSettings): Problem[] {
             return [];
         }
     });
+
+/** The context that the settings name, or else the current one. */
+export const contextOf = (settings: ClientSettings): string | undefined =>
+    settings.context ||
+    (readKubeconfigs(settings)
+        .map((each) => each["current-context"])
+        .find(Boolean) ??
+        undefined);
+
+function problemsOfOne(prefix: string, settings: ClientSettings): Problem[] {
+    const { kubeconfig, context } = settings;
+    const found = readKubeconfigs(settings);
     if (kubeconfig && found.length === 0) {
         const reason = "there is no such file, or it is no kubeconfig";
         return [{ path: `${prefix}kubeconfig`, value: "...", reason }];
     }
     const names = found.flatMap(({ contexts }) => contexts ?? []).map(({ name }) => name);
-    const chosen = context || found.map((each) => each["current-context"]).find(Boolean);
+    const chosen = contextOf(settings);
     // A kubeconfig without contexts counts as none.
     if (names.length === 0 || (chosen && names.includes(chosen))) {
         return [];

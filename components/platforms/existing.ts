@@ -3,9 +3,10 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClientSettings } from "../running/client";
+import { sharesProviderEnvironment } from "../running/update";
 import { providerHooks } from "../objects/location";
-
 import { type OnKubernetes, OVERWRITES_NOTHING, type Platform } from "../objects/platform";
+import { contextOf } from "./existing-settings";
 
 /** An existing Kubernetes cluster. */
 export interface ExistingClusterArgs {
@@ -17,7 +18,7 @@ export interface ExistingClusterArgs {
      * With the default, each machine uses its own files.
      */
     readonly kubeconfig?: pulumi.Input<string | object>;
-    /** Context in the kubeconfig. Default: its current context. */
+    /** Context in the kubeconfig. Default: its current context. `destroy` and `refresh` use the context of the last update. */
     readonly context?: pulumi.Input<string>;
 }
 
@@ -68,12 +69,17 @@ export interface ProviderSettings extends Pick<
 /** Creates the provider for one Kubernetes cluster, with the settings that a database needs. */
 export function openCluster(
     name: string,
-    { kubeconfig, context, cluster, ...others }: ProviderSettings,
+    { kubeconfig, context: named, cluster, ...others }: ProviderSettings,
     opts: pulumi.ResourceOptions = {},
 ): OnKubernetes & { client: pulumi.Output<ClientSettings> } {
     const text = pulumi
         .output(kubeconfig)
         .apply((given) => (typeof given === "object" ? JSON.stringify(given) : given));
+    // `destroy` and `refresh` run no program. Without a name in the state, they would follow `kubectl config use-context` to another cluster.
+    const context =
+        (named && typeof named === "string") || !sharesProviderEnvironment()
+            ? named
+            : pulumi.output({ kubeconfig: text, context: named }).apply(contextOf);
     const args = {
         ...others,
         // With "", the provider reads the same files as kubectl. With undefined, the SDK would store the value of KUBECONFIG in the state.

@@ -21,7 +21,8 @@ export const isOfKubernetes = (provider: pulumi.ProviderResource): boolean =>
 
 /**
  * Opens the Kubernetes cluster that the options lead to. Quorum uses a provider of its own with the same connection. So it has the
- * settings that a database needs, and a change of the caller's provider replaces nothing. Databases with the same provider share it.
+ * settings that a database needs, and a change of the caller's provider replaces nothing. Databases with the same provider and
+ * parent share it. With another parent's provider, a database would be destroyed with that parent.
  *
  * @throws Refusal if there is no provider, and the stack forbids the default one.
  */
@@ -37,7 +38,12 @@ export function inheritedPlatform(name: string, opts: pulumi.ComponentResourceOp
         ),
         machinesOf: () => [],
     });
-    return sharedInUpdate(source ?? pulumi.runtime.getMonitor(), open);
+    const byParent = sharedInUpdate(
+        source ?? pulumi.runtime.getMonitor(),
+        () => new Map<unknown, Platform>(),
+    );
+    if (!byParent.has(parent)) byParent.set(parent, open());
+    return byParent.get(parent)!;
 }
 
 const renderRefusal = (name: string) =>

@@ -134,7 +134,7 @@ export function otherKubernetes(old: string, wanted: string, zone = ""): Finding
     const keys = zone ? `quorum:clusters.${zone}` : "quorum:context, quorum:kubeconfig";
     const reason =
         `another Kubernetes cluster than the one${which} on which the database was created. The UID of the namespace that identifies it ` +
-        `is ${wanted}, not ${old}. Check ${keys} and the current context, and whether that namespace was recreated. If the stack names no context, destroy and refresh use the current one too.`;
+        `is ${wanted}, not ${old}. Check ${keys} and the current context, and whether that namespace was recreated.`;
     return found(
         old !== wanted && {
             severity: "refused",

@@ -386,24 +386,24 @@ export class Guard {
 
     /**
      * Resolves when the component is registered, and the change rules accept the update. Pulumi runs no hook if the component's inputs
-     * are the same, or if `--target` or `--exclude` leaves it out. The rules then compare with the last completed update.
+     * are the same, or if `--target` or `--exclude` leaves it out. The rules then compare with the inputs that `locate` finds.
      *
      * @throws Refusal, because `--continue-on-error` goes on after a failed hook.
      */
     public async accept(
         component: pulumi.Resource,
-        locate: (mustCompare: boolean) => Promise<void>,
+        locate: (mustCompare: boolean) => Promise<unknown>,
     ): Promise<void> {
         const { running, wanted } = await this.context;
         await valueIfKnown(component.urn);
         this.checkAccepted();
         // In another place, the look has not found the database of the stack's state.
-        await locate(this.judged === undefined && running !== undefined);
-        if (this.judged || !running?.reached) return;
+        const oldInputs = await locate(this.judged === undefined && running !== undefined);
+        if (this.judged || !running) return;
         const change = {
-            oldInputs: running.reached.specification,
+            oldInputs: asKnown(oldInputs, wanted),
             newInputs: wanted,
-            oldOutputs: { endpoints: {} },
+            oldOutputs: running.reached && { endpoints: {} },
         };
         await this.judgeChange(change, { isQuiet: true });
     }

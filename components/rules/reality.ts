@@ -9,6 +9,7 @@ import type { Wording } from "../specification/wording";
 import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
+import { versionOfImage } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
@@ -46,9 +47,13 @@ export function startOf(
     const old: Compared = {
         ...attempted,
         ...reached,
+        // `reached` was read in the new place, where it may be that of another database.
+        name: attempted.name,
+        namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
         ...(members.some((member) => member.image === image) && { image, version }),
+        ...targetedRelease(running, attempted, reached),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
@@ -58,6 +63,18 @@ export function startOf(
         ...(pods.length > 0 && { pods: Object.fromEntries(pods) as Record<string, string> }),
     };
     return { old, isReached: true, isFormed: true };
+}
+
+/** The release that an update with `--target` has given to some members. Neither specification has it. */
+function targetedRelease({ members }: Running, attempted: Compared, reached: CompleteSpec) {
+    const versionOf = (image: string) => versionOfImage(engineOf(reached.engine), image);
+    const known = [undefined, versionOf(attempted.image), versionOf(reached.image)];
+    const { image } =
+        members.find(
+            ({ name, pod, image }) =>
+                pod !== attempted.pods?.[name] && !known.includes(versionOf(image)),
+        ) ?? {};
+    return image === undefined ? {} : { image, version: versionOf(image)! };
 }
 
 const same = (one: string, other: string): boolean =>

@@ -2,7 +2,7 @@
 
 import type { KubeConfig } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
-import { existsSync } from "fs";
+import { existsSync, readFileSync } from "fs";
 import { homedir } from "os";
 import * as path from "path";
 import { argumentOf, valueIfKnown } from "./update";
@@ -56,11 +56,11 @@ export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     const options = { onInvalidEntry: "filter" } as const;
     const parts = sourcesOf(settings).map((source) => {
         const part = new KubeConfig();
-        if (existsSync(source)) {
-            part.loadFromFile(source, options);
-        } else {
-            part.loadFromString(source, options);
-        }
+        const isFile = existsSync(source);
+        const text = isFile ? readFileSync(source, "utf8") : source;
+        // The client knows kubectl's key `tokenFile` only by another name.
+        part.loadFromString(text.replaceAll(/\btokenFile(?="?\s*:)/g, "token-file"), options);
+        if (isFile) part.makePathsAbsolute(path.dirname(source));
         return part;
     });
     if (parts.length === 0) {

@@ -108,7 +108,11 @@ export async function awaitDependencies(
                 : undefined,
         ),
     );
-    return { urns: urns.sort(), isPending: pulumi.runtime.isDryRun() && ids.includes(undefined) };
+    return {
+        resources: all,
+        urns: urns.sort(),
+        isPending: pulumi.runtime.isDryRun() && ids.includes(undefined),
+    };
 }
 
 const shared = new WeakMap<object, Map<unknown, unknown>>();
@@ -118,6 +122,10 @@ let onlyUpdate: object | undefined;
 export function serveOneUpdate(): void {
     onlyUpdate = {};
 }
+
+/** Whether the CLI has started this process, as it starts providers. An inline program can have another KUBECONFIG than they have. */
+export const sharesProviderEnvironment = (): boolean =>
+    onlyUpdate !== undefined || process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
 
 /** A value that all databases of an update share. The first of them creates it. */
 export function sharedInUpdate<T>(key: unknown, create: () => T): T {

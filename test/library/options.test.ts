@@ -1,5 +1,5 @@
 // The tables of docs/library.md: what Pulumi's options and flags do to a database. The kubelets are an imitation (kubelets.ts).
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
@@ -37,7 +37,9 @@ describe("a database in the namespace of its program", () => {
             application: "1",
             outputs: true,
         });
-        succeeded(await stack.preview({}, "--save-plan=plan.json"));
+        expect(succeeded(await stack.preview({}, "--save-plan=plan.json"))).toContain(
+            "that resource needs retainOnDelete",
+        );
         expect(succeeded(await stack.up({}, "--plan=plan.json"))).toContain(
             "the caller's hook creates database",
         );
@@ -75,6 +77,13 @@ describe("a database in the namespace of its program", () => {
             expect(isOk).toBe(flags.includes("--exclude-protected"));
         },
     );
+
+    test("its namespace cannot leave the program, but can be handed over", async () => {
+        expect(refused(await stack.preview({ foundation: false }))).toContain(
+            "may delete it with all data",
+        );
+        expect(succeeded(await stack.preview({ foundation: "read" }))).not.toMatch(/to delete/);
+    });
 
     test("protect: it grows, with a plan", async () => {
         keep({ args: { replicas: 5 } });
@@ -161,8 +170,18 @@ describe("a database in the namespace of its program", () => {
         keep({ transform });
         expect(succeeded(await stack.up())).toContain("shop-a-0 is restarted, because a transform");
         expect(
-            refused(await unchanged(() => stack.up({ transform: { ...transform, name: "-x" } }))),
-        ).toContain("a transform changes the name of member");
+            refused(
+                await unchanged(() =>
+                    stack.up({
+                        transform: {
+                            ...transform,
+                            name: "-x",
+                            annotations: { "pulumi.com/skipAwait": "true" },
+                        },
+                    }),
+                ),
+            ),
+        ).toContain("a transform changes the name and wait for readiness");
     });
 
     test("aliases, parent, provider and providers: a rename, a move and another provider for the same cluster change no object", async () => {
@@ -306,6 +325,46 @@ test("--save-plan and --plan: a database on a Kubernetes cluster of the same upd
     );
 });
 
+test.runIf(process.env["QUORUM_LONG"] === "1")(
+    "--strict: a database with all add-ons is created and restarted as planned",
+    async () => {
+        await cluster.create("namespaces", { metadata: { name: "strict" } });
+        await cluster.create("secrets", { metadata: { name: "keys" } }, "strict");
+        const stack = await Stack.create(cluster, "strict", {
+            entry: "existingPlatform",
+            transform: {},
+            args: {
+                createNamespace: false,
+                addons: ["backup", "kine", "pooler"],
+                backup: { store: { bucket: "backups", region: "eu-west-1", secret: "keys" } },
+            },
+        });
+        succeeded(await stack.pulumi({}, "up", "--yes", "--strict"));
+        const restart = { args: { resources: { memory: "2Gi" } } };
+        expect(succeeded(await stack.pulumi(restart, "up", "--yes", "--strict"))).toContain(
+            "restarted",
+        );
+    },
+);
+
+test("refresh and destroy do not follow kubectl config use-context to another cluster", async () => {
+    const other = await ScriptedCluster.start();
+    onTestFinished(() => other.stop());
+    await other.create("namespaces", { metadata: { name: "switched" } });
+    const args = { replicas: 1, storage: { onDelete: "delete" } };
+    const stack = await Stack.create(cluster, "switched", { entry: "existingPlatform", args });
+    succeeded(await stack.up());
+    // Of several files, the first has the current context.
+    const file = join(stack.folder, "production");
+    writeFileSync(file, other.plane.kubeconfig.replaceAll('"test"', '"production"'));
+    const environment = { KUBECONFIG: `${file}:${stack.environment["KUBECONFIG"]!}` };
+    stack.base = { ...stack.base, environment };
+    expect(refused(await stack.up({}, "--refresh"))).toContain("another Kubernetes cluster");
+    succeeded(await stack.destroy());
+    expect(await other.names("namespaces")).toContain("switched");
+    expect(await cluster.names("namespaces")).not.toContain("switched");
+});
+
 describe("a database below a parent", () => {
     let stack: Stack;
 
@@ -321,7 +380,10 @@ describe("a database below a parent", () => {
             ...base,
             args: { replicas: 1, storage: { onDelete: "delete" } },
         });
-        succeeded(await stack.preview({ twin: true }));
+        // With one provider for both, a destroy of its parent would take the twin along.
+        expect(succeeded(await stack.preview({ twin: true }, "--diff"))).toContain(
+            "test:index:Other$pulumi:providers:kubernetes",
+        );
         succeeded(await stack.up());
         expect(await cluster.names("configmaps", "kube-public")).toContain("child");
     });

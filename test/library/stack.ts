@@ -30,6 +30,8 @@ export interface Scenario {
         readonly label?: string;
         /** Labels that all objects get. */
         readonly common?: object;
+        /** Annotations that StatefulSets get. */
+        readonly annotations?: object;
         readonly secret?: string;
         readonly name?: string;
     };
@@ -42,8 +44,8 @@ export interface Scenario {
     readonly child?: boolean;
     /** Whether there is a second component of the same name, below another parent. */
     readonly twin?: boolean;
-    /** Whether the program creates the namespace and a StorageClass. */
-    readonly foundation?: boolean;
+    /** Whether the program creates the namespace and a StorageClass. With `read`, it only reads the namespace. */
+    readonly foundation?: boolean | "read";
     /** Whether the kubeconfig of the program's own provider is an output. */
     readonly newKubernetes?: boolean;
     /** A secret annotation. */

@@ -217,3 +217,9 @@ describe("a kubeconfig in the configuration", () => {
         expect(said({ context: "b" })).toBe("");
     });
 });
+
+test("a login by tokenFile is used, as in kubectl", async () => {
+    const user = { tokenFile: write("token", "from-a-file") };
+    await lookAt({ kubeconfig: write("with-token", kubeconfig("one", { user })) }, spec);
+    expect(asked[0]!.headers.authorization).toBe("Bearer from-a-file");
+});

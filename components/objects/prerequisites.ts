@@ -1,0 +1,58 @@
+// Refuses a step whose dependencies the update has left out. With `--target` and `--exclude`, Pulumi goes on without them. A member would
+// start with old settings or without the data of its origin, and no later update would repair that.
+
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { at } from "../specification/input";
+import { Refusal } from "../specification/refusal";
+import { awaitDependencies, knowsHooks, valueIfKnown } from "../running/update";
+import type { Guard } from "../rules/guard";
+import type { Cluster } from "./cluster";
+import { FILES_ANNOTATION } from "./files";
+
+/** The dependencies of one database's resources. */
+export class Prerequisites {
+    private readonly children = new Map<string, pulumi.ResourceTransformationArgs>();
+    private hook: pulumi.ResourceHook | undefined;
+
+    /** Adds the check to the hooks of a resource. A preview cannot tell a new resource from one that is left out. */
+    public checking(
+        child: pulumi.ResourceTransformationArgs,
+        hooks: pulumi.ResourceHookBinding | undefined,
+        { cluster, guard }: { readonly cluster: Cluster; readonly guard: Guard },
+    ): pulumi.ResourceHookBinding | undefined {
+        if (pulumi.runtime.isDryRun() || !knowsHooks() || !child.type.startsWith("kubernetes:"))
+            return hooks;
+        this.children.set(`${child.type} ${child.name}`, child);
+        this.hook ??= guard.hook("prerequisites", (step) => this.check(cluster, step));
+        const { beforeCreate = [], beforeUpdate = [] } = hooks ?? {};
+        return {
+            ...hooks,
+            beforeCreate: [...beforeCreate, this.hook],
+            beforeUpdate: [...beforeUpdate, this.hook],
+        };
+    }
+
+    private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {
+        const { resource, opts } = this.children.get(`${type} ${name}`)!;
+        for (const needed of (await awaitDependencies(resource, opts)).resources) {
+            if (await isApplied(cluster, needed as pulumi.CustomResource)) continue;
+            const missing = (await valueIfKnown(needed.urn))!.split("::").at(-1)!;
+            throw new Refusal(
+                `${cluster.spec.name}: this update leaves ${missing} out, which ${name} needs. Run it without --target and --exclude.`,
+            );
+        }
+    }
+}
+
+/** A resource that is left out has its old outputs, or none. */
+async function isApplied({ files }: Cluster, resource: pulumi.CustomResource): Promise<boolean> {
+    if (!(await valueIfKnown(resource.id))) return false;
+    if (k8s.batch.v1.Job.isInstance(resource)) {
+        const status = await valueIfKnown(resource.status);
+        return status === undefined || status.succeeded > 0;
+    }
+    if (!k8s.core.v1.ConfigMap.isInstance(resource)) return true;
+    const checksum = at(await valueIfKnown(resource.metadata), ["annotations", FILES_ANNOTATION]);
+    return checksum === undefined || checksum === files.checksum;
+}

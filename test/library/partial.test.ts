@@ -1,0 +1,69 @@
+// Updates that leave resources out, and that lead to another database's place. The kubelets are an imitation (kubelets.ts).
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ScriptedCluster } from "./kubelets.js";
+import { refused, Stack, succeeded } from "./stack.js";
+
+describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", () => {
+    const base = {
+        entry: "existingPlatform",
+        args: { engine: "mysql", version: "8.4.5", replicas: 1 },
+    } as const;
+    const without = (kind: string, name = "**") => ["--exclude", `**:${kind}::${name}`];
+    let cluster: ScriptedCluster;
+    let stack: Stack;
+    beforeAll(async () => {
+        cluster = await ScriptedCluster.start();
+        stack = await Stack.create(cluster, "part", base);
+    });
+    afterAll(() => cluster.stop());
+
+    test("is not complete without its membership job", async () => {
+        const text = refused(await stack.up({}, ...without("Job", "database-membership")));
+        expect(text).toContain("leaves database-membership out");
+        expect(await cluster.names("configmaps", "part")).not.toContain("part-reached");
+    });
+
+    test("has its change rules before an update has completed", async () => {
+        const args = { engine: "postgresql", version: "18" };
+        const text = refused(await stack.preview({ args }, ...without("DatabaseCluster")));
+        expect(text).toContain('engine "mysql" -> "postgresql"');
+        succeeded(await stack.up());
+    });
+
+    test("is not restarted with its old settings", async () => {
+        const args = { settings: { max_connections: "77" } };
+        const flags = without("ConfigMap", "database-configuration");
+        expect(refused(await stack.up({ args }, ...flags))).toContain(
+            "leaves database-configuration out",
+        );
+    });
+
+    test("does not move to the kept data of another stack", async () => {
+        const other = await Stack.create(cluster, "kept", base);
+        succeeded(await other.up());
+        succeeded(await other.destroy());
+        const args = { name: "kept", adopt: true };
+        expect(refused(await stack.preview({ args }))).toContain('name "part" -> "kept"');
+    });
+
+    test("is not downgraded after an upgrade that neither specification has", async () => {
+        const flags = [...without("DatabaseCluster"), ...without("ConfigMap", "database-reached")];
+        succeeded(await stack.up({ args: { version: "9.7.1" } }, ...flags));
+        expect(refused(await stack.preview())).toContain('version "9.7.1" -> "8.4.5"');
+    });
+
+    test("does not start without the data of its origin", async () => {
+        const origin = {
+            archive: "old",
+            store: { bucket: "backups", region: "eu-west-1", secret: "keys" },
+        };
+        await cluster.create("namespaces", { metadata: { name: "restored" } });
+        const restored = await Stack.create(cluster, "restored", base);
+        const args = { origin, createNamespace: false };
+        cluster.failing.add("restored/origin");
+        refused(await restored.up({ args }));
+        const text = refused(await restored.up({ args }, ...without("Job", "database-origin")));
+        expect(text).toContain("leaves database-origin out");
+        expect(await cluster.names("statefulsets", "restored")).toEqual([]);
+    });
+});
