@@ -3,7 +3,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { AccessRule } from "../engines/engine";
-import type { Cluster, Metadata } from "./cluster";
+import { type Cluster, clusterOf, type Metadata } from "./cluster";
 
 export interface Account {
     readonly name: pulumi.Output<string>;
@@ -13,10 +13,13 @@ export interface Account {
 
 /** Registers a service account, and its role if it has any rights. */
 export function registerAccount(
-    cluster: Cluster,
+    owner: Cluster,
     metadata: Metadata,
     rules: readonly AccessRule[],
 ): Account {
+    // An account does not wait for what its pod waits for. After a refused deletion, Pulumi walks every path of dependencies
+    // (`TransitiveDependenciesOf`, CLI 3.260). With the paths through accounts, that took minutes.
+    const cluster = clusterOf({ ...owner, dependsOn: owner.locked });
     const { spec, named, options } = cluster;
     const annotations = spec.pod.serviceAccountAnnotations;
     const account = new k8s.core.v1.ServiceAccount(

@@ -31,6 +31,8 @@ export interface ClusterParts {
     readonly keeper?: pulumi.ProviderResource;
     /** Whether the database has the option `protect`. Default: false. */
     readonly isProtected?: boolean;
+    /** The lock and the namespace, which every object waits for. Left out before they are registered. */
+    readonly locked?: readonly pulumi.Resource[];
     /** @internal How the program reads from the Kubernetes cluster that has the cluster record. Default: it cannot. */
     readonly connection?: Connection | undefined;
 }

@@ -9,7 +9,7 @@ import { STACK_ID_ANNOTATION } from "../plan/names";
 import { storedResources } from "../running/state";
 import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
 import { PLATFORMS } from "../rules/platforms";
-import type { Cluster } from "./cluster";
+import { type Cluster, clusterOf } from "./cluster";
 import { type Holder, registerLock, whenCreated } from "./lock";
 
 /** Registers the lock, and the namespace if it is the database's own. Other objects of the returned cluster wait for both. */
@@ -26,7 +26,8 @@ export function inNamespace(
     const before = spec.createNamespace && !isAdopted ? [registerNamespace(cluster, holder)] : [];
     const lock = registerLock(cluster.after(before), holder);
     const after = isAdopted ? [registerNamespace(cluster, holder, lock)] : [];
-    return { ...cluster.after([...before, lock, ...after]), lock };
+    const locked = [...before, lock, ...after];
+    return { ...clusterOf({ ...cluster, locked }).after(locked), lock };
 }
 
 /** With a `lock`, the namespace exists, and is taken over once the stack has that lock. */
