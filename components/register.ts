@@ -48,9 +48,9 @@ export type Registered = Awaited<ReturnType<typeof registerDatabase>>;
  * the promise that the resources are `completed`.
  */
 export async function registerDatabase(request: Request, { parent, children, guard }: Component) {
-    const { name, accepted, kubernetes, running } = request;
+    const { name, accepted, kubernetes, running, inputs, namespaces } = request;
     const { spec } = accepted;
-    const location = { spec, platform: kubernetes, inputs: request.inputs };
+    const location = { spec, platform: kubernetes, inputs, namespaces };
     await guard.accept(
         parent,
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,

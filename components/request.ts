@@ -26,7 +26,7 @@ import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./ru
 import { hasPolicy } from "./objects/admission-policy";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
-import { checkNamespaceStays, warnOfNamespace } from "./objects/namespace";
+import { checkProgramNamespace } from "./objects/program-namespace";
 import type { Platform } from "./objects/platform";
 import { kubeconfigProblems } from "./platforms/existing-settings";
 
@@ -68,8 +68,7 @@ export async function requestOf(asked: Asked) {
     const accepted = acceptPlaced(input, sight.running, wording);
     const { spec, engine, plan } = accepted;
     claimNamespace(name, spec, running, wording);
-    if (running?.claims.length) await checkNamespaceStays(spec, running.identity, resources);
-    else await warnOfNamespace(spec, resources);
+    const namespaces = await checkProgramNamespace(accepted, running, resources);
     checkPasswords(running, spec, wording);
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
@@ -94,6 +93,7 @@ export async function requestOf(asked: Asked) {
     const { settings } = sight;
     return {
         ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
+        namespaces,
         isLater: sight.isLater,
         // Whoever creates a Kubernetes cluster may also create policies in it.
         isPoliced: running ? hasPolicy(running) : sight.isLater || settings !== undefined,

@@ -13,7 +13,7 @@ import { identifyingNamespace } from "../plan/names";
 import { type KubernetesIdentity, NO_NAMESPACE } from "../plan/site";
 import { type ClientSettings, connect, hasKubeconfig, reasonOf } from "../running/client";
 import { readUid } from "../running/objects";
-import { storedOutputs, storedResources } from "../running/state";
+import { storedOutputs, type StoredResource, storedResources } from "../running/state";
 import {
     hookOfUpdate,
     knowsHooks,
@@ -34,11 +34,16 @@ interface Stored {
     /** Left out if the platform creates the cluster. */
     readonly kubernetes?: KubernetesIdentity;
     readonly identifyingNamespace: string;
+    /** The namespaces among the dependencies (program-namespace.ts). */
+    readonly namespaces?: readonly string[];
     /** The ID of the provider, or zone -> the ID of its provider. Unlike a URN, it stays when something is renamed. */
     readonly providers: string | Readonly<Record<string, string>>;
 }
 
-export interface LocationArgs {
+export const locationsIn = (state: readonly StoredResource[]): Stored[] =>
+    state.filter(({ type }) => type === TYPE).map(({ outputs }) => outputs as unknown as Stored);
+
+export interface LocationArgs extends Pick<Stored, "namespaces"> {
     readonly spec: ClusterSpec;
     readonly platform: Platform;
     /** The inputs of the database's component. */
@@ -66,7 +71,7 @@ export class Location extends pulumi.ComponentResource {
 
     private async checkAndStore(
         name: string,
-        { spec, platform, inputs, mustCompare }: LocationArgs,
+        { spec, platform, inputs, namespaces, mustCompare }: LocationArgs,
     ) {
         const place = {
             name: spec.name,
@@ -88,6 +93,7 @@ export class Location extends pulumi.ComponentResource {
         this.registerOutputs({
             ...place,
             accepted,
+            namespaces,
             identifyingNamespace: identifyingNamespace(spec),
             providers: clusters
                 ? Object.fromEntries(
@@ -125,9 +131,8 @@ export function providerHooks(name: string): pulumi.ResourceHookBinding | undefi
     const hook = hookOfUpdate(`${name}-same-kubernetes`, async ({ id, oldInputs, newInputs }) => {
         const settings = await settingsIn(newInputs);
         if (isDeepStrictEqual(settings, await settingsIn(oldInputs))) return;
-        for (const { type, outputs } of await storedResources()) {
-            if (type === TYPE && outputs["kubernetes"] !== undefined)
-                await checkKubernetes(outputs as unknown as Stored, id, settings);
+        for (const stored of locationsIn(await storedResources())) {
+            if (stored.kubernetes !== undefined) await checkKubernetes(stored, id, settings);
         }
     });
     return { beforeUpdate: [hook] };

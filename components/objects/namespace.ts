@@ -1,13 +1,9 @@
 // The namespace of a database cluster, its own or an existing one, with the lock in it.
 
 import * as k8s from "@pulumi/kubernetes";
-import * as pulumi from "@pulumi/pulumi";
-import { at } from "../specification/input";
-import { Refusal } from "../specification/refusal";
+import type * as pulumi from "@pulumi/pulumi";
 import type { CompleteSpec } from "../specification/spec";
 import { STACK_ID_ANNOTATION } from "../plan/names";
-import { storedResources } from "../running/state";
-import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
 import { PLATFORMS } from "../rules/platforms";
 import { type Cluster, clusterOf } from "./cluster";
 import { type Holder, registerLock, whenCreated } from "./lock";
@@ -56,56 +52,6 @@ function registerNamespace(
             // No dependency in the state: after the adoption, the lock depends on the namespace.
             ...(lock && { provider: keeper, dependsOn: whenCreated(spec, lock) }),
         },
-    );
-}
-
-/**
- * Checks a namespace that the same stack has created. If it leaves the program or is replaced, Pulumi deletes it with all data, and
- * `protect` does not apply. The component sees only its dependencies, so the namespace must be one of them.
- *
- * @throws Refusal with the ways to keep it.
- */
-export async function checkNamespaceStays(
-    { name, namespace, createNamespace }: CompleteSpec,
-    uid: string | undefined,
-    dependencies: readonly pulumi.Resource[],
-): Promise<void> {
-    // The children of a component in another language are not visible.
-    if (createNamespace || !dependencies.every((each) => pulumi.CustomResource.isInstance(each)))
-        return;
-    const stored = (await sharedInUpdate(checkNamespaceStays, storedResources))
-        .filter(
-            ({ type, outputs }) =>
-                type.endsWith(":Namespace") && at(outputs, ["metadata", "uid"]) === uid,
-        )
-        .map(({ urn }) => urn)
-        // identity.ts only reads these.
-        .filter((urn) => !/-quorum(-[^:]+)?$/.test(urn));
-    let staying = 0;
-    for (const each of dependencies) {
-        // An alias changes the URN. A plugin gets nothing but URNs.
-        const stays = k8s.core.v1.Namespace.isInstance(each)
-            ? (await valueIfKnown(each.id)) === namespace
-            : stored.includes((await valueIfKnown(each.urn))!);
-        if (stays) staying++;
-    }
-    if (staying >= stored.length) return;
-    throw new Refusal(
-        `${name}: this stack has namespace ${namespace}, and this update may delete it with all data. Keep that resource in the program and in the ` +
-            `database's dependsOn; a rename needs aliases, and a new address needs the provider's clusterIdentifier. To stop managing the namespace, replace it by Namespace.get with the same name.`,
-    );
-}
-
-/** Warns before a database is created in a namespace of the same program. A program cannot read a resource's `retainOnDelete`. */
-export async function warnOfNamespace(
-    spec: CompleteSpec,
-    dependencies: readonly pulumi.Resource[],
-): Promise<void> {
-    const isOpen = (each: pulumi.Resource) =>
-        k8s.core.v1.Namespace.isInstance(each) && !isProtected(each);
-    if (spec.createNamespace || !dependencies.some(isOpen)) return;
-    await pulumi.log.warn(
-        `${spec.name}: if Pulumi deletes or replaces namespace ${spec.namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. To keep it, that resource needs retainOnDelete or protect.`,
     );
 }
 

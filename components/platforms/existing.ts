@@ -82,6 +82,12 @@ export function openCluster(
             : pulumi.output({ kubeconfig: text, context: named }).apply(contextOf);
     const args = {
         ...others,
+        // Another machine may lack a context that Quorum has chosen. A refresh there must not empty the state.
+        deleteUnreachable:
+            others.deleteUnreachable &&
+            pulumi
+                .all([others.deleteUnreachable, named])
+                .apply(([wanted, name]) => (name ? wanted : undefined)),
         // With "", the provider reads the same files as kubectl. With undefined, the SDK would store the value of KUBECONFIG in the state.
         // On another machine that path does not exist, and a preview would fail. The provider would also read a list of files as one path.
         kubeconfig: text.apply((given) => (given ? pulumi.secret(given) : pulumi.output(""))),

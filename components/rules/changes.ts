@@ -600,7 +600,7 @@ export const RULES: RulesOf<Key> = {
         "refused",
         identity(
             "name",
-            " If it is the stack that was renamed, set quorum:name to the cluster's old name.",
+            " If the stack or the component was renamed, set quorum:name to the cluster's old name.",
         ),
     ],
     engine: ["refused", identity("engine")],

@@ -52,8 +52,14 @@ export function describe({ path, old, new: wanted, reason, override }: Finding):
 const UNFINISHED =
     "The last update did not complete, so its changes may never have been applied. Nothing that holds data is replaced.";
 
-/** Overrides that are checked by jobs in Kubernetes. Preview cannot know whether a job needs them. */
-const READ_BY_JOBS: readonly Override[] = ["failover", "image", "majorityLeaves", "membersAway"];
+/** Overrides that are checked by jobs in Kubernetes, or against the state. The change rules cannot know whether they are needed. */
+const READ_ELSEWHERE: readonly Override[] = [
+    "failover",
+    "image",
+    "majorityLeaves",
+    "membersAway",
+    "namespace",
+];
 
 /**
  * Entries without which an image or a setting is refused. They are needed as long as the image or the setting stays, and not
@@ -93,7 +99,7 @@ function overridden(
         (entry) =>
             !standing.includes(entry) &&
             !used.some(({ override }) => override === entry) &&
-            (isOver(entry) || !READ_BY_JOBS.some((rule) => entry.startsWith(`${rule}:`))) &&
+            (isOver(entry) || !READ_ELSEWHERE.some((rule) => entry.startsWith(`${rule}:`))) &&
             // A job reads this entry too, when an update that failed is continued.
             (completed || !entry.startsWith("version:")),
     );

@@ -14,6 +14,7 @@ import { nearest } from "./nearest";
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
+ * - `namespace`: the resource of the named namespace leaves the dependencies of the component
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
  * - `unfinished`: a change that an incomplete update began is taken back
@@ -28,6 +29,7 @@ export const OVERRIDES = [
     "kubernetes",
     "majorityLeaves",
     "membersAway",
+    "namespace",
     "room",
     "setting",
     "unfinished",

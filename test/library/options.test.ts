@@ -78,11 +78,16 @@ describe("a database in the namespace of its program", () => {
         },
     );
 
-    test("its namespace cannot leave the program, but can be handed over", async () => {
+    test("its namespace cannot leave the program, also not for a read under another name", async () => {
         expect(refused(await stack.preview({ foundation: false }))).toContain(
             "may delete it with all data",
         );
-        expect(succeeded(await stack.preview({ foundation: "read" }))).not.toMatch(/to delete/);
+        expect(refused(await stack.preview({ foundation: "read" }))).toContain(
+            'allowChanges ["namespace:team"]',
+        );
+        succeeded(
+            await stack.preview({ foundation: "read", args: { allowChanges: ["namespace:team"] } }),
+        );
     });
 
     test("protect: it grows, with a plan", async () => {
@@ -371,7 +376,7 @@ describe("a database below a parent", () => {
     test("may depend on that parent, have a twin, and have a child with the caller's provider", async () => {
         const base = {
             entry: "providers",
-            provider: { namespace: "kube-public" },
+            provider: { namespace: "kube-public", deleteUnreachable: true },
             parent: {},
             dependency: "parent",
             child: true,
@@ -386,6 +391,15 @@ describe("a database below a parent", () => {
         );
         succeeded(await stack.up());
         expect(await cluster.names("configmaps", "kube-public")).toContain("child");
+    });
+
+    test("stays in the state after a refresh on a machine with another name for the context", async () => {
+        const file = stack.environment["KUBECONFIG"]!;
+        const { length } = await stack.resources();
+        writeFileSync(file, cluster.plane.kubeconfig.replaceAll('"test"', '"theirs"'));
+        onTestFinished(() => writeFileSync(file, cluster.plane.kubeconfig));
+        refused(await stack.pulumi({}, "refresh", "--yes", "--skip-preview"));
+        expect(await stack.resources()).toHaveLength(length);
     });
 
     test("is not deleted if its dependencies wait for it", async () => {
