@@ -68,7 +68,7 @@ export async function requestOf(asked: Asked) {
     const accepted = acceptPlaced(input, sight.running, wording);
     const { spec, engine, plan } = accepted;
     claimNamespace(name, spec, running, wording);
-    const namespaces = await checkProgramNamespace(accepted, running, resources);
+    const namespaces = await checkProgramNamespace(accepted, sight, resources);
     checkPasswords(running, spec, wording);
     checkOriginJob(running, spec);
     checkParallel(running, accepted);

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { allowance, allowedBy } from "../specification/allowances";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
-import type { Running } from "../running/running";
+import type { Sight } from "../running/sight";
 import { storedResources } from "../running/state";
 import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
@@ -23,7 +23,7 @@ const shortened = (urn: string): string => urn.split("::").slice(2).join("::");
  */
 export async function checkProgramNamespace(
     { spec, wording }: AcceptedSpec,
-    running: Running | undefined,
+    { running, isLater }: Sight,
     dependencies: readonly pulumi.Resource[],
 ): Promise<string[]> {
     const { name, namespace, createNamespace, allowChanges } = spec;
@@ -33,33 +33,33 @@ export async function checkProgramNamespace(
         const urn = shortened((await valueIfKnown(each.urn))!);
         if (urn.includes("kubernetes:core/v1:Namespace::")) present.set(urn, each);
     }
-    if (!running?.claims.length) {
-        // A program cannot read a resource's `retainOnDelete`.
-        if (![...present.values()].every(isProtected)) {
-            await pulumi.log.warn(
-                `${name}: if Pulumi deletes or replaces namespace ${namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. If this stack creates it, that resource needs retainOnDelete or protect.`,
-            );
+    const hasData = (running?.claims.length ?? 0) > 0;
+    // A program cannot read a resource's `retainOnDelete`.
+    if (!hasData && ![...present.values()].every(isProtected)) {
+        await pulumi.log.warn(
+            `${name}: if Pulumi deletes or replaces namespace ${namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. If this stack creates it, that resource needs retainOnDelete or protect.`,
+        );
+    }
+    for (const urn of hasData || isLater ? await storedNamespaces(spec) : []) {
+        if (await stays(present.get(urn), namespace)) continue;
+        const danger = `${name}: resource ${urn} leaves the database's dependsOn, or is renamed or replaced. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
+        if (!allowedBy("namespace", allowChanges).includes(namespace)) {
+            const remedy = `Take the change back, give that resource retainOnDelete, and run pulumi up. Only then repeat the change with quorum:allowChanges ["${allowance("namespace", namespace)}"].`;
+            throw new Refusal(`${danger} ${wording.say(remedy)}`);
         }
-    } else if (!allowedBy("namespace", allowChanges).includes(namespace)) {
-        for (const urn of await storedNamespaces(spec, running)) {
-            if (await stays(present.get(urn), namespace)) continue;
-            const reason =
-                `the resource of namespace ${namespace} leaves the database's dependsOn, or is renamed or replaced. So this update may delete it with all data. ` +
-                `If it has retainOnDelete or an alias, or is only read: quorum:allowChanges ["${allowance("namespace", namespace)}"].`;
-            throw new Refusal(`${name}: ${wording.say(reason)}`);
-        }
+        await pulumi.log.warn(`${danger} Its deletion must be marked [retain] in the preview.`);
     }
     return [...present.keys()].sort();
 }
 
 /** The resources in the state that are the database's namespace, and were its dependencies. */
-async function storedNamespaces({ name, namespace }: AcceptedSpec["spec"], { identity }: Running) {
+async function storedNamespaces({ name, namespace }: AcceptedSpec["spec"]) {
     const state = await sharedInUpdate(storedNamespaces, storedResources);
     const before = locationsIn(state)
         .filter((each) => each.name === name && each.namespace === namespace)
         .flatMap(({ namespaces = [] }) => namespaces);
     return state
-        .filter(({ outputs }) => at(outputs, ["metadata", "uid"]) === identity)
+        .filter(({ outputs }) => at(outputs, ["metadata", "name"]) === namespace)
         .map(({ urn }) => shortened(urn))
         .filter((urn) => before.includes(urn));
 }

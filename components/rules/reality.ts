@@ -39,8 +39,7 @@ export function startOf(
     const { roles } = engineOf(reached.engine);
     const known = planOf(reached, roles).members.map(({ name }) => name);
     const { members, claims } = running;
-    const { allowChanges, finalizeUpgrade, image, primary, replicas, storage, version, zones } =
-        attempted;
+    const { allowChanges, finalizeUpgrade, primary, replicas, storage, zones } = attempted;
     const leader = running.record?.["preferred"] ?? running.record?.["primary"];
     const hasGrown = claims.some(({ size }) => same(size, storage.size));
     const pods = members.flatMap(({ name, pod }) => (pod === undefined ? [] : [[name, pod]]));
@@ -52,8 +51,7 @@ export function startOf(
         namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
-        ...(members.some((member) => member.image === image) && { image, version }),
-        ...targetedRelease(running, attempted, reached),
+        ...newestRelease(running, attempted, reached),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
@@ -65,16 +63,18 @@ export function startOf(
     return { old, isReached: true, isFormed: true };
 }
 
-/** The release that an update with `--target` has given to some members. Neither specification has it. */
-function targetedRelease({ members }: Running, attempted: Compared, reached: CompleteSpec) {
+/** The newest release that incomplete updates have given to a member. After `--target` or two failures, neither specification has it. */
+function newestRelease({ members }: Running, attempted: Compared, reached: CompleteSpec) {
     const versionOf = (image: string) => versionOfImage(engineOf(reached.engine), image);
     const known = [undefined, versionOf(attempted.image), versionOf(reached.image)];
-    const { image } =
-        members.find(
-            ({ name, pod, image }) =>
-                pod !== attempted.pods?.[name] && !known.includes(versionOf(image)),
-        ) ?? {};
-    return image === undefined ? {} : { image, version: versionOf(image)! };
+    const releases = members.flatMap(({ name, pod, image }) => {
+        if (image === attempted.image) return { image, version: attempted.version };
+        const isOther = pod !== attempted.pods?.[name] && !known.includes(versionOf(image));
+        return isOther ? { image, version: versionOf(image)! } : [];
+    });
+    return releases.sort((one, other) =>
+        other.version.localeCompare(one.version, "en", { numeric: true }),
+    )[0];
 }
 
 const same = (one: string, other: string): boolean =>

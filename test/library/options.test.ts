@@ -78,15 +78,9 @@ describe("a database in the namespace of its program", () => {
         },
     );
 
-    test("its namespace cannot leave the program, also not for a read under another name", async () => {
+    test("its namespace cannot leave the program", async () => {
         expect(refused(await stack.preview({ foundation: false }))).toContain(
-            "may delete it with all data",
-        );
-        expect(refused(await stack.preview({ foundation: "read" }))).toContain(
-            'allowChanges ["namespace:team"]',
-        );
-        succeeded(
-            await stack.preview({ foundation: "read", args: { allowChanges: ["namespace:team"] } }),
+            "leaves the database's dependsOn",
         );
     });
 

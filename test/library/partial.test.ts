@@ -52,6 +52,27 @@ describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", (
         expect(refused(await stack.preview())).toContain('version "9.7.1" -> "8.4.5"');
     });
 
+    test("keeps the namespace of its program when that is handed over as the refusal says", async () => {
+        const args = { ...base.args, namespace: "team", createNamespace: false };
+        const guest = await Stack.create(cluster, "guest", {
+            entry: "providers",
+            args,
+            foundation: true,
+        });
+        succeeded(await guest.up());
+        for (const change of [
+            { foundation: "read" },
+            { foundation: false, newKubernetes: true },
+        ] as const)
+            expect(refused(await guest.preview(change))).toContain(
+                "give that resource retainOnDelete",
+            );
+        succeeded(await guest.up({ foundation: "retained" }));
+        const allowed = { foundation: "read", args: { allowChanges: ["namespace:team"] } } as const;
+        expect(succeeded(await guest.up(allowed))).toContain("must be marked [retain]");
+        expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["guest-a-0"]);
+    });
+
     test("does not start without the data of its origin", async () => {
         const origin = {
             archive: "old",

@@ -9,6 +9,7 @@ import {
     checkParallel,
     checkPasswords,
     recordOf,
+    startOf,
 } from "../../components/rules/reality.js";
 import { remarksOn, remarksOnDrift, type Remark } from "../../components/rules/guard.js";
 import type { Compared } from "../../components/rules/rule.js";
@@ -535,4 +536,21 @@ describe("the defaults of another release", () => {
         const one = withOriginalDefaults({ ...postgresql, replicas: 1 }, { ...healthy, reached });
         expect(acceptSpec(one).spec.durability).toBe("async");
     });
+});
+
+test("after two incomplete upgrades, an update starts from the newest release that a member has run", () => {
+    const at = (version: string) =>
+        acceptSpec({ name: "orders", engine: "mysql", zones: ["a", "b", "c"], version }).spec;
+    const members = ["8.4.6", "9.7.1", "8.4.6"].map((version, index) => ({
+        name: `orders-${"abc"[index]!}-0`,
+        image: `mysql:${version}`,
+        pod: version,
+        replicas: 1,
+        isReady: true,
+    }));
+    const reached = { stack: "", asked: {}, specification: at("8.4.5") };
+    for (const attempted of ["8.4.5", "8.4.6", "9.7.1"]) {
+        const { old } = startOf(at(attempted), false, { members, reached, claims: [], jobs: [] });
+        expect(old.version).toBe("9.7.1");
+    }
 });
