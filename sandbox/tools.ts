@@ -364,6 +364,8 @@ async function build(tool: Tool): Promise<void> {
                 GOFLAGS: "-mod=mod",
                 GOWORK: "off",
                 CGO_ENABLED: "0",
+                // The compiler collects its garbage less often.
+                GOGC: "400",
                 ...env,
             },
         });
@@ -380,7 +382,13 @@ async function build(tool: Tool): Promise<void> {
     const variables = Object.entries(tool.variables ?? {}).map(
         ([name, value]) => `-X ${name}=${value}`,
     );
-    const flags = ["-trimpath", "-ldflags", ["-s", "-w", ...variables].join(" ")];
+    // No debug information and no inlining: a new machine waits for the compiler, and hardly for these tools.
+    const flags = [
+        "-trimpath",
+        "-gcflags=all=-dwarf=false -c=1 -l",
+        "-ldflags",
+        ["-s", "-w", ...variables].join(" "),
+    ];
     if (tool.tags !== undefined) flags.push("-tags", tool.tags);
     if (tool.packages !== undefined && (await hasMicromamba())) {
         const prefix = join(work, "packages");
