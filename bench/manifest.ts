@@ -72,7 +72,8 @@ export async function apply(objects: readonly object[]): Promise<void> {
         const file = join(folder, "manifest.json");
         const list = { apiVersion: "v1", kind: "List", items: objects };
         writeFileSync(file, JSON.stringify(list), { mode: 0o600 });
-        await kubectl(["apply", "--filename", file]);
+        // MySQL's scripts are too long for the annotation of client-side apply.
+        await kubectl(["apply", "--server-side", "--filename", file]);
     } finally {
         rmSync(folder, { recursive: true, force: true });
     }
