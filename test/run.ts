@@ -190,7 +190,7 @@ async function main(selected: string[]): Promise<void> {
     if (failures.length > 0) console.log(`\nFailed:\n\n${failures.join("\n\n")}`);
     if (total.skipped > 0) {
         console.log(
-            "\nSkipped tests are long ones that QUORUM_LONG=1 or `backup` runs, or need micromamba, a sample database or another engine.",
+            "\nSkipped tests are long ones that QUORUM_LONG=1 or `backup` runs, or need micromamba, shellcheck, a sample database or another engine.",
         );
     }
     const skipped = total.skipped > 0 ? `, ${total.skipped} skipped` : "";

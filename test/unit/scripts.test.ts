@@ -16,7 +16,9 @@ const scripts = [...new Set(folders)].flatMap((folder) =>
 
 test("there are scripts to check", () => expect(scripts.length).toBeGreaterThan(5));
 
-test.each(scripts.map((file) => [path.relative(root, file), file]))(
+const hasShellcheck = !(await execa("shellcheck", ["--version"], { reject: false })).failed;
+
+test.runIf(hasShellcheck).each(scripts.map((file) => [path.relative(root, file), file]))(
     "%s passes shellcheck",
     async (_, file) => {
         const folder = path.dirname(file);
