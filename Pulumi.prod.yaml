@@ -5,7 +5,7 @@
 config:
   name: orders
   gcp:project: acme-prod
-  version: 9.7.1
+  version: 9.7.4
   platform: gke
   zones: [europe-west1-b, europe-west1-c, europe-west1-d]
   replicas: 5

@@ -4,7 +4,7 @@
 config:
   name: orders
   gcp:project: acme-staging
-  version: 9.7.1
+  version: 9.7.4
   platform: gke
   zones: [europe-west1-b]
   replicas: 3

@@ -7,7 +7,7 @@ const both = (kind: string) => [`test/${kind}/**/*.test.ts`, `sandbox/test/${kin
 const ONE_AT_A_TIME = { maxWorkers: 1 };
 
 /** Tests on simulators, for databases whose own images are not available where the tests run. */
-const SIMULATED = ["cockroachdb", "kaiwudb", "mongodb", "yugabytedb"].map(
+const SIMULATED = ["cockroachdb", "kaiwudb", "yugabytedb"].map(
     (engine) => `test/cluster/${engine}*.test.ts`,
 );
 
@@ -20,6 +20,8 @@ const ENGINES = [
     "mysql-agent",
     "postgresql",
     "postgresql-pooler",
+    "postgresql-lost-slot",
+    "mongodb*",
     "kine-postgresql",
     "rogue-server",
     "habits",

@@ -15,6 +15,7 @@ import {
 } from "./cluster/plan.js";
 import { zoneDown, zoneNames, zoneUp } from "./cluster/power.js";
 import { readyNodes, sandboxKubectl } from "./cluster/readiness.js";
+import { hasMicromamba } from "./conda.js";
 import { SandboxError } from "./failure.js";
 import { apiServerOnKine, KINE_API_PORT, kineOutput, stopKineApiServer } from "./kine.js";
 import { isSimulator, RECIPES, toolsFor } from "./images/index.js";
@@ -349,9 +350,13 @@ program
     .description("build images into the cache")
     .argument("[names...]", "engines, add-ons or images; all by default")
     .action(async (names: string[]) => {
+        const hasConda = await hasMicromamba();
         const recipes =
             names.length === 0
-                ? RECIPES.filter(({ isOnRequest }) => !isOnRequest)
+                ? RECIPES.filter(
+                      ({ isOnRequest, needsMicromamba }) =>
+                          !isOnRequest && (hasConda || !needsMicromamba),
+                  )
                 : recipesFor(names);
         await runSteps([
             { title: "Debian packages", work: ensurePackages },

@@ -20,6 +20,8 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { run } from "./command.js";
+import { hasMicromamba } from "./conda.js";
+import { SandboxError } from "./failure.js";
 import type { DebianRoot, FilesRoot, ImageRecipe, ProgramRoot } from "./images/recipe.js";
 import { hashOf, hashOfData } from "./images/recipe.js";
 import { withLock } from "./lock.js";
@@ -207,6 +209,11 @@ async function writeLayout(
 }
 
 async function buildImage(recipe: ImageRecipe): Promise<void> {
+    if (recipe.needsMicromamba && !(await hasMicromamba())) {
+        throw new SandboxError(
+            `The image ${recipe.name} comes from conda-forge. Install micromamba (https://mamba.readthedocs.io), and run this again.`,
+        );
+    }
     const archive = archiveOf(recipe);
     const work = `${archive}.work`;
     rmSync(work, { recursive: true, force: true });

@@ -28,6 +28,7 @@ const PACKAGES: readonly DebianPackage[] = [
     { name: "xfsprogs", provides: "mkfs.xfs" },
     { name: "mmdebstrap", provides: "mmdebstrap" },
     { name: "busybox-static", provides: "busybox" },
+    { name: "python3-pip", provides: "pip3" },
     { name: "tar", provides: "tar" },
     { name: "curl", provides: "curl" },
     { name: "jq", provides: "jq" },

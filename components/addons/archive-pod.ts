@@ -16,7 +16,7 @@ import {
     type Task,
 } from "../engines/archive/task";
 import type { AccessRule, ContainerPlan } from "../engines/engine";
-import { resources } from "../engines/requests";
+import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
@@ -37,6 +37,8 @@ type PodSpec = k8s.types.input.core.v1.PodSpec;
 /** The name of the program's container. */
 const PROGRAM = "archive";
 const PROGRAM_REQUESTS = { cpu: "10m", memory: "96Mi" };
+/** The limit of the container that copies rclone. It has 76 MB, and the unwritten pages of a copy count as memory. */
+const COPY_MEMORY = "256Mi";
 /** The memory limit of Node.js and rclone together, without the parts of an upload. */
 const PROGRAM_MEMORY = 512 * MIB;
 
@@ -164,7 +166,12 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
     const main = mounting(container(cluster, own), [...shared, rclone]);
     const initContainers = [
         ...(usesStore
-            ? [mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone])]
+            ? [
+                  {
+                      ...mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone]),
+                      resources: resources(spec, SMALL, COPY_MEMORY),
+                  },
+              ]
             : []),
         ...(pod.work ? [toolsContainer(cluster, tools, shared)] : []),
     ];

@@ -6,7 +6,7 @@ import type { AccessRule } from "../engines/engine";
 import type { Connection } from "../running/connection";
 import { progressHooks } from "../running/progress";
 import type { Cluster, Metadata } from "../objects/cluster";
-import { REPLACED_WHEN_FAILED } from "../objects/pod";
+import { REPLACED_WHEN_FAILED, rolloutSeconds, waiting } from "../objects/pod";
 import { type ArchivePod, archivePod, type Crew, LONGEST_SECONDS } from "./archive-pod";
 
 /** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
@@ -81,6 +81,7 @@ export function registerDeployment(crew: Crew, name: string, replicas: number, p
             spec: {
                 replicas,
                 revisionHistoryLimit: 1,
+                progressDeadlineSeconds: rolloutSeconds(cluster.spec),
                 strategy: {
                     type: "RollingUpdate",
                     rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
@@ -89,7 +90,7 @@ export function registerDeployment(crew: Crew, name: string, replicas: number, p
                 template: archivePod(crew, { ...pod, spec: { restartPolicy: "Always" } }),
             },
         },
-        cluster.options,
+        { ...cluster.options, ...waiting(rolloutSeconds(cluster.spec)) },
     );
 }
 

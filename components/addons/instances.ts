@@ -7,7 +7,16 @@ import type { AddonName, ClusterSpec } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
 import type { Cluster } from "../objects/cluster";
-import { inZones, LOST_NODE, placement, podMetadata, podSecurity, probe } from "../objects/pod";
+import {
+    inZones,
+    LOST_NODE,
+    placement,
+    podMetadata,
+    podSecurity,
+    probe,
+    rolloutSeconds,
+    waiting,
+} from "../objects/pod";
 
 /** The user `nobody` of most images. */
 const NOBODY = 65534;
@@ -134,6 +143,7 @@ export function registerInstances(
             spec: {
                 replicas,
                 revisionHistoryLimit: 3,
+                progressDeadlineSeconds: rolloutSeconds(spec),
                 // A new instance starts before an old one stops. Meanwhile the limit of connections is exceeded by one instance's share.
                 strategy: {
                     type: "RollingUpdate",
@@ -173,7 +183,11 @@ export function registerInstances(
                 },
             },
         },
-        { parent: cluster.parent, dependsOn: [...instances.after] },
+        {
+            parent: cluster.parent,
+            dependsOn: [...instances.after],
+            ...waiting(rolloutSeconds(spec)),
+        },
     );
 }
 

@@ -155,7 +155,13 @@ function processContainer(
         name,
         image: spec.pooler!.image,
         imagePullPolicy: spec.imagePullPolicy,
-        command: ["pgbouncer", `${CONFIGURATION}/${fileOf(name)}`],
+        // containerd 2 allows 1024 open files, which is too few for all clients and servers.
+        command: [
+            "sh",
+            "-c",
+            'ulimit -n `ulimit -Hn` && exec pgbouncer "$0"',
+            `${CONFIGURATION}/${fileOf(name)}`,
+        ],
         ports: [{ name, containerPort: port }],
         resources: resources(spec, REQUESTS, MEMORY_LIMIT),
         securityContext: RESTRICTED,

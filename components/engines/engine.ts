@@ -283,6 +283,8 @@ export interface Choices {
 export interface Engine {
     readonly name: EngineName;
     readonly title: string;
+    /** Whether the tests have run only a simulator of it. The preview of a new cluster says so. */
+    readonly isExperimental?: true;
     /** The newest supported release, pinned. */
     readonly defaultVersion: string;
     /** The vendor's image for a version. */
@@ -306,6 +308,8 @@ export interface Engine {
      * member (target `ready`), and {@link Plan.primary} is only the member that is restarted last.
      */
     readonly leaderless?: boolean;
+    /** Whether only the membership job adds members again after the loss of a majority. An unchanged update then runs the job. */
+    readonly rejoinsByJob?: true;
     readonly credentials: readonly Credential[];
     /** Databases and accounts of the engine and of Quorum, and words that the engine does not accept as a name. */
     readonly reservedNames: readonly ReservedNames[];

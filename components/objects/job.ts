@@ -18,6 +18,7 @@ import {
     REPLACED_WHEN_FAILED,
     variables,
     volumes,
+    withPulls,
 } from "./pod";
 
 /** Time for scheduling and for starting the container, beyond the script's own limit. */
@@ -150,7 +151,7 @@ function jobOf(cluster: Cluster, job: Job) {
         job.reachesRemotes && facts.remoteZones.length > 0
             ? reachingRemotes(spec, job.plan)
             : job.plan;
-    const deadline = job.seconds + MARGIN_SECONDS;
+    const deadline = withPulls(spec, job.seconds) + MARGIN_SECONDS;
     return {
         tools: layTools(cluster, [plan]),
         deadline,

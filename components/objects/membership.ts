@@ -11,7 +11,7 @@ import type { AccessRule, Condition, ContainerPlan } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
 import { type ProgressArgs, progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
-import { forgottenBy, recordOf } from "../rules/reality";
+import { forgottenBy, recordOf, repairsOf } from "../rules/reality";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { deletesClaims } from "./disk";
@@ -112,7 +112,7 @@ export const membershipHash = (cluster: Definition): string =>
 
 /**
  * Registers the membership job. A change of its environment replaces it, and so runs it again: the members, the primary, the series to
- * finalize, an allowed change, or another record. A change of the image does not: that is an upgrade and changes no membership.
+ * finalize, an allowed change, another record, or a lost majority. A change of the image does not: that is an upgrade and changes no membership.
  */
 function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v1.Job {
     const { engine, spec, labels } = cluster;
@@ -134,6 +134,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
         engine.choices.finalizeUpgrade && spec.finalizeUpgrade
             ? [spec.finalizeUpgrade.replaceAll(".", "-")]
             : [];
+    const repairs = repairsOf(running, spec);
     return registerJob(cluster, {
         name: [name, ...series].join("-"),
         component,
@@ -144,6 +145,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
             FORGOTTEN: running ? forgottenBy(running, spec).join(",") : "",
             // An interrupted `pulumi destroy` leaves the database closed for writes. Then this value runs the job again, which opens it.
             CLOSING: (running && recordOf(running, spec).closing) ?? "",
+            ...(repairs && { REPAIRS: repairs }),
         },
         // The script ends by itself when it makes no progress for `membershipTimeout`. This limit is for a container that never starts, for
         // example because its image does not exist.

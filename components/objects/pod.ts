@@ -308,3 +308,18 @@ export function inZones(
         },
     };
 }
+
+/** A time limit in seconds that includes the download of images. Spilo alone takes 17 minutes at 5 Mbit/s. */
+export const withPulls = (
+    { membershipTimeout }: { readonly membershipTimeout: number },
+    seconds: number,
+): number => Math.max(seconds, membershipTimeout);
+
+/** How long a Deployment may take, in seconds. The default of Kubernetes and of the provider is 600. */
+export const rolloutSeconds = (spec: Parameters<typeof withPulls>[0]): number =>
+    withPulls(spec, 600);
+
+/** The option by which Pulumi waits so long for an object. */
+export const waiting = (seconds: number) => ({
+    customTimeouts: { create: `${seconds}s`, update: `${seconds}s` },
+});

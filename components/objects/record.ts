@@ -6,7 +6,7 @@ import { objectNames, STACK_ID_ANNOTATION } from "../plan/names";
 import type { Engine } from "../engines/engine";
 import { type Reached, type Running, writeReached } from "../running/running";
 import { unknownText } from "../running/update";
-import { recordOf } from "../rules/reality";
+import { recordOf, repairsOf } from "../rules/reality";
 import type { Cluster } from "./cluster";
 import { isKept } from "./namespace";
 
@@ -42,10 +42,9 @@ export function registerRecord(
     const made = own || isLater ? (own?.made ?? now()) : undefined;
     const formed = own?.formed;
     const annotations = Object.fromEntries(
-        Object.entries({ ...newest, made, formed }).map(([name, value]) => [
-            `quorum.dev/${name}`,
-            value,
-        ]),
+        Object.entries({ ...newest, made, formed, repairs: repairsOf(running, cluster.spec) }).map(
+            ([name, value]) => [`quorum.dev/${name}`, value],
+        ),
     ) as Record<string, pulumi.Input<string>>;
     return registerSlice(cluster, annotations, {
         replacementTrigger: own && made,

@@ -168,6 +168,7 @@ export function remarksOn(
             : // For a new cluster, preview announces the chosen zones, the access from outside, the origin, dumps, and the Secrets that pods read.
               [
                   ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
+                  ...experimentsOf(wanted),
                   ...openings(wanted),
                   ...beginningOf(wanted),
                   ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
@@ -204,6 +205,20 @@ export function remarksOn(
             .map((finding) => said("info", finding.reason, finding)),
         ...(cost === undefined ? [] : [said("info", cost)]),
     ];
+}
+
+/** One line about the parts that Quorum's tests have never run for real. */
+function experimentsOf({ engine, platform }: Compared): string[] {
+    const { title, isExperimental } = engineOf(engine);
+    const parts = [
+        ...(isExperimental ? [title] : []),
+        ...(PLATFORMS[platform].isExperimental ? [`platform ${platform}`] : []),
+    ];
+    return parts.length === 0
+        ? []
+        : [
+              `support for ${parts.join(" and ")} is experimental: Quorum's tests have run only simulators (docs/verify.md).`,
+          ];
 }
 
 /** Begins each remark with the cluster's name, because one update can have several clusters. */
@@ -392,7 +407,8 @@ export class Guard {
 
     /**
      * Resolves when the component is registered, and the change rules accept the update. Pulumi runs no hook if the component's inputs
-     * are the same, or if `--target` or `--exclude` leaves it out. The rules then compare with the inputs that `locate` finds.
+     * are the same, or if `--target` or `--exclude` leaves it out. The rules then compare with the last completed update, or
+     * else with the inputs that `locate` finds.
      *
      * @throws Refusal, because `--continue-on-error` goes on after a failed hook.
      */
@@ -404,14 +420,16 @@ export class Guard {
         await valueIfKnown(component.urn);
         this.checkAccepted();
         // In another place, the look has not found the database of the stack's state.
-        const oldInputs = await locate(this.judged === undefined && running !== undefined);
+        const accepted = await locate(this.judged === undefined && running !== undefined);
         if (this.judged || !running) return;
-        const change = {
-            oldInputs: asKnown(oldInputs, wanted),
-            newInputs: wanted,
-            oldOutputs: running.reached && { endpoints: {} },
-        };
-        await this.judgeChange(change, { isQuiet: true });
+        const { reached } = running;
+        const old = reached
+            ? {
+                  oldInputs: { ...(reached.specification as object), pods: wanted.pods },
+                  oldOutputs: { endpoints: {} },
+              }
+            : { oldInputs: asKnown(accepted, wanted) };
+        await this.judgeChange({ ...old, newInputs: wanted }, { isQuiet: true });
     }
 
     /** Applies the rules for a new database, although the state has the component. */

@@ -31,6 +31,8 @@ export interface PlatformRules {
     readonly costChange?: (old: SizedSpec, wanted: SizedSpec) => string | undefined;
     /** Whether the Kubernetes cluster outlives the stack, and with it the data that `storage.onDelete: keep` keeps there. */
     readonly outlivesStack: boolean;
+    /** Whether the tests have run only a stand-in for it. The preview of a new cluster says so. */
+    readonly isExperimental?: true;
 }
 
 /** The rules of each platform. */
@@ -54,6 +56,7 @@ export const PLATFORMS: Readonly<Record<ClusterSpec["platform"], PlatformRules>>
         }),
         costChange: (old, wanted) => loadCosts().costChange(old, wanted),
         outlivesStack: false,
+        isExperimental: true,
     },
 };
 

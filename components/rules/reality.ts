@@ -66,11 +66,13 @@ export function startOf(
 /** The newest release that incomplete updates have given to a member. After `--target` or two failures, neither specification has it. */
 function newestRelease({ members }: Running, attempted: Compared, reached: CompleteSpec) {
     const versionOf = (image: string) => versionOfImage(engineOf(reached.engine), image);
-    const known = [undefined, versionOf(attempted.image), versionOf(reached.image)];
     const releases = members.flatMap(({ name, pod, image }) => {
         if (image === attempted.image) return { image, version: attempted.version };
-        const isOther = pod !== attempted.pods?.[name] && !known.includes(versionOf(image));
-        return isOther ? { image, version: versionOf(image)! } : [];
+        const version = versionOf(image);
+        if (version === undefined || version === versionOf(reached.image)) return [];
+        // A webhook or an earlier attempt may have named another registry.
+        if (version === versionOf(attempted.image)) return { image, version: attempted.version };
+        return pod === attempted.pods?.[name] ? [] : { image, version };
     });
     return releases.sort((one, other) =>
         other.version.localeCompare(one.version, "en", { numeric: true }),
@@ -227,6 +229,27 @@ export function forgottenBy(
         planOf(spec, engineOf(spec.engine).roles).members.map(({ name }) => name),
     );
     return members.map(({ name }) => name).filter((name) => !known.includes(name));
+}
+
+/**
+ * Whether members may wait for the membership job, after the loss of a majority. Fewer members that are down run no job: it would wait for
+ * them, and block every other change.
+ */
+function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): boolean {
+    if (!reached || !engineOf(engine).rejoinsByJob || !members.some(serves)) return false;
+    return (
+        2 * members.filter(({ replicas, isReady }) => replicas > 0 && !isReady).length >=
+        members.length
+    );
+}
+
+/**
+ * The number of updates that have found such a loss, with this one; `undefined` for none. The cluster record keeps it, and another number
+ * runs the membership job again.
+ */
+export function repairsOf(running: Running | undefined, spec: CompleteSpec): string | undefined {
+    const before = running?.record?.["repairs"];
+    return running && needsRepair(running, spec) ? `${Number(before ?? 0) + 1}` : before;
 }
 
 /** Services that were deleted by hand: those of clients, of peers, and of existing members. */
@@ -405,10 +428,10 @@ export const unadoptedMembers = (
  * How many steps Pulumi must take in parallel. The membership job ends when all members have joined. With most engines, no
  * member of a new cluster becomes ready before all of them run. So the job and the members wait for one another.
  */
-export function stepsAtOnce(running: Running, { engine, plan }: AcceptedSpec): number {
+export function stepsAtOnce(running: Running, { engine, plan, spec }: AcceptedSpec): number {
     const isThere = ({ name }: Member) => running.members.some((member) => member.name === name);
     if (running.record?.["cluster-id"] !== undefined) {
-        return plan.members.every(isThere) ? 1 : 2;
+        return plan.members.every(isThere) && !needsRepair(running, spec) ? 1 : 2;
     }
     const first = engine.roles.map(({ name, pinned }) =>
         engine.leaderless && !pinned ? 1 : plan.ofRole(name).length,

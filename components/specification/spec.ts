@@ -87,7 +87,7 @@ const BOUNDS = {
 /** Default of `toolsImage`: a Docker official image with bash, coreutils, curl and openssl (for its ca-certificates). */
 const TOOLS_IMAGE = "buildpack-deps:bookworm-curl";
 /** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
-const AGENT_IMAGE = "node:24.11.1-bookworm-slim";
+const AGENT_IMAGE = "node:24.22.2-bookworm-slim";
 
 /** Longest name of a zone. The longest zones of today's clouds (`northamerica-northeast1-a`) have 25 characters. */
 const MAX_ZONE_LENGTH = 26;
@@ -197,13 +197,13 @@ export const specSchema = z.strictObject({
      * it was created with.
      *
      * @default the newest version that this release of Quorum supports
-     * @example 9.7.1
+     * @example 9.7.4
      */
     version: z
         .string()
         .regex(
             /^(0|[1-9]\d{0,3})(\.(0|[1-9]\d{0,3}))*([-+][0-9A-Za-z][0-9A-Za-z.+-]{0,30})?$/,
-            "must be a version such as 9.7.1",
+            "must be a version such as 9.7.4",
         )
         .optional(),
     /**
@@ -222,7 +222,7 @@ export const specSchema = z.strictObject({
      * Image of the members.
      *
      * @default the vendor's image of `version`
-     * @example registry.example/mysql:9.7.1
+     * @example registry.example/mysql:9.7.4
      */
     image: imageReference.optional(),
     /**
@@ -366,7 +366,8 @@ export const specSchema = z.strictObject({
     /**
      * Time limit of the membership job, which forms the cluster, adds members and removes them. It is in seconds, and counted
      * from the start of the job or from the last time that data moved. Each member must also become ready within this time.
-     * Raise the limit if copying the data to a new member takes longer.
+     * Raise the limit if copying the data to a new member takes longer. Other jobs and the add-ons have at least this time to
+     * pull their images.
      */
     membershipTimeout: z
         .int("must be a whole number")

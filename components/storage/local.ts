@@ -8,7 +8,14 @@ import type { Member } from "../plan/topology";
 import { resources, SMALL } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
 import { classForEver, type Storage } from "../objects/disk";
-import { LAST_WORDS, placement, podMetadata, REPLACED_WHEN_FAILED } from "../objects/pod";
+import {
+    LAST_WORDS,
+    placement,
+    podMetadata,
+    REPLACED_WHEN_FAILED,
+    waiting,
+    withPulls,
+} from "../objects/pod";
 import { registerBoundVolume } from "./bound-volume";
 
 export function openLocal(cluster: Cluster): Storage {
@@ -65,6 +72,7 @@ function registerDirectory(
         workshop,
     }: { readonly node: string; readonly directory: string; readonly workshop: pulumi.Resource },
 ): pulumi.Resource {
+    const deadline = withPulls(spec, 300);
     const container = {
         name: "directory",
         ...LAST_WORDS,
@@ -86,7 +94,7 @@ function registerDirectory(
             },
             spec: {
                 backoffLimit: 3,
-                activeDeadlineSeconds: 300,
+                activeDeadlineSeconds: deadline,
                 template: {
                     metadata: podMetadata(spec, labels()),
                     spec: {
@@ -109,6 +117,7 @@ function registerDirectory(
         {
             parent,
             dependsOn: [workshop],
+            ...waiting(deadline),
             // A new image or release does not run the job again.
             ignoreChanges: ["image", "terminationMessagePolicy"].map(
                 (field) => `spec.template.spec.containers[0].${field}`,

@@ -35,6 +35,8 @@ const UNUSED_PLUGINS = ["aufs", "btrfs", "devmapper", "native", "zfs"].map(
 interface ContainerdPlace {
     readonly root: string;
     readonly state: string;
+    /** The file with {@link baseRuntimeSpec}. Left out where no container runs. */
+    readonly runtimeSpec?: string;
 }
 
 /** containerd's configuration, in the version that releases 1.6 to 2 understand. */
@@ -63,12 +65,24 @@ disabled_plugins = ${JSON.stringify([...UNUSED_PLUGINS, "io.containerd.internal.
     default_runtime_name = "runc"
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
       runtime_type = "io.containerd.runc.v2"
+      base_runtime_spec = ${text(place.runtimeSpec ?? "")}
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         SystemdCgroup = false
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "/run/quorum/node/conf/cni"
 `;
+}
+
+/**
+ * containerd's defaults for containers, with the limit of open files that they get from containerd 2: systemd's 1024, which a process can
+ * raise to 524288 (https://github.com/containerd/containerd/pull/8924).
+ */
+export async function baseRuntimeSpec(): Promise<string> {
+    const spec = JSON.parse(await run("ctr", ["oci", "spec"])) as { process: object };
+    const hard = Math.min(524_288, Number(await run("sh", ["-c", "ulimit -Hn"])));
+    const rlimits = [{ type: "RLIMIT_NOFILE", soft: 1024, hard }];
+    return JSON.stringify({ ...spec, process: { ...spec.process, rlimits } });
 }
 
 function keyOf(recipes: readonly ImageRecipe[]): string {

@@ -8,7 +8,7 @@ import type { ImageRecipe } from "../images/recipe.js";
 import { binary } from "../tools.js";
 import { makeNodeCertificates } from "./certificates.js";
 import { makePodGroup, podGroupOf, removePodGroup, removePodGroups } from "./cgroups.js";
-import { containerdConfiguration, copyStore } from "./containerd.js";
+import { baseRuntimeSpec, containerdConfiguration, copyStore } from "./containerd.js";
 import { kubeProxyConfiguration } from "./kube-proxy.js";
 import { noteImages } from "./node-images.js";
 import { buildNodeNetwork, forgetNode, removeNodeNetwork, routeToNode } from "./network.js";
@@ -129,13 +129,18 @@ function configureNode(node: SandboxNode): void {
     conf("cni/sandbox.conflist", JSON.stringify(podNetworkConfiguration(node), undefined, 2));
     conf(
         "containerd.toml",
-        containerdConfiguration({ root: "/var/lib/containerd", state: "/run/containerd" }),
+        containerdConfiguration({
+            root: "/var/lib/containerd",
+            state: "/run/containerd",
+            runtimeSpec: "/run/quorum/node/conf/runtime.json",
+        }),
     );
 }
 
 /** Creates a node without power: its disk, configuration, keys and images, and the routes to it. */
 export async function makeNode(node: SandboxNode, recipes: readonly ImageRecipe[]): Promise<void> {
     configureNode(node);
+    writeFileSync(file(node, "conf", "runtime.json"), await baseRuntimeSpec());
     await makeNodeCertificates(node);
     await copyStore(recipes, file(node, "var", "lib", "containerd"));
     noteImages(node, recipes);

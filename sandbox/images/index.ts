@@ -7,7 +7,6 @@ import { cockroachdb } from "./cockroachdb.js";
 import { kaiwudb } from "./kaiwudb.js";
 import { kine } from "./kine.js";
 import { mongodb } from "./mongodb.js";
-import { mongodbServer } from "./mongodb-server.js";
 import { mysql } from "./mysql.js";
 import { node, NODE_IMAGE } from "./node.js";
 import { olderServers } from "./older-servers.js";
@@ -26,7 +25,6 @@ export const RECIPES: readonly ImageRecipe[] = [
     kaiwudb,
     kine,
     mongodb,
-    mongodbServer,
     node,
     olderServers,
     pooler,

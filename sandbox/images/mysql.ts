@@ -2,6 +2,9 @@
 
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
+import { asEnv, vendorFacts, withoutLacking } from "./vendor.js";
+
+const VENDOR = vendorFacts("mysql");
 
 /** Each contains a copy of the client library: 100 MB that no member uses. */
 const UNUSED_PROGRAMS = [
@@ -12,7 +15,6 @@ const UNUSED_PROGRAMS = [
     "mysql_config_editor",
     "mysql_migrate_keyring",
     "mysql_secure_installation",
-    "mysqlcheck",
     "mysqlimport",
     "mysqlshow",
     "mysqlslap",
@@ -23,7 +25,7 @@ export const mysql: ImageRecipe = {
     name: "mysql",
     tags: withRebuild("localhost/mysql:9.7", {
         User: `${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
-        Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"],
+        Env: asEnv(VENDOR.environment),
         Cmd: ["mysqld"],
     }),
     root: databaseRoot({
@@ -31,6 +33,7 @@ export const mysql: ImageRecipe = {
         home: "/var/lib/mysql",
         packages: ["mysql-server-core", "mysql-client-core", "tzdata"],
         after: [
+            ...withoutLacking(VENDOR),
             // The server would read Debian's defaults before ours.
             'rm -rf "$1"/etc/mysql "$1"/usr/share/mysql-test',
             `rm -f ${UNUSED_PROGRAMS.map((name) => `"$1"/usr/bin/${name}`).join(" ")}`,

@@ -35,4 +35,5 @@ export const olderServers: ImageRecipe = {
     }),
     usually: "2 min",
     isOnRequest: true,
+    needsMicromamba: true,
 };

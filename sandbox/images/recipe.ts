@@ -13,6 +13,8 @@ export interface ImageRecipe {
     readonly usually: string;
     /** Whether it is built and loaded only when it is named. Default: `make images` builds it, and every sandbox loads it. */
     readonly isOnRequest?: true;
+    /** Whether it has packages of conda-forge. Without micromamba, `make images` leaves it out. */
+    readonly needsMicromamba?: true;
 }
 
 export interface ImageTag {

@@ -85,7 +85,7 @@ export function adoption(
     subject: Subject,
     { adoptions, lostStates, powerCuts }: AdoptionRounds,
 ): void {
-    describe(`${subject.title}: all members stop`, () => {
+    describe.skipIf(subject.isMissing)(`${subject.title}: all members stop`, () => {
         const cluster = `${subject.cluster}-kept`;
         // Several engines may be tested at the same time, and a node has memory for three members.
         const storage = subject.failsOver ? LOCAL_STORAGE : OTHER_STORAGE;

@@ -4,28 +4,18 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { objectNames } from "../../components/plan/names.js";
-import { MONGODB_SERVER } from "../../sandbox/images/mongodb-server.js";
-import { hasMicromamba } from "../../sandbox/conda.js";
 import { manifestOf } from "../../components/engines/archive/catalogue.js";
 import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
 import { ensureSandbox, storeKeys } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP } from "./backup.js";
 import { eventually } from "./kubernetes.js";
-import { testUnless } from "./skipped.js";
+import { NO_MONGODB, testUnless } from "./skipped.js";
 import { succeeded } from "./stack.js";
 import { mongodb } from "./subjects.js";
 import { countingHere, Workload } from "./workload.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
 
-const isMissing = !(await hasMicromamba());
-const test = testUnless(isMissing ? "MongoDB's image needs micromamba" : undefined);
-
-const { version, image } = MONGODB_SERVER;
-const subject = {
-    ...mongodb,
-    image,
-    config: { version, resources: { cpu: "100m", memory: "1Gi" } },
-};
+const test = testUnless(NO_MONGODB);
 
 /** The scratch disks come from a StorageClass. The other tests of backups use the nodes' own disks. */
 const scratch = { className: "sandbox-disk", size: "1Gi" };
@@ -40,7 +30,7 @@ describe("MongoDB", () => {
     let afterSecond = "";
 
     const create = async (name: string) => {
-        open.push(await Database.open(subject, name));
+        open.push(await Database.open(mongodb, name));
         return open.at(-1)!;
     };
     const reach = async (database: Database) => ({
@@ -70,7 +60,7 @@ describe("MongoDB", () => {
     };
 
     beforeAll(async () => {
-        if (!isMissing) await ensureSandbox([image, "backup"]);
+        await ensureSandbox(["mongodb", "backup"]);
     });
 
     afterAll(async () => {

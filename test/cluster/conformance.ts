@@ -31,6 +31,8 @@ export interface Subject {
     readonly title: string;
     /** Whether the database is a simulator. Its record then shows no gaps. Default: false. */
     readonly simulator?: boolean;
+    /** Whether this machine cannot build its image. Its tests are skipped then. */
+    readonly isMissing?: boolean;
     /** Name of the cluster and of its namespace. */
     readonly cluster: string;
     /** Name of the engine, and of its images in the sandbox. */
@@ -91,7 +93,7 @@ export function conformance(
     const testWithPowerSwitch = testUnless(noPower);
     /** Number of members after the tests of scaling. */
     const count = noRoom === undefined ? scale.again : 3;
-    describe(subject.title, () => {
+    describe.skipIf(subject.isMissing)(subject.title, () => {
         const guest = { cluster: subject.cluster, images: [engine] };
         const namespace = place.namespaceOf(subject.cluster);
         const member = (letter: string) => memberOf(place, subject.cluster, letter);

@@ -1,4 +1,4 @@
-// A stack on the sandbox's stand-in for Google Cloud, with PostgreSQL or a simulator of MongoDB. The whole program runs, with its
+// A stack on the sandbox's stand-in for Google Cloud, with PostgreSQL or MongoDB. The whole program runs, with its
 // Kubernetes cluster, its nodes and its disks. Nothing here proves how Google itself behaves.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cloud } from "../../sandbox/cloud/store.js";

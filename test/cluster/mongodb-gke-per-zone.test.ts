@@ -1,13 +1,15 @@
 // MongoDB's replica set over three Kubernetes clusters that the program itself creates on Google Cloud. Each member has a disk and a load
-// balancer of its own. Stand-ins: Google Cloud (sandbox/cloud) and MongoDB's server. Real: Kubernetes, its nodes' processes and the file
+// balancer of its own. Google Cloud is a stand-in (sandbox/cloud). Real: MongoDB, Kubernetes, its nodes' processes and the file
 // systems of the disks.
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { SANDBOXES, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { wideMongodbClient } from "./mongodb-client.js";
 import { GOOGLE, openPerZone } from "./per-zone.js";
+import { NO_MONGODB, testUnless } from "./skipped.js";
 import { mongodb } from "./subjects.js";
 import { sleep, type EngineClient } from "./workload.js";
 
+const test = testUnless(NO_MONGODB);
 const far = openPerZone(GOOGLE, mongodb);
 const MEMBERS = far.members;
 const [HOME, OTHER] = GOOGLE.zones as readonly [string, string, string];

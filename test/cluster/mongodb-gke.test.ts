@@ -1,13 +1,13 @@
-// MongoDB on platform gke, destroyed with its data kept, and adopted by a new stack. Stand-ins: Google Cloud (sandbox/cloud), and a
-// simulator of MongoDB's server that keeps its rows on the disk of the member. The tests prove that the program keeps the disks and the
-// passwords, finds both again and does not form a new cluster. They do not prove that mongod can use its files.
-import { expect, test } from "vitest";
+// MongoDB on platform gke, destroyed with its data kept, and adopted by a new stack. Google Cloud is a stand-in (sandbox/cloud).
+import { expect } from "vitest";
 import { formsDatabase, MEMBERS, MONGODB, openGoogleStack } from "./gke.js";
+import { NO_MONGODB, testUnless } from "./skipped.js";
 
+const test = testUnless(NO_MONGODB);
 const google = openGoogleStack(MONGODB);
 const inOrder = (ids: readonly number[]) => [...ids].sort((a, b) => a - b);
 
-formsDatabase(google);
+if (!NO_MONGODB) formsDatabase(google);
 
 test("a new stack adopts the data of a destroyed one, with every row", async () => {
     const before = await google.ids();

@@ -1,13 +1,15 @@
 // MongoDB's replica set over three Kubernetes clusters that reach each other only through load balancers. The cluster with the primary and
-// the record loses power. MongoDB's server is a simulator (sandbox/simulators/mongodb), and the driver is the vendor's. Not proven: how the
+// the record loses power. Not proven: how the
 // load balancers and the DNS of a cloud behave.
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { SANDBOXES, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { wideMongodbClient } from "./mongodb-client.js";
 import { EXISTING, openPerZone } from "./per-zone.js";
+import { NO_MONGODB, testUnless } from "./skipped.js";
 import { mongodb } from "./subjects.js";
 import { sleep, type EngineClient } from "./workload.js";
 
+const test = testUnless(NO_MONGODB);
 const wide = openPerZone(EXISTING, mongodb);
 const MEMBERS = wide.members;
 let client: EngineClient;

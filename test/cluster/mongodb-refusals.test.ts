@@ -1,13 +1,16 @@
-// Refusals and rollbacks of MongoDB's membership job, on a simulator. Each refusal is one sentence, and nothing is deleted or restarted.
-// The tests prove nothing about MongoDB itself.
+// Refusals and rollbacks of MongoDB's membership job. Each refusal is one sentence, and nothing is deleted or restarted.
 import { MongoClient } from "mongodb";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
+import { mongodbImage } from "../../sandbox/images/mongodb.js";
 import { localDisks, nodeNames } from "../../sandbox/index.js";
 import { eventually } from "./kubernetes.js";
 import { onlyInSandbox, releaseOf, usedPlace } from "./place.js";
-import { testUnless } from "./skipped.js";
+import { NO_MONGODB, testUnless } from "./skipped.js";
 import { inOrder, openTrial, refusesOldDisks, restartRefused } from "./trial.js";
+
+const missing = usedPlace().isReal ? undefined : NO_MONGODB;
+const test = testUnless(missing);
 
 const CLUSTER = "mongo-no";
 const ADDRESS = "172.30.8.61";
@@ -16,7 +19,7 @@ const NODE_NETWORK = "172.30.7.0/24";
 const FOREIGN = "0123456789abcdef01234567";
 
 /** The reason to skip the tests of access from outside of Kubernetes. It is undefined in the sandbox, where these tests run. */
-const closed = onlyInSandbox("the addresses exist only in the sandbox");
+const closed = missing ?? onlyInSandbox("the addresses exist only in the sandbox");
 const access = {
     members: {
         type: "LoadBalancer",
@@ -25,7 +28,7 @@ const access = {
     },
     nodeRanges: [NODE_NETWORK],
 };
-const at = (version: string) => releaseOf("mongodb", version);
+const at = (version: string) => releaseOf("mongodb", version, mongodbImage(version));
 const trial = openTrial({
     cluster: CLUSTER,
     images: ["mongodb"],
@@ -35,7 +38,7 @@ const trial = openTrial({
         replicas: 3,
         resources: { cpu: "50m", memory: "1Gi" },
         ...(closed === undefined && { access }),
-        ...at("7.0.37"),
+        ...at("7.0.34"),
     },
 });
 const { namespace } = trial;
@@ -135,7 +138,7 @@ test("a second `rs.initiate` and two voting changes at once are refused", async 
     );
 });
 
-testUnless(onlyInSandbox("it needs the nodes' own directories"))(
+testUnless(missing ?? onlyInSandbox("it needs the nodes' own directories"))(
     "a member whose disk has the data of another cluster is refused",
     async () => {
         // The fourth member is placed on the second node of zone a.
@@ -157,20 +160,20 @@ testUnless(onlyInSandbox("it needs the nodes' own directories"))(
 
 test("an upgrade that skips a series is refused by the plan", async () => {
     await trial.refused(
-        at("8.2.11"),
-        "a server of 8.2 accepts only data of 8.0, so upgrade to that first",
+        at("8.3.7"),
+        "a server of 8.3 accepts only data of 8.0 or 8.2, so upgrade to that first",
     );
 });
 
 test("an upgrade after one that was not finalized is refused before a member is touched", async () => {
-    await trial.up(at("8.0.26"));
+    await trial.up(at("8.0.23"));
     await trial.refused(
-        at("8.3.4"),
+        at("8.3.7"),
         "REFUSED: the feature compatibility version is 7.0, and servers of 8.3 start only on 8.3 or 8.0 or 8.2",
     );
     // The refused change is still in the state of the stack, so it is reverted before the next change.
     await trial.takeBack();
-    await trial.refused(at("7.0.37"), "MongoDB cannot go back from 8.0.26 to 7.0.37");
+    await trial.refused(at("7.0.34"), "MongoDB cannot go back from 8.0.23 to 7.0.34");
 });
 
 test("an upgrade is not finalized, and no other is started, while a member does not answer", async () => {
@@ -183,7 +186,7 @@ test("an upgrade is not finalized, and no other is started, while a member does 
         );
         // A real release has only one image.
         if (!usedPlace().isReal) {
-            const image = `${at("8.0.26").image}-r1`;
+            const image = `${at("8.0.23").image}-r1`;
             await trial.refused({ ...finalise, image }, restartRefused(silent));
         }
     });
@@ -197,7 +200,7 @@ test("an upgrade is finalized once every member runs it, and cannot be undone af
         "the feature compatibility version is 8.0 and was 7.0: Quorum has no way back",
     ]);
     await trial.refused(
-        at("7.0.37"),
+        at("7.0.34"),
         'quorum:finalizeUpgrade = "8.0": is newer than quorum:version',
     );
 });
@@ -262,4 +265,4 @@ test("scaling in logs each step, takes one vote at a time, and removes a member 
     );
 });
 
-refusesOldDisks(trial, "holds data of cluster");
+if (!missing) refusesOldDisks(trial, "holds data of cluster");

@@ -1,4 +1,4 @@
-// Conformance tests for MongoDB, on a simulator. They prove the orchestration, and nothing about the database itself.
+// Conformance tests for MongoDB.
 import { conformance } from "./conformance.js";
 import { mongodb } from "./subjects.js";
 

@@ -146,10 +146,14 @@ export const usePlace = (place: Place): void => {
     used = place;
 };
 
-/** Configuration for a version of an engine that has a simulator. */
-export const releaseOf = (engine: string, version: string): { version: string; image: string } => ({
+/** Configuration for a version of an engine. `inSandbox` is its image there. */
+export const releaseOf = (
+    engine: string,
+    version: string,
+    inSandbox = `localhost/${engine}-simulator:${version}`,
+): { version: string; image: string } => ({
     version,
-    image: used.imageOf?.(version) ?? `localhost/${engine}-simulator:${version}`,
+    image: used.imageOf?.(version) ?? inSandbox,
 });
 
 /** Whether an engine is tested in the current place. */

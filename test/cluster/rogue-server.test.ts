@@ -88,7 +88,7 @@ const trialOf = (
         config: { engine, image, replicas: 3, ...config },
     });
 
-describe.each(SUBJECTS)("$title", (subject) => {
+describe.each(SUBJECTS.filter(({ isMissing }) => !isMissing))("$title", (subject) => {
     const { cluster, ports } = subject;
     const name = `${cluster}-rogue`;
     const trial = trialOf(subject, name);

@@ -1,5 +1,6 @@
 // Tests that cannot run everywhere. The results show why a test was skipped.
 import { test, type TestContext } from "vitest";
+import { hasMicromamba } from "../../sandbox/conda.js";
 
 declare module "vitest" {
     interface TaskMeta {
@@ -21,3 +22,6 @@ export function skip(context: TestContext, reason: string): never {
     context.task.meta.reason = reason;
     context.skip(reason);
 }
+
+/** Why the sandbox cannot run MongoDB on this machine; `undefined` if it can. */
+export const NO_MONGODB = (await hasMicromamba()) ? undefined : "MongoDB's image needs micromamba";

@@ -8,6 +8,7 @@ import { mysqlClient, primaryOfRecord } from "./mysql-client.js";
 import { leadsAlone, primaryByLabel } from "./patroni.js";
 import { postgresqlClient } from "./postgresql-client.js";
 import { simulatorSqlClient } from "./simulator-client.js";
+import { NO_MONGODB } from "./skipped.js";
 import { yugabytedbClient } from "./yugabytedb-client.js";
 
 /** Output of the status script, run in a container of a member. */
@@ -108,13 +109,13 @@ export const kaiwudb: Subject = {
 };
 
 export const mongodb: Subject = {
-    title: "MongoDB (simulator)",
-    simulator: true,
+    title: "MongoDB",
+    isMissing: NO_MONGODB !== undefined,
     cluster: "mongo",
     engine: "mongodb",
     container: "mongodb",
-    image: "localhost/mongodb-simulator:8.0.26",
-    config: { version: "8.0.26", resources: { cpu: "50m", memory: "1Gi" } },
+    image: "localhost/mongo:8.0",
+    config: { version: "8.0.23", resources: { cpu: "100m", memory: "1Gi" } },
     client: mongodbClient("mongo"),
     failsOver: true,
     scale: { out: 5, back: 3, again: 5 },

@@ -1,5 +1,5 @@
 // `make verify` as a whole, on the sandbox. The command uses the sandbox like any other Kubernetes cluster: through kubectl, with a client
-// in a pod. Real: Kubernetes, MySQL, PostgreSQL. The other engines are simulators. The tests prove that the command works as documented.
+// in a pod. Real: Kubernetes, MySQL, PostgreSQL, MongoDB. The other engines are simulators. The tests prove that the command works as documented.
 import { execa } from "execa";
 import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
@@ -34,22 +34,25 @@ async function everything(): Promise<string> {
 
 beforeAll(() => ensureSandbox());
 
-describe.each(Object.keys(IN_SANDBOX))("%s", (engine) => {
-    test("every promise and refusal is kept, the page reports it, and the cluster is unchanged afterwards", async () => {
-        const page = path.join(programDirectory, `verify-${engine}.md`);
-        rmSync(page, { force: true });
-        const before = await everything();
-        const { all, exitCode } = await verify(engine);
-        console.log(all);
-        expect(all).toContain(GONE);
-        expect(all).toMatch(/\n\d+ passed, 0 failed(, \d+ skipped)?$/);
-        expect(exitCode).toBe(0);
-        expect(await everything()).toBe(before);
-        const text = readFileSync(page, "utf8");
-        expect(text).toContain("## Promises\n");
-        expect(text).toContain("## Refusals\n");
-        expect(text).not.toMatch(/BROKEN|not run|Not run/);
-    });
+describe.each(Object.entries(IN_SANDBOX))("%s", (engine, { isMissing }) => {
+    test.skipIf(isMissing)(
+        "every promise and refusal is kept, the page reports it, and the cluster is unchanged afterwards",
+        async () => {
+            const page = path.join(programDirectory, `verify-${engine}.md`);
+            rmSync(page, { force: true });
+            const before = await everything();
+            const { all, exitCode } = await verify(engine);
+            console.log(all);
+            expect(all).toContain(GONE);
+            expect(all).toMatch(/\n\d+ passed, 0 failed(, \d+ skipped)?$/);
+            expect(exitCode).toBe(0);
+            expect(await everything()).toBe(before);
+            const text = readFileSync(page, "utf8");
+            expect(text).toContain("## Promises\n");
+            expect(text).toContain("## Refusals\n");
+            expect(text).not.toMatch(/BROKEN|not run|Not run/);
+        },
+    );
 });
 
 test("a run first removes what a killed run left, and leaves nothing after Ctrl-C in the middle of an update", async () => {

@@ -11,7 +11,7 @@ import {
 import { effectiveSteps, planBetween } from "../../sandbox/pulumi-engine/plan.js";
 
 const SERVICE = "kubernetes:core/v1:Service";
-const CONFIG = { name: "orders", engine: "mysql", version: "9.7.1", zones: '["a","b","c"]' };
+const CONFIG = { name: "orders", engine: "mysql", version: "9.7.4", zones: '["a","b","c"]' };
 const MEMBERS = {
     type: "LoadBalancer",
     addresses: { "orders-a-0": "192.0.2.10" },

@@ -20,7 +20,7 @@ import { FakeCli } from "../../sandbox/pulumi-engine/cli.js";
 
 const ORDERS: Request = {
     stack: "orders",
-    spec: { engine: "mysql", replication: "async", version: "9.7.1", zones: ["a", "b", "c"] },
+    spec: { engine: "mysql", replication: "async", version: "9.7.4", zones: ["a", "b", "c"] },
 };
 const with5: Request = { ...ORDERS, spec: { ...ORDERS.spec, replicas: 5 } };
 
@@ -84,7 +84,7 @@ test("a refused specification starts nothing, and names every problem in the wor
 
     const config = { engine: "mysql", replication: "async", replicas: "0", zones: '["A"]' };
     const printed = await runProgram({
-        config: { ...config, version: "9.7.1" },
+        config: { ...config, version: "9.7.4" },
         stack: "orders",
     });
     expect(printed.messages.map(({ text }) => text.trim())).toEqual([message]);
@@ -100,7 +100,7 @@ test("a refused change is a result of plan and an error of deploy", async () => 
             severity: "error",
             finding: expect.objectContaining({
                 path: "version",
-                old: "9.7.1",
+                old: "9.7.4",
                 new: "8.4.6",
             }) as unknown,
         }),

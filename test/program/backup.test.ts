@@ -5,7 +5,7 @@ import { runProgram, type PropertyMap, type RunResult } from "../../sandbox/pulu
 import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
 import { inputOf } from "./registered.js";
 
-const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mysql", version: "9.7.1" };
+const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mysql", version: "9.7.4" };
 const store = { bucket: "backups", secret: "store" };
 const BACKUP = {
     addons: '["backup"]',

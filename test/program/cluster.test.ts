@@ -25,7 +25,7 @@ const CONFIG = {
     name: "orders",
     engine: "mysql",
     replication: "async",
-    version: "9.7.1",
+    version: "9.7.4",
     zones: '["a","b","c"]',
 };
 
@@ -390,10 +390,10 @@ describe("every pod", () => {
                 expect(valueAt(container, "resources.limits.memory")).toBeTruthy();
                 const images: Partial<Record<string, string>> = {
                     tools: "buildpack-deps:bookworm-curl",
-                    agent: "node:24.11.1-bookworm-slim",
+                    agent: "node:24.22.2-bookworm-slim",
                 };
                 expect(valueAt(container, "image")).toBe(
-                    images[valueAt(container, "name") as string] ?? "mysql:9.7.1",
+                    images[valueAt(container, "name") as string] ?? "mysql:9.7.4",
                 );
             }
         }
@@ -503,7 +503,7 @@ describe("an update of a running cluster", () => {
     });
 
     test("to another image checks the members and updates them one by one, without the membership job", async () => {
-        const next = await up({ image: "registry.example/mysql:9.7.1" }, first);
+        const next = await up({ image: "registry.example/mysql:9.7.4" }, first);
         const plan = planBetween(first, next);
         expect(formatPlan(plan)).toBe(
             `~  update quorum:index:DatabaseCluster database
@@ -635,7 +635,7 @@ describe("an update that would harm the data is refused in preview and in update
             { storage: '{"size":"1Gi"}' },
             'quorum:storage.size "10Gi" -> "1Gi": a disk cannot shrink.',
         ],
-        ["an older version", { version: "8.4.10" }, "MySQL cannot go back from 9.7.1 to 8.4.10"],
+        ["an older version", { version: "8.4.10" }, "MySQL cannot go back from 9.7.4 to 8.4.10"],
         [
             "another storage driver",
             { storage: '{"driver":"local","nodes":{"a":["1"],"b":["2"],"c":["3"]}}' },
@@ -643,7 +643,7 @@ describe("an update that would harm the data is refused in preview and in update
         ],
         [
             "two risky changes",
-            { replicas: "5", version: "9.7.2" },
+            { replicas: "5", version: "9.7.5" },
             "image or version and replicas or zones change at once",
         ],
         [

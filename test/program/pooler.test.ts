@@ -146,7 +146,7 @@ describe("the pooler", () => {
     });
 
     test.each([
-        [{ engine: "mysql", version: "9.7.1" }, "MySQL has no pooler, which needs postgresql"],
+        [{ engine: "mysql", version: "9.7.4" }, "MySQL has no pooler, which needs postgresql"],
         [{ database: "pgbouncer" }, "is the name of PgBouncer's own database: choose another"],
         [
             { pooler: '{"connections":5,"replicas":3}' },

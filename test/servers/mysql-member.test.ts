@@ -86,6 +86,15 @@ test("a new member runs with the settings of its pod, whatever the mounted file 
     expect((await scripts.upgradeCheck()).output).toMatch(/ done\n$/);
 });
 
+test("the client stores text as the application reads it", async () => {
+    const statement = "CREATE TABLE names AS SELECT 'Müller 東京' AS name";
+    expect(
+        await scripts.run({ command: script("client.sh", "--execute", statement) }),
+    ).toMatchObject({ exitCode: 0 });
+    expect(await rowsOf("SELECT name FROM app.names")).toEqual([{ name: "Müller 東京" }]);
+    await root.query("DROP TABLE app.names");
+});
+
 test("the status names a member that an update of the settings has not reached", async () => {
     for (const settings of [{ ...SETTINGS, default_time_zone: "+02:00" }, {}]) {
         expect(await status(updated(settings))).toContain(

@@ -75,7 +75,7 @@ const baseOf = (time: number, chain?: number, first = 1): Base => ({
         sha256: "",
         namespace: "shop",
     },
-    ...{ engine: "mysql", version: "9.7.1", database: "app", settings: {} },
+    ...{ engine: "mysql", version: "9.7.4", database: "app", settings: {} },
     ...(chain !== undefined && { log: { chain, first } }),
 });
 

@@ -17,7 +17,7 @@ const spec = (over: object) =>
     acceptSpec({
         name: "orders",
         engine: "mysql",
-        version: "9.7.1",
+        version: "9.7.4",
         zones: ["a", "b", "c"],
         ...over,
     }).spec;
@@ -185,7 +185,7 @@ describe("an upgrade", () => {
             jobs: [],
             backup: { receiver: { ...receiver, lastBase } },
         };
-        return changes(BACKUP, { ...BACKUP, version: "9.7.2" }, { running }).filter((text) =>
+        return changes(BACKUP, { ...BACKUP, version: "9.7.5" }, { running }).filter((text) =>
             text.includes(" base"),
         );
     };
@@ -194,7 +194,7 @@ describe("an upgrade", () => {
         expect(upgraded(23 * HOUR)).toEqual([]);
         expect(upgraded(DAY + HOUR)).toEqual([
             expect.stringMatching(
-                /^refused: the newest base backup is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.2$/,
+                /^refused: the newest base backup is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.5$/,
             ),
         ]);
         expect(upgraded()).toEqual([expect.stringMatching(/^refused: the archive has no base/)]);

@@ -16,7 +16,7 @@ const base: ClusterSpecInput = {
     engine: "mysql",
     replication: "async",
     zones: ["a", "b", "c"],
-    version: "9.7.1",
+    version: "9.7.4",
 };
 const spec = (over: Partial<ClusterSpecInput> = {}) => acceptSpec({ ...base, ...over }).spec;
 
@@ -59,13 +59,13 @@ describe("an update that would harm the data is refused", () => {
         );
     });
     test("an older version, unless allowed", () => {
-        expect(refused({ version: "9.7.1" }, { version: "8.4.10" })).toBe(
-            'quorum:version "9.7.1" -> "8.4.10": MySQL cannot go back from 9.7.1 to 8.4.10: the data dictionary was upgraded. To do it anyway: quorum:allowChanges ["version:9.7.1->8.4.10"].',
+        expect(refused({ version: "9.7.4" }, { version: "8.4.10" })).toBe(
+            'quorum:version "9.7.4" -> "8.4.10": MySQL cannot go back from 9.7.4 to 8.4.10: the data dictionary was upgraded. To do it anyway: quorum:allowChanges ["version:9.7.4->8.4.10"].',
         );
-        const allowChanges = ["version:9.7.1->8.4.10"];
-        expect(refused({ version: "9.7.1" }, { version: "8.4.10", allowChanges })).toBe("");
+        const allowChanges = ["version:9.7.4->8.4.10"];
+        expect(refused({ version: "9.7.4" }, { version: "8.4.10", allowChanges })).toBe("");
         // It allows no other change.
-        expect(refused({ version: "9.7.2" }, { version: "8.4.10", allowChanges })).not.toBe("");
+        expect(refused({ version: "9.7.5" }, { version: "8.4.10", allowChanges })).not.toBe("");
     });
     test("more members at once than a MySQL group can have", () => {
         const nine = { replication: "group" as const, replicas: 9 };
@@ -83,7 +83,7 @@ describe("an update that would harm the data is refused", () => {
         expect(refused({ replicas: 5 }, { replicas: 2, allowChanges })).toBe("");
     });
     test("several risky changes at once, unless allowed", () => {
-        expect(refused({}, { replicas: 5, image: "mirror/mysql:9.7.1" })).toBe(
+        expect(refused({}, { replicas: 5, image: "mirror/mysql:9.7.4" })).toBe(
             'this update: image or version and replicas or zones change at once: make them one update each. To do it anyway: quorum:allowChanges ["combination:version+replicas"].',
         );
     });
@@ -122,7 +122,7 @@ describe("an update with consequences is announced", () => {
             "announced: every member's disk grows in place; nothing is restarted, and it cannot shrink again.",
         ]));
     test("an upgrade", () =>
-        expect(announced({}, { version: "9.7.2" })).toEqual([
+        expect(announced({}, { version: "9.7.5" })).toEqual([
             "announced: members are restarted one after the other, orders-a-0 last.",
         ]));
     test("a switchover", () =>
@@ -271,13 +271,13 @@ describe("versions and images", () => {
     const mysql = (version: string, image?: string) =>
         changed({ version, ...(image && { image }) });
     test("a default version that another release of Quorum changed is refused, with both ways out", () => {
-        const message = messageOf(mysql("9.7.1"), mysql("9.9.0"), unset);
-        expect(message).toContain("To stay: pulumi config set quorum:version 9.7.1.");
+        const message = messageOf(mysql("9.7.4"), mysql("9.9.0"), unset);
+        expect(message).toContain("To stay: pulumi config set quorum:version 9.7.4.");
         expect(message).toContain("To upgrade: pulumi config set quorum:version 9.9.0.");
         expect(message).not.toContain("allowChanges");
     });
     test.each<[string, ClusterSpecInput, ClusterSpecInput]>([
-        ["MySQL, a patch back", mysql("9.7.4"), mysql("9.7.1")],
+        ["MySQL, a patch back", mysql("9.7.7"), mysql("9.7.4")],
         [
             "MongoDB",
             { ...base, engine: "mongodb", replication: undefined, version: "8.0.9" },
@@ -307,29 +307,29 @@ describe("versions and images", () => {
         },
     );
     test("another vendor's image is refused unless allowed, a mirror is not", () => {
-        const [old, fork] = [mysql("9.7.1", "mysql:9.7.1"), mysql("9.7.1", "fork:9.7.1")];
+        const [old, fork] = [mysql("9.7.4", "mysql:9.7.4"), mysql("9.7.4", "fork:9.7.4")];
         expect(messageOf(old, fork)).toContain("fork is another image than mysql");
         expect(messageOf(old, { ...fork, allowChanges: ["image:mysql->fork"] })).toBe("");
-        expect(messageOf(old, mysql("9.7.1", "registry.example/mirror/mysql:9.7.1"))).toBe("");
+        expect(messageOf(old, mysql("9.7.4", "registry.example/mirror/mysql:9.7.4"))).toBe("");
     });
     test("a stack that stored no version has the version of its image", () => {
         const stored = reviveSpec({ ...acceptSpec(mysql("8.4.5")).spec, version: undefined });
         const to = (version: string) => findChanges(stored, acceptSpec(mysql(version)).spec);
         expect(to("8.4.5")).toEqual([]);
         expect(
-            to("9.7.1")
+            to("9.7.4")
                 .map(({ reason }) => reason)
                 .join(),
         ).toContain("no way back to 8.4.5");
     });
     test("an upgrade that cannot be undone says so", () => {
-        expect(reasonsOf(mysql("8.4.10"), mysql("9.7.1"))).toEqual([
+        expect(reasonsOf(mysql("8.4.10"), mysql("9.7.4"))).toEqual([
             "announced: members are restarted one after the other, orders-a-0 last. There is no way back to 8.4.10.",
         ]);
     });
     test("versions are compared as far as both are given", () => {
         const older = (one: string, other: string) => compareVersions(one, other) < 0;
-        expect(older("9.7.1", "9.7.10")).toBe(true);
+        expect(older("9.7.4", "9.7.10")).toBe(true);
         expect(older("26.2.0-alpha.1", "26.2.0")).toBe(true);
         expect(older("26.2.0-alpha.1", "26.2.0-beta.1")).toBe(true);
         expect(older("2025.1.0.0-b1", "2025.1.0.0-b168")).toBe(true);

@@ -88,13 +88,13 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     ],
     [
         "image",
-        ["mongo:9.7.1", "cockroachdb/cockroach:v9.7.1", "ghcr.io/zalando/spilo-17:4.0-p3"],
+        ["mongo:9.7.4", "cockroachdb/cockroach:v9.7.4", "ghcr.io/zalando/spilo-17:4.0-p3"],
         "and quorum:engine is mysql",
     ],
-    ["image", ["mysql:8.4", "mysql:9.7.2", "mysql:9.70"], "and quorum:version is 9.7.1"],
+    ["image", ["mysql:8.4", "mysql:9.7.5", "mysql:9.70"], "and quorum:version is 9.7.4"],
     [
         "image",
-        ["percona/percona-server:9.7.1", "docker.io/bitnamilegacy/mysql", "mariadb:9.7.1"],
+        ["percona/percona-server:9.7.4", "docker.io/bitnamilegacy/mysql", "mariadb:9.7.4"],
         "not by MySQL's vendor",
     ],
     [
@@ -105,8 +105,8 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     ],
     [
         "version",
-        ["9..7", "9.-1", "018", "9.100000", "9.7.1 ", "v9.7.1", "9.7."],
-        "must be a version such as 9.7.1",
+        ["9..7", "9.-1", "018", "9.100000", "9.7.4 ", "v9.7.4", "9.7."],
+        "must be a version such as 9.7.4",
     ],
     ["version", ["9", "8.0", "10.1"], "must be MySQL 8.4 or 9.x"],
     [
@@ -409,9 +409,9 @@ describe("a complete specification", () => {
 
     test("has the image of a given version, and keeps a given image", () => {
         expect(acceptSpec({ ...good, version: "8.4.10" }).spec.image).toBe("mysql:8.4.10");
-        const image = `registry.example:5000/mirror/mysql:9.7.4@${DIGEST}`;
-        expect(acceptSpec({ ...good, version: "9.7.4", image }).spec).toMatchObject({
-            version: "9.7.4",
+        const image = `registry.example:5000/mirror/mysql:9.7.7@${DIGEST}`;
+        expect(acceptSpec({ ...good, version: "9.7.7", image }).spec).toMatchObject({
+            version: "9.7.7",
             image,
         });
     });
@@ -420,9 +420,9 @@ describe("a complete specification", () => {
 describe("an image", () => {
     test.each<[EngineName, string, string | undefined]>([
         ["mysql", "localhost/mysql:9.7", undefined],
-        ["mysql", "localhost/mysql:9.7-r1", "9.7.4"],
-        ["mysql", "registry.example/x/mysql:9.7.1", undefined],
-        ["mysql", "mysql:latest", "9.7.4"],
+        ["mysql", "localhost/mysql:9.7-r1", "9.7.7"],
+        ["mysql", "registry.example/x/mysql:9.7.4", undefined],
+        ["mysql", "mysql:latest", "9.7.7"],
         ["mysql", `mysql@${DIGEST}`, "8.4.10"],
         ["postgresql", "localhost/postgresql:18", undefined],
         ["postgresql", "ghcr.io/zalando/spilo-17:4.0-p3", "17"],
@@ -436,9 +436,9 @@ describe("an image", () => {
     );
 
     test("that contradicts the version is refused unless allowed", () => {
-        const contradiction = { ...good, image: "mysql:8.4.10", version: "9.7.1" };
+        const contradiction = { ...good, image: "mysql:8.4.10", version: "9.7.4" };
         expect(refusals(contradiction)).toEqual([
-            'quorum:image = "mysql:8.4.10": is MySQL 8.4.10 by its name, and quorum:version is 9.7.1: make the two agree. To accept it anyway: quorum:allowChanges ["image:mysql:8.4.10"].',
+            'quorum:image = "mysql:8.4.10": is MySQL 8.4.10 by its name, and quorum:version is 9.7.4: make the two agree. To accept it anyway: quorum:allowChanges ["image:mysql:8.4.10"].',
         ]);
         expect(refusals({ ...contradiction, allowChanges: ["image:mysql:8.4.10"] })).toEqual([]);
     });

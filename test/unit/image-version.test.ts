@@ -9,8 +9,8 @@ const DIGEST = `sha256:${"0a".repeat(32)}`;
 
 describe("an image", () => {
     test.each<[EngineName, string, string | undefined]>([
-        ["mysql", "mysql:9.7.1", "9.7.1"],
-        ["mysql", "mysql:9.7.1-oracle", "9.7.1"],
+        ["mysql", "mysql:9.7.4", "9.7.4"],
+        ["mysql", "mysql:9.7.4-oracle", "9.7.4"],
         ["mysql", "localhost/mysql:9.7", "9.7"],
         ["mysql", "localhost/mysql:9.7-r1", "9.7"],
         ["mysql", `registry.example:5000/mirror/mysql:8.4.10@${DIGEST}`, "8.4.10"],
@@ -50,14 +50,14 @@ describe("an image", () => {
     test("has the same repository with any registry, tag and digest", () => {
         for (const image of [
             "mysql",
-            "mysql:9.7.1",
+            "mysql:9.7.4",
             "localhost/mysql:9.7",
             `docker.io/library/mysql@${DIGEST}`,
             "[2001:db8::1]:5000/mysql",
         ]) {
             expect(repositoryOf(image)).toBe("mysql");
         }
-        expect(repositoryOf("percona/percona-server:9.7.1")).toBe("percona-server");
+        expect(repositoryOf("percona/percona-server:9.7.4")).toBe("percona-server");
         expect(repositoryOf("ghcr.io/zalando/spilo-18:4.1-p2")).toBe("spilo-18");
     });
 
@@ -72,7 +72,7 @@ describe("an image", () => {
         "mysql:9@@",
         "mysql@sha256:zz",
         "mysql:",
-        "mysql:9.7.1\n",
+        "mysql:9.7.4\n",
         "http://x/y",
         "../x",
         "a".repeat(3000),
@@ -80,10 +80,10 @@ describe("an image", () => {
 });
 
 test("two versions agree if they are equal as far as both are given", () => {
-    expect(versionsAgree("9.7", "9.7.4")).toBe(true);
+    expect(versionsAgree("9.7", "9.7.7")).toBe(true);
     expect(versionsAgree("18", "18")).toBe(true);
     expect(versionsAgree("2026.1.0.1-b1", "2026.1.0.1-b2")).toBe(false);
-    expect(versionsAgree("9.7.1", "9.7.4")).toBe(false);
-    expect(versionsAgree("8.4", "9.7.1")).toBe(false);
+    expect(versionsAgree("9.7.4", "9.7.7")).toBe(false);
+    expect(versionsAgree("8.4", "9.7.4")).toBe(false);
     expect(versionsAgree("9.70", "9.7")).toBe(false);
 });

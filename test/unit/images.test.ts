@@ -5,13 +5,13 @@ import { remarksOn } from "../../components/rules/guard.js";
 import type { ClusterSpecInput, EngineName } from "../../components/specification/spec.js";
 
 test.each<[EngineName, string, string]>([
-    ["mysql", "bitnami/mysql:9.7.1", "is made by Bitnami, not by MySQL's vendor"],
-    ["mysql", "mongo:9.7.1", "is an image of MongoDB, and quorum:engine is mysql"],
-    ["mysql", "mysql:9.7.1", "is MySQL 9.7.1 by its name, and quorum:version is 9.7.2"],
+    ["mysql", "bitnami/mysql:9.7.4", "is made by Bitnami, not by MySQL's vendor"],
+    ["mysql", "mongo:9.7.4", "is an image of MongoDB, and quorum:engine is mysql"],
+    ["mysql", "mysql:9.7.4", "is MySQL 9.7.4 by its name, and quorum:version is 9.7.5"],
 ])(
     "%s with image %s needs its entry in allowChanges, and gets no advice to remove it",
     (engine, image, reason) => {
-        const version = reason.includes("9.7.2") ? "9.7.2" : "9.7.1";
+        const version = reason.includes("9.7.5") ? "9.7.5" : "9.7.4";
         const asked = { name: "orders", engine, version, image, zones: ["a", "b", "c"] };
         expect(() => acceptSpec(asked)).toThrow(reason);
         const allowed: ClusterSpecInput = { ...asked, allowChanges: [`image:${image}`] };

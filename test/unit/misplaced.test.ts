@@ -105,7 +105,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         "fullnameOverride orders": write("name"),
         "image bitnami/mysql:9.4":
             "is made by Bitnami, not by MySQL's vendor. Its programs, paths and users may be different, and Quorum was never tested with it: " +
-            'leave quorum:image out, or name a copy of mysql:9.7.1. Once you have tested it: quorum:allowChanges ["image:bitnami/mysql:9.4"].',
+            'leave quorum:image out, or name a copy of mysql:9.7.4. Once you have tested it: quorum:allowChanges ["image:bitnami/mysql:9.4"].',
         'image {"repository":"bitnami/mysql","tag":"9.4"}':
             "must be an image reference, for example registry.example/name:1.2.3",
     },

@@ -5,9 +5,7 @@ import type { AddressInfo, Server } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { encrypted, readCertificates } from "../../sandbox/simulators/mongodb/tls.js";
-import { wireServer } from "../../sandbox/simulators/mongodb/wire.js";
-import { anyOf } from "../../sandbox/simulators/shared/index.js";
+import { wireServer } from "./mongodb-wire.js";
 import { Authority } from "../../sandbox/test/authority.js";
 import { documentOf } from "./mongodb-transcript.js";
 import type { Document } from "./mongodb-script.js";
@@ -24,16 +22,9 @@ const authority = new Authority(path.join(home, "certificates"));
 
 beforeAll(async () => {
     // Without a document, the server accepts connections and does not answer.
-    const wire = wireServer(() =>
+    member = wireServer(authority.issue("member", "DNS:localhost", "IP:127.0.0.1"), () =>
         hello ? Promise.resolve(hello) : new Promise<Document>(() => undefined),
     );
-    const tls = {
-        mode: "requireTLS",
-        CAFile: authority.file("ca.crt"),
-        certificateKeyFile: authority.issue("member", "DNS:localhost", "IP:127.0.0.1"),
-        allowConnectionsWithoutCertificates: true,
-    };
-    member = anyOf(...encrypted(readCertificates(tls), tls, wire));
     await new Promise<void>((done) => member.listen(0, "127.0.0.1", done));
     symlinkSync("/usr/bin/openssl", path.join(home, "openssl"));
 });

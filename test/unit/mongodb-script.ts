@@ -2,8 +2,8 @@
 // Sleeping only moves the clock, so waiting takes no time.
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { checkChange, type SetConfig } from "../../sandbox/simulators/mongodb/set-config.js";
-import type { CommandFailure } from "../../sandbox/simulators/mongodb/wire.js";
+import { checkChange, type SetConfig } from "./mongodb-set-config.js";
+import type { CommandFailure } from "./mongodb-wire.js";
 
 const SCRIPT = path.resolve(
     import.meta.dirname,

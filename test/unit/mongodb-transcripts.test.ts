@@ -239,11 +239,9 @@ test("the probe understands hello--wire-bytes", () => {
     expect(roles).toEqual(["PRIMARY", "SECONDARY", "OTHER"]);
 });
 
-test("every file was used, here or as evidence for the simulator", () => {
-    const page = path.resolve(import.meta.dirname, "../../docs/simulators.md");
-    const simulators = readFileSync(page, "utf8");
+test("every file was used", () => {
     const idle = readdirSync(path.join(TRANSCRIPTS, "mongodb")).filter(
-        (file) => !used.has(file.replace(/\.txt$/, "")) && !simulators.includes(`mongodb/${file}`),
+        (file) => !used.has(file.replace(/\.txt$/, "")),
     );
     expect(idle).toEqual([]);
 });

@@ -200,28 +200,37 @@ test("the connection string lets the driver find the primary, and can verify the
 });
 
 test.each([
-    ["", "app:secret@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=app"],
-    ["true", "quorum:secret@127.0.0.1:27017/admin?directConnection=true"],
-])("the client in the cluster verifies the server, ADMIN='%s'", (ADMIN, expected) => {
-    const file = path.resolve(
-        import.meta.dirname,
-        "../../components/engines/mongodb/scripts/client.js",
-    );
-    const env = {
-        ADMIN,
-        AUTHORITY: "/ca.crt",
-        QUORUM_CLUSTER: "orders",
-        QUORUM_NAMESPACE: "orders",
-        QUORUM_CLUSTER_DOMAIN: "cluster.local",
-        QUORUM_DATABASE: "app",
-    };
-    const uris: string[] = [];
-    // eslint-disable-next-line @typescript-eslint/no-implied-eval -- it is no module: mongosh loads it as a script
-    const script = new Function("process", "require", "connect", readFileSync(file, "utf8"));
-    const fs = { readFileSync: () => "secret\n" };
-    Reflect.apply(script, undefined, [{ env }, () => fs, (uri: string) => uris.push(uri)]);
-    expect(uris).toEqual([`mongodb://${expected}&tls=true&tlsCAFile=%2Fca.crt`]);
-});
+    [
+        "",
+        "",
+        "app:secret@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=app",
+    ],
+    ["true", "", "quorum:secret@orders.orders.svc.cluster.local:27017/admin?replicaSet=orders"],
+    ["true", "orders-a-0", "quorum:secret@127.0.0.1:27017/admin?directConnection=true"],
+])(
+    "the client in the cluster verifies the server, ADMIN='%s', member '%s'",
+    (ADMIN, QUORUM_MEMBER, expected) => {
+        const file = path.resolve(
+            import.meta.dirname,
+            "../../components/engines/mongodb/scripts/client.js",
+        );
+        const env = {
+            ADMIN,
+            QUORUM_MEMBER,
+            AUTHORITY: "/ca.crt",
+            QUORUM_CLUSTER: "orders",
+            QUORUM_NAMESPACE: "orders",
+            QUORUM_CLUSTER_DOMAIN: "cluster.local",
+            QUORUM_DATABASE: "app",
+        };
+        const uris: string[] = [];
+        // eslint-disable-next-line @typescript-eslint/no-implied-eval -- it is no module: mongosh loads it as a script
+        const script = new Function("process", "require", "connect", readFileSync(file, "utf8"));
+        const fs = { readFileSync: () => "secret\n" };
+        Reflect.apply(script, undefined, [{ env }, () => fs, (uri: string) => uris.push(uri)]);
+        expect(uris).toEqual([`mongodb://${expected}&tls=true&tlsCAFile=%2Fca.crt`]);
+    },
+);
 
 test("the probe's bytes are the command hello, as the vendor's library writes it", () => {
     const file = path.resolve(
@@ -237,4 +246,10 @@ test("the probe's bytes are the command hello, as the vendor's library writes it
     expect(message.readInt32LE(12)).toBe(2013);
     expect(message.subarray(16, 21)).toEqual(Buffer.alloc(5));
     expect(message.subarray(21)).toEqual(Buffer.from(BSON.serialize({ hello: 1, $db: "admin" })));
+});
+
+test("a disk that the journal and the oplog would fill is refused", () => {
+    expect(given(mongodb).problemsOf({ storage: { size: "1Gi" } })).toMatchObject([
+        { path: "storage.size" },
+    ]);
 });

@@ -7,7 +7,7 @@ import { mysql } from "../../components/engines/mysql/mysql.js";
 type Settings = Record<string, string>;
 const kind = (settings: Settings) => ({
     engine: "mysql",
-    version: "9.7.1",
+    version: "9.7.4",
     database: "app",
     settings,
 });

@@ -9,6 +9,7 @@ import {
     checkParallel,
     checkPasswords,
     recordOf,
+    repairsOf,
     startOf,
 } from "../../components/rules/reality.js";
 import { remarksOn, remarksOnDrift, type Remark } from "../../components/rules/guard.js";
@@ -21,14 +22,14 @@ const base: ClusterSpecInput = {
     name: "orders",
     engine: "mysql",
     zones: ["a", "b", "c"],
-    version: "9.7.1",
+    version: "9.7.4",
 };
 const NAMES = ["orders-a-0", "orders-b-0", "orders-c-0"];
 const ALL = { "orders-a-0": "old", "orders-b-0": "old", "orders-c-0": "old" };
 
 const member = (name: string, over: Partial<RunningMember> = {}): RunningMember => ({
     name,
-    image: "mysql:9.7.1",
+    image: "mysql:9.7.4",
     replicas: 1,
     isReady: true,
     pod: "old",
@@ -124,7 +125,7 @@ describe("the cluster record", () => {
 });
 
 describe("a restart while another member is away", () => {
-    const next = { ...base, version: "9.7.2" };
+    const next = { ...base, version: "9.7.5" };
     const pods = Object.fromEntries(NAMES.map((name) => [name, "new"]));
     const upgrade = (running: Running, over: Partial<Update> = {}) =>
         said({ from: base, to: next, pods, running, ...over });
@@ -174,12 +175,12 @@ describe("after an update that did not complete", () => {
         said({ from: asked, to: base, completed: false, running: { ...healthy, ...running } });
 
     test("a version that no member has run is taken back without a message", () => {
-        expect(take({ ...base, version: "9.7.4" })).toEqual([]);
+        expect(take({ ...base, version: "9.7.7" })).toEqual([]);
     });
     test("a version that a member has run is not", () => {
-        const upgraded = { members: NAMES.map((name) => member(name, { image: "mysql:9.7.4" })) };
-        expect(take({ ...base, version: "9.7.4" }, upgraded).join()).toContain(
-            'allowChanges ["version:9.7.4->9.7.1"]',
+        const upgraded = { members: NAMES.map((name) => member(name, { image: "mysql:9.7.7" })) };
+        expect(take({ ...base, version: "9.7.7" }, upgraded).join()).toContain(
+            'allowChanges ["version:9.7.7->9.7.4"]',
         );
     });
     test("leadership that has moved already is announced to move again", () => {
@@ -222,22 +223,22 @@ describe("after an update that did not complete", () => {
 });
 
 test("a state that was restored from a backup is older than the cluster: the running cluster counts", () => {
-    const now = { ...base, version: "9.7.4", replicas: 5 };
+    const now = { ...base, version: "9.7.7", replicas: 5 };
     const five = [...NAMES, "orders-a-1", "orders-b-1"];
     const running = {
         ...healthy,
         ...reachedBy(now),
-        members: five.map((name) => member(name, { image: "mysql:9.7.4" })),
+        members: five.map((name) => member(name, { image: "mysql:9.7.7" })),
     };
     // Only a harmless key changes.
     const told = said({ from: base, to: { ...base, membershipTimeout: 900 }, running }).join();
-    expect(told).toContain('quorum:version "9.7.4" -> "9.7.1"');
-    const same = { ...base, version: "9.7.4" };
+    expect(told).toContain('quorum:version "9.7.7" -> "9.7.4"');
+    const same = { ...base, version: "9.7.7" };
     expect(said({ from: base, to: same, running }).join()).toContain("orders-b-1 leaves");
 });
 
 test("an override of a completed update must be removed before the next change", () => {
-    for (const entry of ["version:9.7.0->9.7.1", "membersAway:orders-c-0"]) {
+    for (const entry of ["version:9.7.0->9.7.4", "membersAway:orders-c-0"]) {
         const left = { ...base, allowChanges: [entry] };
         const next = { ...left, resources: { memory: "2Gi" } };
         expect(said({ from: left, to: next }).join()).toContain(`${entry} was for the last update`);
@@ -387,7 +388,7 @@ describe("a new stack", () => {
             'quorum:engine "mysql" -> "postgresql": an earlier stack kept the data: cannot change',
         );
         expect(begin(kept, { ...base, version: "8.4.5", adopt: true }).join()).toContain(
-            "MySQL cannot go back from 9.7.1 to 8.4.5",
+            "MySQL cannot go back from 9.7.4 to 8.4.5",
         );
     });
     test("begins if there is nothing yet", () => {
@@ -520,9 +521,9 @@ describe("the defaults of another release", () => {
             ...old,
             resources: { cpu: "100m", memory: "2Gi" },
         });
-        expect(now({ ...open, version: "9.7.1" })).toMatchObject({
-            version: "9.7.1",
-            image: "mysql:9.7.1",
+        expect(now({ ...open, version: "9.7.4" })).toMatchObject({
+            version: "9.7.4",
+            image: "mysql:9.7.4",
         });
     });
     test("apply to a key that was removed from the configuration", () => {
@@ -541,16 +542,36 @@ describe("the defaults of another release", () => {
 test("after two incomplete upgrades, an update starts from the newest release that a member has run", () => {
     const at = (version: string) =>
         acceptSpec({ name: "orders", engine: "mysql", zones: ["a", "b", "c"], version }).spec;
-    const members = ["8.4.6", "9.7.1", "8.4.6"].map((version, index) => ({
+    const members = ["8.4.6", "9.7.4", "8.4.6"].map((version, index) => ({
         name: `orders-${"abc"[index]!}-0`,
-        image: `mysql:${version}`,
+        image: `mirror.example/mysql:${version}`,
         pod: version,
         replicas: 1,
         isReady: true,
     }));
     const reached = { stack: "", asked: {}, specification: at("8.4.5") };
-    for (const attempted of ["8.4.5", "8.4.6", "9.7.1"]) {
+    for (const attempted of ["8.4.5", "8.4.6", "9.7.4"]) {
         const { old } = startOf(at(attempted), false, { members, reached, claims: [], jobs: [] });
-        expect(old.version).toBe("9.7.1");
+        expect(old.version).toBe("9.7.4");
     }
+});
+
+test.each([
+    ["mongodb", 1, "4"],
+    ["mongodb", 2, "5"],
+    ["mongodb", 3, "4"],
+    // Its job would act on an old `failover:` entry.
+    ["postgresql", 2, "4"],
+])("%s with %i members down has repair number %s after 4", (engine, down, number) => {
+    const { spec } = acceptSpec({ name: "orders", zones: base.zones, engine });
+    const members = [0, 1, 2].map((at) => ({
+        name: `${at}`,
+        image: "",
+        replicas: 1,
+        isReady: at >= down,
+    }));
+    const reached = { stack: "", asked: {}, specification: spec };
+    expect(
+        repairsOf({ members, reached, record: { repairs: "4" }, claims: [], jobs: [] }, spec),
+    ).toBe(number);
 });

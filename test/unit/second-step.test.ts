@@ -41,7 +41,7 @@ const base: ClusterSpecInput = {
     engine: "mysql",
     replication: "async",
     zones: ["a", "b", "c"],
-    version: "9.7.1",
+    version: "9.7.4",
 };
 const accept = (over: Partial<ClusterSpecInput>) => acceptSpec({ ...base, ...over }).spec;
 const refused = (old: Partial<ClusterSpecInput>, wanted: Partial<ClusterSpecInput>) =>
@@ -68,12 +68,12 @@ describe("finalizeUpgrade", () => {
     });
     test("is refused if it is newer than the version", () => {
         expect(() => accept({ finalizeUpgrade: "9.10" })).toThrow(
-            'quorum:finalizeUpgrade = "9.10": is newer than quorum:version 9.7.1, whose series is 9.7',
+            'quorum:finalizeUpgrade = "9.10": is newer than quorum:version 9.7.4, whose series is 9.7',
         );
     });
     test("is refused if it is not a series", () => {
-        expect(() => accept({ finalizeUpgrade: "9.7.1" })).toThrow(
-            'quorum:finalizeUpgrade = "9.7.1": must be a release series of MySQL, such as 9.7',
+        expect(() => accept({ finalizeUpgrade: "9.7.4" })).toThrow(
+            'quorum:finalizeUpgrade = "9.7.4": must be a release series of MySQL, such as 9.7',
         );
         expect(() => accept({ finalizeUpgrade: "newest" })).toThrow(
             'quorum:finalizeUpgrade = "newest": must be a release series such as 26.2',
@@ -119,7 +119,7 @@ describe("finalizeUpgrade", () => {
         expect(announced({}, { version: "9.8.0" })).toContain(said);
         const done = { finalizeUpgrade: "9.7" };
         expect(announced(done, { ...done, version: "9.8.0" })).not.toContain(said);
-        expect(announced({}, { version: "9.7.2" })).not.toContain(said);
+        expect(announced({}, { version: "9.7.5" })).not.toContain(said);
     });
 });
 

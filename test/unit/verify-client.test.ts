@@ -4,9 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { encrypted, readCertificates } from "../../sandbox/simulators/mongodb/tls.js";
-import { CommandFailure, wireServer } from "../../sandbox/simulators/mongodb/wire.js";
-import { anyOf } from "../../sandbox/simulators/shared/index.js";
+import { CommandFailure, wireServer } from "./mongodb-wire.js";
 import type { Kubectl } from "../cluster/kubernetes.js";
 import { ClientPod } from "../verify/client-pod.js";
 import type { ClientSettings } from "../verify/client/main.js";
@@ -64,18 +62,13 @@ test.each<[ClientSettings["protocol"], number]>([
 
 test("it speaks TLS with MongoDB's members, and with no server of another CA", async () => {
     const [ours, theirs] = ["ours", "theirs"].map((name) => new Authority(`${folder}/${name}`));
-    const CAFile = ours!.file("ca.crt");
     const certificateKeyFile = ours!.issue("member", "DNS:*.orders.svc.cluster.local");
-    const wire = wireServer((command) =>
+    const server = wireServer(certificateKeyFile, (command) =>
         "hello" in command || "ismaster" in command
             ? Promise.resolve({ isWritablePrimary: true, minWireVersion: 0, maxWireVersion: 25 })
             : Promise.reject(new CommandFailure("it was reached", 18, "AuthenticationFailed")),
     );
     const member = "127.0.27.17";
-    const certificates = readCertificates({ mode: "requireTLS", CAFile, certificateKeyFile });
-    const server = anyOf(
-        ...encrypted(certificates, { allowConnectionsWithoutCertificates: true }, wire),
-    );
     await new Promise<void>((done) => server.listen(27017, member, done));
     try {
         for (const [authority, answer] of [

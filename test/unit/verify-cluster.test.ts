@@ -160,12 +160,12 @@ describe("images", () => {
     const DIGEST = `sha256:${"0123456789abcdef".repeat(4)}`;
 
     test.each([
-        ["mysql:9.7.1", "docker.io/library/mysql", true],
+        ["mysql:9.7.4", "docker.io/library/mysql", true],
         ["cockroachdb/cockroach:v26.2.2", "docker-pullable://cockroachdb/cockroach", true],
         ["registry.acme:5000/db/kwdb:3.2.2", "registry.acme:5000/db/kwdb", true],
         // An image that was loaded onto the nodes by hand is in no registry.
-        ["mysql:9.7.1", "docker.io/library/import-2026-11-21", false],
-        ["sql:9.7.1", "docker.io/library/mysql", false],
+        ["mysql:9.7.4", "docker.io/library/import-2026-11-21", false],
+        ["sql:9.7.4", "docker.io/library/mysql", false],
     ])("%s, pulled as %s, can be named by its digest: %s", (image, name, has) => {
         expect(byDigest(image, `${name}@${DIGEST}`)).toBe(has ? `${image}@${DIGEST}` : undefined);
     });

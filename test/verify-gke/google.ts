@@ -109,7 +109,7 @@ const SUBJECTS: Readonly<Record<CloudEngine, Subject>> = {
         ...mysqlGroup,
         cluster: NAME,
         image: "mysql:9.7.0",
-        upgrade: { image: "mysql:9.7.1", config: { version: "9.7.1", image: "mysql:9.7.1" } },
+        upgrade: { image: "mysql:9.7.4", config: { version: "9.7.4", image: "mysql:9.7.4" } },
         config: { version: "9.7.0", resources: { cpu: "500m", memory: "2Gi" } },
     },
 };

@@ -4,6 +4,8 @@
 set -u
 cd "${QUORUM_RUN:-/quorum/run}" || exit
 PATH=${QUORUM_PROGRAMS:+$QUORUM_PROGRAMS:}$PATH
+# containerd 2 allows 1024 open files unless a process asks for more, and mongod aborts at that limit.
+ulimit -Sn hard
 trap 'exit 0' TERM INT
 
 rm -f requests

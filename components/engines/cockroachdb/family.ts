@@ -174,6 +174,7 @@ export function familyEngine(kin: Kin): Engine {
     return {
         name: kin.name,
         title: kin.title,
+        isExperimental: true,
         defaultVersion: kin.defaultVersion,
         image: kin.image,
         defaultMemory: kin.defaultMemory,

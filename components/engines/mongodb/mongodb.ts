@@ -56,6 +56,14 @@ const LEAST_CACHE = 256 * MIB;
 const LEAST_MEMORY = "1Gi";
 /** A member's memory by default: enough for all of that at the same time, with a cache of 512 MiB. */
 const DEFAULT_MEMORY = "2Gi";
+/** An empty member takes 201 MB, its journal 300 MB, and its oplog 990 MB or more. A disk of 1Gi filled itself [measured: 8.0.23]. */
+const LEAST_DISK = "4Gi";
+
+/**
+ * The vendor's image sets this value to 0, for tcmalloc's caches per CPU. With that, mongod 8 does not start on Linux 6.19 and newer
+ * (SERVER-121912), and any node may get such a kernel.
+ */
+const ON_EVERY_KERNEL = { GLIBC_TUNABLES: "glibc.pthread.rseq=1" };
 
 /**
  * Time for a member to stop. It may wait up to 180 s until no other member is stopping (turns.sh). Then a primary steps down, which gives a
@@ -191,6 +199,7 @@ function member(facts: PodFacts, self: Member): MemberPlan {
                 command: script("serve.sh"),
                 env: {
                     ...environment(facts),
+                    ...ON_EVERY_KERNEL,
                     AUTHORITY,
                     QUORUM_MEMBER: self.name,
                     QUORUM_HOST: hostOf(facts, self),
@@ -278,6 +287,14 @@ function validate(spec: CompleteSpec): Problem[] {
             reason: `MongoDB needs at least ${LEAST_MEMORY}`,
         });
     }
+    const { size } = spec.storage;
+    if (parseQuantity(size) < parseQuantity(LEAST_DISK)) {
+        problems.push({
+            path: "storage.size",
+            value: size,
+            reason: `MongoDB needs at least ${LEAST_DISK}, because its journal and oplog alone take 1.5 GB`,
+        });
+    }
     return problems;
 }
 
@@ -289,8 +306,8 @@ function upgradeRefusal(from: string, to: string): string | undefined {
     const known = Object.keys(SERIES);
     if (known.indexOf(wanted) < known.indexOf(old)) {
         return (
-            `MongoDB cannot go back from ${from} to ${to}: an older server does not start on data of a newer feature ` +
-            `compatibility version. The vendor supports downgrades only from 8.3 on, and Quorum does not support them`
+            `MongoDB cannot go back from ${from} to ${to}: the vendor supports downgrades only from 8.3 on, and Quorum supports none. ` +
+            `After quorum:finalizeUpgrade, an older server does not start on the data`
         );
     }
     const sources = SERIES[wanted] ?? [];
@@ -337,6 +354,7 @@ export const mongodb: Engine = {
     ],
     versionForm: /^\d+\.\d+(\.\d+)?$/,
     minimumReplicas: 1,
+    rejoinsByJob: true,
     // An even number is fine: one member then has no vote (votersOf).
     votes: () => false,
     validate,
@@ -358,7 +376,7 @@ export const mongodb: Engine = {
     membership,
     backup: {
         program: () => archiveProgram(__dirname),
-        tools: () => ({ certificates: true }),
+        tools: () => ({ certificates: true, env: ON_EVERY_KERNEL }),
         requests: { cpu: "10m", memory: "256Mi" },
         dumps: { means: "a dump by mongodump --oplog" },
     },

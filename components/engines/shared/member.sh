@@ -1,6 +1,9 @@
 # What a member does before its database starts: waits, log messages, and the check that the disk is its own. Sourced after record.sh.
 # shellcheck shell=bash
 
+# containerd 2 allows 1024 open files unless a process asks for more, and mongod aborts at that limit.
+ulimit -Sn hard
+
 said=''
 say_once() { [[ $said == "$*" ]] || log "$*"; said=$*; }
 

@@ -278,6 +278,7 @@ const kine: KinePart = {
 export const yugabytedb: Engine = {
     name: "yugabytedb",
     title: "YugabyteDB",
+    isExperimental: true,
     defaultVersion: DEFAULT_VERSION,
     image: (version) => `yugabytedb/yugabyte:${version}`,
     defaultMemory: DEFAULT_MEMORY,

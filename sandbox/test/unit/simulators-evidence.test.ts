@@ -33,7 +33,7 @@ const leads = (target: string | undefined): boolean =>
     (target.startsWith("https://") || existsSync(path.resolve(page, "..", target)));
 
 test("every simulated rule has evidence, and the target of every link exists", () => {
-    expect(rules.length).toBeGreaterThan(70);
+    expect(rules.length).toBeGreaterThan(50);
     const without = rules.filter((row) => {
         const evidence = evidenceOf(row);
         return evidence.length === 0 || !evidence.every(leads);

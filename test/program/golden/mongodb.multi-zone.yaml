@@ -208,7 +208,7 @@ Job database-certificates-job:
       app.kubernetes.io/component: certificates
     namespace: orders
   spec:
-    activeDeadlineSeconds: 300
+    activeDeadlineSeconds: 1920
     backoffLimit: 2
     template:
       metadata:
@@ -591,7 +591,7 @@ Job database-membership-upgrade:
       app.kubernetes.io/component: upgrade-check
     namespace: orders
   spec:
-    activeDeadlineSeconds: 420
+    activeDeadlineSeconds: 1920
     backoffLimit: 0
     template:
       metadata:
@@ -1100,6 +1100,8 @@ StatefulSet database-a-0:
                 value: app
               - name: HOME
                 value: /tmp
+              - name: GLIBC_TUNABLES
+                value: glibc.pthread.rseq=1
               - name: AUTHORITY
                 value: /run/quorum/ca.crt
               - name: QUORUM_MEMBER

@@ -18,7 +18,7 @@ CronJob database-certificates:
     failedJobsHistoryLimit: 1
     jobTemplate:
       spec:
-        activeDeadlineSeconds: 300
+        activeDeadlineSeconds: 1920
         backoffLimit: 2
         template:
           metadata:
@@ -66,7 +66,7 @@ CronJob database-certificates:
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
                   - name: OUTSIDE
-                image: mysql:9.7.1
+                image: mysql:9.7.4
                 imagePullPolicy: IfNotPresent
                 name: certificates
                 resources:
@@ -238,7 +238,7 @@ CronJob database-client:
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
-                image: mysql:9.7.1
+                image: mysql:9.7.4
                 imagePullPolicy: IfNotPresent
                 name: client
                 resources:
@@ -419,7 +419,7 @@ Job database-certificates-job:
       app.kubernetes.io/component: certificates
     namespace: orders
   spec:
-    activeDeadlineSeconds: 300
+    activeDeadlineSeconds: 1920
     backoffLimit: 2
     template:
       metadata:
@@ -467,7 +467,7 @@ Job database-certificates-job:
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
               - name: OUTSIDE
-            image: mysql:9.7.1
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
@@ -651,7 +651,7 @@ Job database-membership:
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
               - name: CLOSING
-            image: mysql:9.7.1
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
@@ -829,7 +829,7 @@ Job database-membership-upgrade:
       app.kubernetes.io/component: upgrade-check
     namespace: orders
   spec:
-    activeDeadlineSeconds: 420
+    activeDeadlineSeconds: 1920
     backoffLimit: 0
     template:
       metadata:
@@ -871,7 +871,7 @@ Job database-membership-upgrade:
                     fieldPath: status.podIP
               - name: QUORUM_PLAN
                 value: pods=(of configuration and scripts)
-            image: mysql:9.7.1
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
@@ -1380,7 +1380,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: mysql:9.7.1
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
             lifecycle:
               preStop:
@@ -1474,7 +1474,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: node:24.11.1-bookworm-slim
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             livenessProbe:
               failureThreshold: 4
@@ -1587,7 +1587,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: mysql:9.7.1
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
             name: initialise
             resources:

@@ -18,7 +18,7 @@ CronJob database-certificates:
     failedJobsHistoryLimit: 1
     jobTemplate:
       spec:
-        activeDeadlineSeconds: 300
+        activeDeadlineSeconds: 1920
         backoffLimit: 2
         template:
           metadata:
@@ -427,7 +427,7 @@ Job database-certificates-job:
       app.kubernetes.io/component: certificates
     namespace: orders
   spec:
-    activeDeadlineSeconds: 300
+    activeDeadlineSeconds: 1920
     backoffLimit: 2
     template:
       metadata:
@@ -853,7 +853,7 @@ Job database-membership-upgrade:
       app.kubernetes.io/component: upgrade-check
     namespace: orders
   spec:
-    activeDeadlineSeconds: 420
+    activeDeadlineSeconds: 1920
     backoffLimit: 0
     template:
       metadata:

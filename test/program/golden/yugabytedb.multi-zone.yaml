@@ -154,7 +154,7 @@ Job database-certificates-job:
       app.kubernetes.io/component: certificates
     namespace: orders
   spec:
-    activeDeadlineSeconds: 300
+    activeDeadlineSeconds: 1920
     backoffLimit: 2
     template:
       metadata:
@@ -547,7 +547,7 @@ Job database-membership-upgrade:
       app.kubernetes.io/component: upgrade-check
     namespace: orders
   spec:
-    activeDeadlineSeconds: 420
+    activeDeadlineSeconds: 1920
     backoffLimit: 0
     template:
       metadata:

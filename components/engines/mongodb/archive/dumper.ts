@@ -1,9 +1,11 @@
 // MongoDB's dumps: mongodump with the oplog, from a secondary. Such a dump has the state of one instant, its end.
 
+import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
-import { readText, writeShared } from "../../archive/files";
+import { readText, readTextIfAny, writeShared } from "../../archive/files";
 import { log, messageOf } from "../../archive/log";
+import { waitFor } from "../../archive/wait";
 import { PATHS } from "../../engine";
 
 /** The port of a verification's private server. */
@@ -27,14 +29,37 @@ for (const { name } of admin.runCommand({ listDatabases: 1, nameOnly: true }).da
     if (!["admin", "config", "local"].includes(name)) admin.getSiblingDB(name).dropDatabase();
 }`;
 
+/** The role `root` may not replay every entry of an oplog, for example a database's first view. So a load has a role with all rights. */
+const ALLOW_REPLAY = `
+if (!admin.getRole("quorumRestore")) {
+    admin.createRole({ role: "quorumRestore", roles: [], privileges: [{ resource: { anyResource: true }, actions: ["anyAction"] }] });
+}
+admin.grantRolesToUser("quorum", ["quorumRestore"]);`;
+const END_REPLAY = `admin.dropRole("quorumRestore");`;
+
+/** Gives a private server the replica set and the users of a new cluster. */
+const formWith = (password: string) => `
+admin.runCommand({ replSetInitiate: { _id: "private", members: [{ _id: 0, host: "127.0.0.1:${PRIVATE_PORT}" }] } });
+while (!admin.hello().isWritablePrimary) sleep(200);
+admin.createUser({ user: "quorum", pwd: "${password}", roles: ["root"] });
+admin.auth("quorum", "${password}");
+admin.getSiblingDB(application).createUser({ user: application, pwd: "${password}", roles: ["dbOwner"] });`;
+
 /** mongorestore skips the application's user, which exists. So its roles are in a file of their own. */
 const rolesIn = (folder: string): string => `${folder}/application-roles`;
 
 /**
  * Without --drop, mongorestore adds the dump's users and leaves the existing ones as they are. With it, Quorum's own user would get its old
- * password, and the restore would lock itself out [measured: MongoDB 8.0.23, tools 100.13.0].
+ * password, and the restore would lock itself out [measured: MongoDB 8.0.23, tools 100.13.0]. A collection may have documents that are
+ * older than its validator.
  */
-const RESTORE = ["mongorestore", "--gzip", "--oplogReplay", "--stopOnError"];
+const RESTORE = [
+    "mongorestore",
+    "--gzip",
+    "--oplogReplay",
+    "--stopOnError",
+    "--bypassDocumentValidation",
+];
 
 /** The address of the replica set, or of one member. It has the password, so it is never an argument. */
 async function uriOf({ cluster }: Dump, member?: string): Promise<string> {
@@ -47,19 +72,14 @@ async function uriOf({ cluster }: Dump, member?: string): Promise<string> {
 }
 
 /** Runs one of the database tools. */
-async function run(dump: Dump, command: readonly string[], member?: string): Promise<void> {
-    const { runner } = dump;
-    const config = runner.file("tools.yaml", `uri: ${JSON.stringify(await uriOf(dump, member))}\n`);
+async function run({ runner }: Dump, uri: string, command: readonly string[]): Promise<void> {
+    const config = runner.file("tools.yaml", `uri: ${JSON.stringify(uri)}\n`);
     await runner.run([...command, `--config=${config}`]).catch(withoutLogin);
 }
 
 /** Runs JavaScript on the primary, and resolves to its output. It may use `admin`, and the name `application`. */
-async function mongosh(dump: Dump, code: string): Promise<string> {
-    const { runner, cluster } = dump;
-    const [uri, application] = [await uriOf(dump), cluster.database].map((text) =>
-        JSON.stringify(text),
-    );
-    const script = `const admin = connect(${uri!}).getSiblingDB("admin"), application = ${application!};${code}`;
+async function mongosh({ runner, cluster }: Dump, uri: string, code: string): Promise<string> {
+    const script = `const admin = connect(${JSON.stringify(uri)}).getSiblingDB("admin"), application = ${JSON.stringify(cluster.database)};${code}`;
     const file = runner.file("script.js", script);
     return runner.run(["mongosh", "--quiet", "--norc", "--nodb", file]).catch(withoutLogin);
 }
@@ -69,39 +89,67 @@ function withoutLogin(error: unknown): never {
     throw new Error(messageOf(error).replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
 }
 
+/** Loads a dump into a replica set. A restore and a verification both do exactly this. */
+async function loadInto(dump: Dump, uri: string): Promise<void> {
+    const { folder } = dump;
+    await mongosh(dump, uri, DROP_DATABASES + ALLOW_REPLAY);
+    await run(dump, uri, [...RESTORE, `--dir=${folder}`]);
+    const roles = JSON.stringify(JSON.parse(readText(rolesIn(folder))));
+    await mongosh(
+        dump,
+        uri,
+        `admin.getSiblingDB(application).updateUser(application, { roles: ${roles} });${END_REPLAY}`,
+    );
+}
+
 export const dumper: Dumper = {
     make: async (dump) => {
         const { folder } = dump;
-        const answer = (await mongosh(dump, PREPARE)).trimEnd().split("\n").at(-1)!;
+        const answer = (await mongosh(dump, await uriOf(dump), PREPARE))
+            .trimEnd()
+            .split("\n")
+            .at(-1)!;
         const { donor, roles } = JSON.parse(answer) as { donor: string; roles: unknown };
         log(`dump the data of ${donor.split(".")[0]!}`);
-        await run(dump, ["mongodump", "--gzip", "--oplog", `--out=${folder}`], donor);
+        await run(dump, await uriOf(dump, donor), [
+            "mongodump",
+            "--gzip",
+            "--oplog",
+            `--out=${folder}`,
+        ]);
         writeShared(rolesIn(folder), JSON.stringify(roles));
     },
 
-    check: async ({ runner, folder }) => {
+    check: async (dump) => {
+        const { runner, folder } = dump;
         const data = `${folder}-restored`;
         mkdirSync(data);
+        const password = randomBytes(24).toString("hex");
         const server = runner.start([
             ...["mongod", `--dbpath=${data}`, `--logpath=${data}.log`, "--nounixsocket"],
             ...["--bind_ip=127.0.0.1", `--port=${PRIVATE_PORT}`, "--wiredTigerCacheSizeGB=0.25"],
+            ...[
+                "--replSet=private",
+                "--oplogSize=100",
+                `--keyFile=${runner.file("keyfile", password)}`,
+            ],
         ]);
+        const place = `127.0.0.1:${PRIVATE_PORT}/?directConnection=true`;
         try {
-            await runner.run([...RESTORE, `--host=127.0.0.1:${PRIVATE_PORT}`, `--dir=${folder}`]);
+            await waitFor(
+                { seconds: 120, every: 0.2 },
+                () =>
+                    server.hasEnded() ||
+                    readTextIfAny(`${data}.log`).includes("Waiting for connections"),
+            );
+            if (server.hasEnded()) throw server.failure();
+            await mongosh(dump, `mongodb://${place}`, formWith(password));
+            await loadInto(dump, `mongodb://quorum:${password}@${place}&authSource=admin`);
         } finally {
             await server.stop("KILL");
         }
         return "restored on a private server, with its indexes";
     },
 
-    load: async (dump) => {
-        const { folder } = dump;
-        await mongosh(dump, DROP_DATABASES);
-        await run(dump, [...RESTORE, `--dir=${folder}`]);
-        const roles = JSON.stringify(JSON.parse(readText(rolesIn(folder))));
-        await mongosh(
-            dump,
-            `admin.getSiblingDB(application).updateUser(application, { roles: ${roles} });`,
-        );
-    },
+    load: async (dump) => loadInto(dump, await uriOf(dump)),
 };

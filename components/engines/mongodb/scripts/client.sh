@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # An interactive client for the application's user, on the primary. Arguments go to mongosh (for example --eval). With --admin as the first
-# argument it connects as quorum to this member, whichever member is primary.
+# argument it connects as quorum to the primary, or in a member's pod to that member.
 set -euo pipefail
 if [[ ${1:-} == --admin ]]; then
   export ADMIN=true

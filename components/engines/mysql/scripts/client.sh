@@ -3,6 +3,8 @@
 # it connects as root to this member's own socket. The client pod has no such socket.
 set -euo pipefail
 source "${BASH_SOURCE%/*}/sql.sh"
+# The vendor's image sets no locale. mysql would then take the input for latin1, and store broken text.
+export LC_ALL=C.UTF-8
 if [[ ${1:-} == --root ]]; then
   [[ -e $SOCKET ]] || {
     echo "root can connect only through a member's own socket: run this in the container mysql of a member" >&2

@@ -19,7 +19,7 @@ transaction_read_only=OFF, max_execution_time=0, sql_big_selects=ON"
 # Prints the option file of Quorum's own clients.
 session_of() { # USER KEY LINE...
   printf '[client]\nuser=%s\npassword=%s\n' "$1" "$(secret "$2")"
-  printf '%s\n' "${@:3}" '[mysql]' "init-command=$SESSION"
+  printf '%s\n' "${@:3}" '[mysql]' default-character-set=utf8mb4 "init-command=$SESSION"
 }
 as_root() { session_of root root-password "socket=$SOCKET"; }
 

@@ -105,6 +105,15 @@ hand_over_when_full() {
   done
 }
 
+# A replica cannot stream through a slot that has lost its WAL, not even after a new copy. Patroni recreates a missing slot, but drops a lost
+# one only from 4.1.4 on (https://github.com/patroni/patroni/pull/3659). It names each slot after a pod.
+drop_lost_slots() {
+  SQL_SECONDS=5 sql_here --set="members=${record_members//-/_}" >/dev/null 2>&1 <<'SQL'
+SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+WHERE wal_status = 'lost' AND NOT active AND slot_name IN (SELECT string_to_table(:'members', ',') || '_0')
+SQL
+}
+
 until keep_address; do sleep 0.5; done
 sleep "$ROUTING_SECONDS"
 resume_pooler "$POOLED_WRITES"
@@ -114,6 +123,7 @@ while true; do
     give_passwords
     end_forgotten_pause
     hand_over_when_full
+    drop_lost_slots
     if [[ -n $births ]]; then sleep "$INTERVAL"; else sleep 1; fi
   else
     sleep 0.5

@@ -1,8 +1,7 @@
 // The configuration of a replica set, and the rules for its changes, as pure functions. Rules and messages are those of
 // https://www.mongodb.com/docs/v8.0/reference/command/replSetReconfig/ and .../replica-configuration/.
 
-import type { Document } from "bson";
-import { CommandFailure } from "./wire.js";
+import { CommandFailure } from "./mongodb-wire.js";
 
 /** A member in the configuration, with all defaults. */
 export interface ConfigMember {
@@ -28,19 +27,8 @@ const invalid = (message: string) => new CommandFailure(message, 93, "InvalidRep
 const incompatible = (message: string) =>
     new CommandFailure(message, 103, "NewReplicaSetConfigurationIncompatible");
 
-/** Adds the defaults to the members that a client has sent. */
-export function completeMembers(members: readonly Document[]): ConfigMember[] {
-    return members.map(({ _id, host, priority, votes, tags }) => ({
-        _id: Number(_id),
-        host: String(host),
-        priority: priority === undefined ? 1 : Number(priority),
-        votes: votes === undefined ? 1 : Number(votes),
-        tags: (tags ?? {}) as Record<string, string>,
-    }));
-}
-
 /** Checks the members of one configuration. */
-export function checkMembers(members: readonly ConfigMember[]): void {
+function checkMembers(members: readonly ConfigMember[]): void {
     if (members.length === 0 || members.length > MAX_MEMBERS) {
         throw invalid(
             `Replica set configuration contains ${members.length} members, but must have at least 1 and no more than ${MAX_MEMBERS}`,

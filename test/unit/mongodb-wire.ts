@@ -2,7 +2,9 @@
 // OP_QUERY for the first `isMaster` of a connection. BSON is the vendor's own library.
 
 import { BSON, type Document } from "bson";
-import { createServer, type Server, type Socket } from "node:net";
+import { readFileSync } from "node:fs";
+import type { Server, Socket } from "node:net";
+import { createServer } from "node:tls";
 
 const OP_REPLY = 1;
 const OP_QUERY = 2004;
@@ -22,19 +24,8 @@ export class CommandFailure extends Error {
     }
 }
 
-/** The connection of a client. */
-export interface Connection {
-    /** Whether the client is on the same host, as the localhost exception requires. */
-    readonly isLocal: boolean;
-    readonly id: number;
-    user:
-        { readonly name: string; readonly database: string; readonly isRoot: boolean } | undefined;
-    /** The state of a login that is not complete. */
-    login: unknown;
-}
-
 /** Answers a command. A {@link CommandFailure} becomes an answer with `ok: 0`. */
-export type Answer = (command: Document, connection: Connection) => Promise<Document>;
+export type Answer = (command: Document) => Promise<Document>;
 
 const cstring = (buffer: Buffer, from: number): string =>
     buffer.toString("utf8", from, buffer.indexOf(0, from));
@@ -96,9 +87,9 @@ function writeAnswer(document: Document, to: number, asReply: boolean): Buffer {
     ]);
 }
 
-async function answerOf(command: Document, connection: Connection, answer: Answer) {
+async function answerOf(command: Document, answer: Answer) {
     try {
-        return { ...(await answer(command, connection)), ok: 1 };
+        return { ...(await answer(command)), ok: 1 };
     } catch (error) {
         const message = error instanceof Error ? error.message : String(error);
         const { code, codeName } =
@@ -107,7 +98,7 @@ async function answerOf(command: Document, connection: Connection, answer: Answe
     }
 }
 
-async function handle(message: Buffer, socket: Socket, connection: Connection, answer: Answer) {
+async function handle(message: Buffer, socket: Socket, answer: Answer) {
     const id = message.readInt32LE(4);
     const code = message.readInt32LE(12);
     if (code !== OP_MSG && code !== OP_QUERY) {
@@ -116,23 +107,15 @@ async function handle(message: Buffer, socket: Socket, connection: Connection, a
     }
     const { command, wantsAnswer } =
         code === OP_MSG ? readMessage(message) : { command: readQuery(message), wantsAnswer: true };
-    const document = await answerOf(command, connection, answer);
+    const document = await answerOf(command, answer);
     if (wantsAnswer && !socket.destroyed)
         socket.write(writeAnswer(document, id, code === OP_QUERY));
 }
 
-let connections = 0;
-
-/** A server for MongoDB's wire protocol. It answers the commands of a connection in their order. */
-export function wireServer(answer: Answer): Server {
-    return createServer((socket) => {
-        const from = socket.remoteAddress ?? "";
-        const connection: Connection = {
-            isLocal: ["127.0.0.1", "::1", "::ffff:127.0.0.1"].includes(from),
-            id: ++connections,
-            user: undefined,
-            login: undefined,
-        };
+/** A server for MongoDB's wire protocol over TLS. It answers the commands of a connection in their order. */
+export function wireServer(certificateKeyFile: string, answer: Answer): Server {
+    const pair = readFileSync(certificateKeyFile);
+    return createServer({ cert: pair, key: pair }, (socket) => {
         let pending = Buffer.alloc(0);
         let turn = Promise.resolve();
         socket.on("error", () => socket.destroy());
@@ -143,7 +126,7 @@ export function wireServer(answer: Answer): Server {
                 const message = Buffer.from(pending.subarray(0, length));
                 pending = pending.subarray(length);
                 turn = turn
-                    .then(() => handle(message, socket, connection, answer))
+                    .then(() => handle(message, socket, answer))
                     .catch(() => void socket.destroy());
             }
         });

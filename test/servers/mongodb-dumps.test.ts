@@ -1,0 +1,75 @@
+// MongoDB's verification, which is also its restore, with dumps that once could not be loaded. The image's programs run on this machine.
+import { execa } from "execa";
+import { MongoClient, type Timestamp } from "mongodb";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { expect, onTestFinished } from "vitest";
+import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
+import { Runner } from "../../components/engines/archive/runner.js";
+import { dumper } from "../../components/engines/mongodb/archive/dumper.js";
+import { freePort } from "../../sandbox/cluster/bare-control-plane.js";
+import { mongodb, mongodbPrograms } from "../../sandbox/images/mongodb.js";
+import { programDirectory } from "../../sandbox/places.js";
+import { ensureRoot } from "../../sandbox/roots.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+
+testUnless(NO_MONGODB)(
+    "a dump loads with a document that is older than its validator, and with a first view in its oplog",
+    async () => {
+        const root = await ensureRoot(mongodb);
+        const home = mkdtempSync(`${tmpdir()}/quorum-dump-`);
+        const QUORUM_PROGRAMS = mongodbPrograms()
+            .map((folder) => root + folder)
+            .join(":");
+        const tools = execa("bash", [`${programDirectory}/components/engines/archive/runner.sh`], {
+            env: { QUORUM_RUN: home, HOME: home, QUORUM_PROGRAMS },
+            detached: true,
+            reject: false,
+        });
+        const port = await freePort();
+        const client = new MongoClient(`mongodb://127.0.0.1:${port}/app?directConnection=true`);
+        onTestFinished(async () => {
+            await client.close();
+            process.kill(-tools.pid!, "SIGKILL");
+            await tools;
+            rmSync(home, { recursive: true, maxRetries: 10 });
+        });
+        const runner = await Runner.open(home);
+        mkdirSync(`${home}/data`);
+        runner.start([
+            "mongod",
+            "--dbpath=data",
+            `--port=${port}`,
+            "--replSet=old",
+            "--nounixsocket",
+        ]);
+        await client.db("admin").command({ replSetInitiate: {} });
+        const app = client.db();
+        await eventually("a primary", 60, () =>
+            app.collection("people").insertOne({}).then(Boolean),
+        );
+        const { operationTime } = await app.command({
+            collMod: "people",
+            validator: { name: { $exists: true } },
+        });
+
+        const folder = `${home}/dump`;
+        const mongodump = (...flags: string[]) =>
+            runner.run(["mongodump", `--port=${port}`, "--gzip", ...flags]);
+        await mongodump("--oplog", `--out=${folder}`);
+        writeFileSync(`${folder}/application-roles`, "[]");
+        // The dump gets the oplog of one that has taken longer.
+        await app.createCollection("named", { viewOn: "people", pipeline: [] });
+        const { t, i } = operationTime as Timestamp;
+        const query = JSON.stringify({
+            ts: { $gt: { $timestamp: { t, i } } },
+            ns: { $regex: "^app" },
+        });
+        await mongodump("--db=local", "--collection=oplog.rs", `--query=${query}`, "--out=.");
+        renameSync(`${home}/local/oplog.rs.bson.gz`, `${folder}/oplog.bson`);
+
+        const dump = { runner, folder, cluster: { database: "app" } } as unknown as Dump;
+        expect(await dumper.check(dump)).toContain("restored");
+    },
+);
