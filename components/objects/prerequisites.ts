@@ -36,7 +36,8 @@ export class Prerequisites {
     private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {
         const { resource, opts } = this.children.get(`${type} ${name}`)!;
         for (const needed of (await awaitDependencies(resource, opts)).resources) {
-            if (await isApplied(cluster, needed as pulumi.CustomResource)) continue;
+            if (!pulumi.CustomResource.isInstance(needed) || (await isApplied(cluster, needed)))
+                continue;
             const missing = (await valueIfKnown(needed.urn))!.split("::").at(-1)!;
             throw new Refusal(
                 `${cluster.spec.name}: this update leaves ${missing} out, which ${name} needs. Run it without --target and --exclude.`,

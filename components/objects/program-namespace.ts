@@ -35,12 +35,13 @@ export async function checkProgramNamespace(
     }
     const hasData = (running?.claims.length ?? 0) > 0;
     // A program cannot read a resource's `retainOnDelete`.
-    if (!hasData && ![...present.values()].every(isProtected)) {
+    if ((!hasData || spec.adopt) && ![...present.values()].every(isProtected)) {
         await pulumi.log.warn(
             `${name}: if Pulumi deletes or replaces namespace ${namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. If this stack creates it, that resource needs retainOnDelete or protect.`,
         );
     }
-    for (const urn of hasData || isLater ? await storedNamespaces(spec) : []) {
+    const stored = running?.namespace || isLater ? await storedNamespaces(spec) : [];
+    for (const urn of hasData || isLater ? stored : []) {
         if (await stays(present.get(urn), namespace)) continue;
         const danger = `${name}: resource ${urn} leaves the database's dependsOn, or is renamed or replaced. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
         if (!allowedBy("namespace", allowChanges).includes(namespace)) {
@@ -49,7 +50,8 @@ export async function checkProgramNamespace(
         }
         await pulumi.log.warn(`${danger} Its deletion must be marked [retain] in the preview.`);
     }
-    return [...present.keys()].sort();
+    // A resource is watched until it has left the state, because an update can fail before its deletions.
+    return [...new Set([...present.keys(), ...stored])].sort();
 }
 
 /** The resources in the state that are the database's namespace, and were its dependencies. */

@@ -5,6 +5,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
 
+const IS_LONG = process.env["QUORUM_LONG"] === "1";
+
 let cluster: ScriptedCluster;
 beforeAll(async () => {
     cluster = await ScriptedCluster.start();
@@ -287,7 +289,7 @@ test("retainOnDelete of a parent keeps the data, also with onDelete delete", asy
     expect(await cluster.objectsOf("retained")).toEqual(before);
 });
 
-test.each([
+test.runIf(IS_LONG).each([
     ["Namespace", "database-namespace", { name: "kept-own" }],
     [
         "PersistentVolumeClaim",
@@ -324,7 +326,7 @@ test("--save-plan and --plan: a database on a Kubernetes cluster of the same upd
     );
 });
 
-test.runIf(process.env["QUORUM_LONG"] === "1")(
+test.runIf(IS_LONG)(
     "--strict: a database with all add-ons is created and restarted as planned",
     async () => {
         await cluster.create("namespaces", { metadata: { name: "strict" } });
@@ -346,23 +348,26 @@ test.runIf(process.env["QUORUM_LONG"] === "1")(
     },
 );
 
-test("refresh and destroy do not follow kubectl config use-context to another cluster", async () => {
-    const other = await ScriptedCluster.start();
-    onTestFinished(() => other.stop());
-    await other.create("namespaces", { metadata: { name: "switched" } });
-    const args = { replicas: 1, storage: { onDelete: "delete" } };
-    const stack = await Stack.create(cluster, "switched", { entry: "existingPlatform", args });
-    succeeded(await stack.up());
-    // Of several files, the first has the current context.
-    const file = join(stack.folder, "production");
-    writeFileSync(file, other.plane.kubeconfig.replaceAll('"test"', '"production"'));
-    const environment = { KUBECONFIG: `${file}:${stack.environment["KUBECONFIG"]!}` };
-    stack.base = { ...stack.base, environment };
-    expect(refused(await stack.up({}, "--refresh"))).toContain("another Kubernetes cluster");
-    succeeded(await stack.destroy());
-    expect(await other.names("namespaces")).toContain("switched");
-    expect(await cluster.names("namespaces")).not.toContain("switched");
-});
+test.runIf(IS_LONG)(
+    "refresh and destroy do not follow kubectl config use-context to another cluster",
+    async () => {
+        const other = await ScriptedCluster.start();
+        onTestFinished(() => other.stop());
+        await other.create("namespaces", { metadata: { name: "switched" } });
+        const args = { replicas: 1, storage: { onDelete: "delete" } };
+        const stack = await Stack.create(cluster, "switched", { entry: "existingPlatform", args });
+        succeeded(await stack.up());
+        // Of several files, the first has the current context.
+        const file = join(stack.folder, "production");
+        writeFileSync(file, other.plane.kubeconfig.replaceAll('"test"', '"production"'));
+        const environment = { KUBECONFIG: `${file}:${stack.environment["KUBECONFIG"]!}` };
+        stack.base = { ...stack.base, environment };
+        expect(refused(await stack.up({}, "--refresh"))).toContain("another Kubernetes cluster");
+        succeeded(await stack.destroy());
+        expect(await other.names("namespaces")).toContain("switched");
+        expect(await cluster.names("namespaces")).not.toContain("switched");
+    },
+);
 
 describe("a database below a parent", () => {
     let stack: Stack;
@@ -414,69 +419,80 @@ describe("a database below a parent", () => {
     });
 });
 
-test("--target and --exclude: no member is added without the membership job, and no change rule is skipped", async () => {
-    const stack = await Stack.create(cluster, "joined", {
-        entry: "existingPlatform",
-        args: { replicas: 1, storage: { onDelete: "delete" } },
-    });
-    succeeded(await stack.up());
-    const before = await cluster.objectsOf("joined");
-    const joining = await stack.up(
-        { args: { replicas: 3 } },
-        "--exclude",
-        urnOf("Job", "database-membership"),
-    );
-    expect(refused(joining)).toContain("joined-b-0, joined-c-0 cannot join or leave");
-    expect(await cluster.names("statefulsets", "joined")).toEqual(["joined-a-0"]);
-    succeeded(await stack.up());
-    const moving = await stack.up(
-        { args: { primary: "joined-a-0", membershipTimeout: 700 } },
-        "--exclude",
-        urnOf("Job", "database-membership"),
-    );
-    expect(refused(moving)).toContain("leaves the membership job out");
-    succeeded(await stack.up());
-    const skipping = await stack.up(
-        { args: { resources: { memory: "2Gi" } } },
-        "--exclude",
-        "**:StatefulSet::**",
-    );
-    expect(refused(skipping)).toContain("leaves joined-a-0 out, so it is not complete");
-    succeeded(await stack.up());
-    const without = ["--exclude", urnOf("DatabaseCluster", "database")];
-    expect(refused(await stack.up({ args: { namespace: "moved" } }, ...without))).toContain(
-        "cannot change. Set them back",
-    );
-    expect(
-        refused(
-            await stack.up({ args: { storage: { onDelete: "delete", size: "5Gi" } } }, ...without),
-        ),
-    ).toContain("a disk cannot shrink");
-    expect(
-        refused(await stack.up({}, "--target-replace", urnOf("StatefulSet", "database-a-0"))),
-    ).toContain("cannot be replaced");
-    const other = await ScriptedCluster.start();
-    const elsewhere = await stack
-        .up({ kubeconfig: other.plane.kubeconfig }, ...without)
-        .finally(() => other.stop());
-    expect(refused(elsewhere)).toContain("another Kubernetes cluster than the one");
-    expect(await cluster.objectsOf("joined")).toEqual(expect.arrayContaining(before));
-});
+test.runIf(IS_LONG)(
+    "--target and --exclude: no member is added without the membership job, and no change rule is skipped",
+    async () => {
+        const stack = await Stack.create(cluster, "joined", {
+            entry: "existingPlatform",
+            args: { replicas: 1, storage: { onDelete: "delete" } },
+        });
+        succeeded(await stack.up());
+        const before = await cluster.objectsOf("joined");
+        const joining = await stack.up(
+            { args: { replicas: 3 } },
+            "--exclude",
+            urnOf("Job", "database-membership"),
+        );
+        expect(refused(joining)).toContain("joined-b-0, joined-c-0 cannot join or leave");
+        expect(await cluster.names("statefulsets", "joined")).toEqual(["joined-a-0"]);
+        succeeded(await stack.up());
+        const moving = await stack.up(
+            { args: { primary: "joined-a-0", membershipTimeout: 700 } },
+            "--exclude",
+            urnOf("Job", "database-membership"),
+        );
+        expect(refused(moving)).toContain("leaves the membership job out");
+        succeeded(await stack.up());
+        const skipping = await stack.up(
+            { args: { resources: { memory: "2Gi" } } },
+            "--exclude",
+            "**:StatefulSet::**",
+        );
+        expect(refused(skipping)).toContain("leaves joined-a-0 out, so it is not complete");
+        succeeded(await stack.up());
+        const without = ["--exclude", urnOf("DatabaseCluster", "database")];
+        expect(refused(await stack.up({ args: { namespace: "moved" } }, ...without))).toContain(
+            "cannot change. Set them back",
+        );
+        expect(
+            refused(
+                await stack.up(
+                    { args: { storage: { onDelete: "delete", size: "5Gi" } } },
+                    ...without,
+                ),
+            ),
+        ).toContain("a disk cannot shrink");
+        expect(
+            refused(await stack.up({}, "--target-replace", urnOf("StatefulSet", "database-a-0"))),
+        ).toContain("cannot be replaced");
+        const other = await ScriptedCluster.start();
+        const elsewhere = await stack
+            .up({ kubeconfig: other.plane.kubeconfig }, ...without)
+            .finally(() => other.stop());
+        expect(refused(elsewhere)).toContain("another Kubernetes cluster than the one");
+        expect(await cluster.objectsOf("joined")).toEqual(expect.arrayContaining(before));
+    },
+);
 
-test("--target that leaves a new database out is refused, and leaves a state that the next update accepts", async () => {
-    const stack = await Stack.create(cluster, "skipped", {
-        entry: "existingPlatform",
-        args: { replicas: 1 },
-        count: 1,
-    });
-    succeeded(await stack.up());
-    expect(
-        refused(await stack.up({ count: 2 }, "--target", urnOf("DatabaseCluster", "database-0"))),
-    ).toContain("run it without --target");
-    succeeded(await stack.up());
-});
+test.runIf(IS_LONG)(
+    "--target that leaves a new database out is refused, and leaves a state that the next update accepts",
+    async () => {
+        const stack = await Stack.create(cluster, "skipped", {
+            entry: "existingPlatform",
+            args: { replicas: 1 },
+            count: 1,
+        });
+        succeeded(await stack.up());
+        expect(
+            refused(
+                await stack.up({ count: 2 }, "--target", urnOf("DatabaseCluster", "database-0")),
+            ),
+        ).toContain("run it without --target");
+        succeeded(await stack.up());
+    },
+);
 
-describe("after an update that has failed or was refused", () => {
+describe.runIf(IS_LONG)("after an update that has failed or was refused", () => {
     const base = {
         entry: "existingPlatform",
         args: { replicas: 1, storage: { onDelete: "delete" } },

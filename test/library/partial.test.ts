@@ -30,6 +30,14 @@ describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", (
         succeeded(await stack.up());
     });
 
+    test("continues a failed update with the same entry in allowChanges", async () => {
+        const args = { allowChanges: ["majorityLeaves:part-b-0"], membershipTimeout: 700 };
+        cluster.failing.add("part/membership");
+        refused(await stack.up({ args }));
+        cluster.failing.clear();
+        succeeded(await stack.up({ args }));
+    });
+
     test("is not restarted with its old settings", async () => {
         const args = { settings: { max_connections: "77" } };
         const flags = without("ConfigMap", "database-configuration");
@@ -69,6 +77,11 @@ describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", (
             );
         succeeded(await guest.up({ foundation: "retained" }));
         const allowed = { foundation: "read", args: { allowChanges: ["namespace:team"] } } as const;
+        const withoutDeletion = without("Namespace", "team");
+        succeeded(await guest.up(allowed, ...withoutDeletion));
+        expect(refused(await guest.preview({ foundation: "read" }))).toContain(
+            "leaves the database's dependsOn",
+        );
         expect(succeeded(await guest.up(allowed))).toContain("must be marked [retain]");
         expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["guest-a-0"]);
     });
