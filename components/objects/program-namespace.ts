@@ -45,7 +45,7 @@ export async function checkProgramNamespace(
         if (await stays(present.get(urn), namespace)) continue;
         const danger = `${name}: resource ${urn} leaves the database's dependsOn, or is renamed or replaced. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
         if (!allowedBy("namespace", allowChanges).includes(namespace)) {
-            const remedy = `Take the change back, give that resource retainOnDelete, and run pulumi up. Only then repeat the change with quorum:allowChanges ["${allowance("namespace", namespace)}"].`;
+            const remedy = `If an update has created a second resource for it, first remove that one with pulumi state delete. Take the change back, give that resource retainOnDelete, and run pulumi up. Only then repeat the change with quorum:allowChanges ["${allowance("namespace", namespace)}"].`;
             throw new Refusal(`${danger} ${wording.say(remedy)}`);
         }
         await pulumi.log.warn(`${danger} Its deletion must be marked [retain] in the preview.`);

@@ -248,6 +248,7 @@ function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): b
  * runs the membership job again.
  */
 export function repairsOf(running: Running | undefined, spec: CompleteSpec): string | undefined {
+    if (!engineOf(spec.engine).rejoinsByJob) return undefined;
     const before = running?.record?.["repairs"];
     return running && needsRepair(running, spec) ? `${Number(before ?? 0) + 1}` : before;
 }

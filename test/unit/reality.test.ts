@@ -561,7 +561,7 @@ test.each([
     ["mongodb", 2, "5"],
     ["mongodb", 3, "4"],
     // Its job would act on an old `failover:` entry.
-    ["postgresql", 2, "4"],
+    ["postgresql", 2, undefined],
 ])("%s with %i members down has repair number %s after 4", (engine, down, number) => {
     const { spec } = acceptSpec({ name: "orders", zones: base.zones, engine });
     const members = [0, 1, 2].map((at) => ({
