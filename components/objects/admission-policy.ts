@@ -106,7 +106,7 @@ const isOurs = (facts: JobFacts): string =>
     );
 
 /** Annotations of the cluster record that only jobs and Pulumi write (scripts: record.sh). */
-const JOBS_OWN = ["forming", "leaving", "plan", "planned", "pods", "retired"].map(
+const JOBS_OWN = ["forming", "leaving", "plan", "planned", "pods", "repairs", "retired"].map(
     (name) => `quorum.dev/${name}`,
 );
 

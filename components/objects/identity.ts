@@ -43,6 +43,11 @@ class KnownNamespace extends pulumi.CustomResource {
     }
 }
 
+/** Ends the names of these reads. The state does not say which resources are only read. */
+const SUFFIX = "-quorum-identity";
+
+export const isIdentity = (urn: string): boolean => urn.endsWith(SUFFIX);
+
 export interface IdentityArgs {
     readonly namespace: string;
     /** Whether this preview cannot read it. The identity is unknown then. */
@@ -59,9 +64,9 @@ export function readIdentity(
     first: pulumi.Output<string | undefined>;
     all: pulumi.Output<KubernetesIdentity | undefined>;
 } {
-    const read = (suffix: string, { provider }: pulumi.ResourceOptions) => {
+    const read = (zone: string, { provider }: pulumi.ResourceOptions) => {
         const options = { parent, provider, ...(isSkipped && { id: unknownText() }) };
-        const { metadata } = new KnownNamespace(`${name}-quorum${suffix}`, namespace, options);
+        const { metadata } = new KnownNamespace(`${name}${zone}${SUFFIX}`, namespace, options);
         return isSkipped ? unknownText() : metadata.apply((found) => found?.uid);
     };
     if (!clusters) {

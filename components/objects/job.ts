@@ -1,9 +1,10 @@
 // Jobs of a database cluster. Each runs one script to its end. A job runs again if it failed or if its plan has changed, or on a schedule.
 
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { createHash } from "crypto";
 import type { ContainerPlan } from "../engines/engine";
+import { valueIfKnown } from "../running/update";
 import type { Account } from "./account";
 import type { Cluster } from "./cluster";
 import {
@@ -120,6 +121,34 @@ export function registerJob(cluster: Cluster, job: Job): k8s.batch.v1.Job {
             ...(job.hooks && { hooks: job.hooks }),
         },
     );
+}
+
+/** The values whose change runs a job again: the variables of its first container, and Quorum's annotations of its pod. */
+export function triggersOf({
+    template,
+}: k8s.types.output.batch.v1.JobSpec): Record<string, string> {
+    const { env = [] } = template.spec.containers[0] as {
+        env?: { name: string; value?: string }[];
+    };
+    const { annotations = {} } = template.metadata as { annotations?: Record<string, string> };
+    return Object.fromEntries([
+        // Kubernetes leaves an empty value out.
+        ...env.map(({ name, value = "" }) => [name, value] as const),
+        ...Object.entries(annotations).filter(([name]) => name.startsWith("quorum.dev/")),
+    ]);
+}
+
+/** Whether a job has succeeded with these triggers, or will run in the update that a preview shows. A skipped job has its old outputs. */
+export async function hasRun(
+    job: k8s.batch.v1.Job,
+    wanted: Readonly<Record<string, string>>,
+): Promise<boolean> {
+    if ((await valueIfKnown(job.id)) === undefined) return pulumi.runtime.isDryRun();
+    const [spec, status] = [await valueIfKnown(job.spec), await valueIfKnown(job.status)];
+    if (spec === undefined) return pulumi.runtime.isDryRun();
+    const found = triggersOf(spec);
+    const hasPlan = Object.entries(wanted).every(([name, value]) => (found[name] ?? "") === value);
+    return hasPlan && (status === undefined || status.succeeded > 0);
 }
 
 /** Registers a job that runs on a schedule, for work that cannot wait for the next update. */

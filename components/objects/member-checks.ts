@@ -15,6 +15,7 @@ import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
 import { forgottenBy } from "../rules/reality";
 import type { Cluster } from "./cluster";
+import { hasRun } from "./job";
 import type { MemberResource } from "./member";
 import { membershipHash } from "./membership";
 
@@ -131,18 +132,6 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
             `${spec.name}: a transform changes the ${changed.join(" and ")} of member ${member}, which can lose its data. Take that out.`,
         );
     }
-}
-
-/** Whether a job has succeeded with these variables, or will run in the update that a preview shows. A skipped job has its old outputs. */
-async function hasRun(job: Job, variables: Readonly<Record<string, string>>): Promise<boolean> {
-    if ((await valueIfKnown(job.id)) === undefined) return pulumi.runtime.isDryRun();
-    const [spec, status] = [await valueIfKnown(job.spec), await valueIfKnown(job.status)];
-    if (spec === undefined) return pulumi.runtime.isDryRun();
-    const { env } = spec.template.spec.containers[0]!;
-    const hasPlan = Object.entries(variables).every(
-        ([key, wanted]) => (env.find(({ name }) => name === key)?.value ?? "") === wanted,
-    );
-    return hasPlan && (status === undefined || status.succeeded > 0);
 }
 
 /** Sees to it that no member joins or leaves without the membership job. Each of its promises fails with a Refusal. */

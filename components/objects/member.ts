@@ -6,7 +6,7 @@ import type { PodFacts } from "../plan/facts";
 import { HOST_LABEL, memberLabels, memberSelector, oneMemberSelector } from "../plan/names";
 import { ANY_ZONE, type Member } from "../plan/topology";
 import type { ContainerPlan } from "../engines/engine";
-import { POD_ANNOTATION } from "../running/running";
+import { POD_ANNOTATION, VERSION_ANNOTATION } from "../running/running";
 import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
@@ -21,6 +21,7 @@ import {
     type PodSource,
     reachingRecord,
     volumes,
+    waiting,
 } from "./pod";
 
 /** How much longer than the membership job Pulumi waits for a member. So a failed update ends with the message of the job. */
@@ -56,7 +57,6 @@ export class MemberResource extends pulumi.ComponentResource {
         this.disk = args.storage.diskOf(member, this);
         this.service = registerMemberService(cluster, member);
         const account = registerAccount(cluster, metadata, engine.memberAccess(facts, member));
-        const timeout = `${spec.membershipTimeout + MARGIN_SECONDS}s`;
         const dependsOn = [
             ...options.dependsOn,
             this.disk.claim,
@@ -71,6 +71,7 @@ export class MemberResource extends pulumi.ComponentResource {
                     ...metadata,
                     annotations: {
                         [POD_ANNOTATION]: files.pods[member.name]!,
+                        [VERSION_ANNOTATION]: spec.version,
                     },
                 },
                 spec: {
@@ -95,7 +96,7 @@ export class MemberResource extends pulumi.ComponentResource {
             {
                 parent: this,
                 dependsOn: args.accepted.then<pulumi.Input<pulumi.Resource>[]>(() => dependsOn),
-                customTimeouts: { create: timeout, update: timeout },
+                ...waiting(spec.membershipTimeout + MARGIN_SECONDS),
                 hooks: args.hooks,
             },
         );

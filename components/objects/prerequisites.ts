@@ -9,10 +9,12 @@ import { awaitDependencies, knowsHooks, valueIfKnown } from "../running/update";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import { FILES_ANNOTATION } from "./files";
+import { hasRun, triggersOf } from "./job";
 
 /** The dependencies of one database's resources. */
 export class Prerequisites {
     private readonly children = new Map<string, pulumi.ResourceTransformationArgs>();
+    private readonly applied = new Map<pulumi.Resource, Promise<boolean>>();
     private hook: pulumi.ResourceHook | undefined;
 
     /** Adds the check to the hooks of a resource. A preview cannot tell a new resource from one that is left out. */
@@ -36,24 +38,31 @@ export class Prerequisites {
     private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {
         const { resource, opts } = this.children.get(`${type} ${name}`)!;
         for (const needed of (await awaitDependencies(resource, opts)).resources) {
-            if (!pulumi.CustomResource.isInstance(needed) || (await isApplied(cluster, needed)))
-                continue;
+            if (!this.applied.has(needed))
+                this.applied.set(needed, this.isApplied(cluster, needed));
+            if (await this.applied.get(needed)) continue;
             const missing = (await valueIfKnown(needed.urn))!.split("::").at(-1)!;
             throw new Refusal(
-                `${cluster.spec.name}: this update leaves ${missing} out, which ${name} needs. Run it without --target and --exclude.`,
+                `${cluster.spec.name}: this update leaves ${missing} out, which ${name} needs. Run it without --target and --exclude, and without a transform that changes a variable of Quorum's jobs.`,
             );
         }
     }
-}
 
-/** A resource that is left out has its old outputs, or none. */
-async function isApplied({ files }: Cluster, resource: pulumi.CustomResource): Promise<boolean> {
-    if (!(await valueIfKnown(resource.id))) return false;
-    if (k8s.batch.v1.Job.isInstance(resource)) {
-        const status = await valueIfKnown(resource.status);
-        return status === undefined || status.succeeded > 0;
+    /** A resource that is left out has its old outputs, or none. */
+    private async isApplied({ files }: Cluster, needed: pulumi.Resource): Promise<boolean> {
+        if (!pulumi.CustomResource.isInstance(needed)) return true;
+        if (!(await valueIfKnown(needed.id))) return false;
+        if (k8s.batch.v1.Job.isInstance(needed)) {
+            const child = [...this.children.values()].find(({ resource }) => resource === needed);
+            // The caller has added this job below a member.
+            if (!child) return true;
+            const spec = await valueIfKnown(
+                pulumi.output(child.props["spec"] as k8s.types.output.batch.v1.JobSpec),
+            );
+            return spec !== undefined && hasRun(needed, triggersOf(spec));
+        }
+        if (!k8s.core.v1.ConfigMap.isInstance(needed)) return true;
+        const checksum = at(await valueIfKnown(needed.metadata), ["annotations", FILES_ANNOTATION]);
+        return checksum === undefined || checksum === files.checksum;
     }
-    if (!k8s.core.v1.ConfigMap.isInstance(resource)) return true;
-    const checksum = at(await valueIfKnown(resource.metadata), ["annotations", FILES_ANNOTATION]);
-    return checksum === undefined || checksum === files.checksum;
 }

@@ -3,14 +3,17 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { allowance, allowedBy } from "../specification/allowances";
+import { allowance, allowedBy, notNeeded } from "../specification/allowances";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
 import type { Sight } from "../running/sight";
-import { storedResources } from "../running/state";
+import { type StoredResource, storedResources } from "../running/state";
 import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
+import { isIdentity } from "./identity";
 import { locationsIn } from "./location";
+
+const TYPE = "kubernetes:core/v1:Namespace";
 
 /** A URN without stack and project, which can be renamed. */
 const shortened = (urn: string): string => urn.split("::").slice(2).join("::");
@@ -26,12 +29,12 @@ export async function checkProgramNamespace(
     { running, isLater }: Sight,
     dependencies: readonly pulumi.Resource[],
 ): Promise<string[]> {
-    const { name, namespace, createNamespace, allowChanges } = spec;
+    const { name, namespace, createNamespace } = spec;
     if (createNamespace) return [];
     const present = new Map<string, pulumi.Resource>();
     for (const each of dependencies) {
         const urn = shortened((await valueIfKnown(each.urn))!);
-        if (urn.includes("kubernetes:core/v1:Namespace::")) present.set(urn, each);
+        if (urn.includes(`${TYPE}::`)) present.set(urn, each);
     }
     const hasData = (running?.claims.length ?? 0) > 0;
     // A program cannot read a resource's `retainOnDelete`.
@@ -40,30 +43,58 @@ export async function checkProgramNamespace(
             `${name}: if Pulumi deletes or replaces namespace ${namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. If this stack creates it, that resource needs retainOnDelete or protect.`,
         );
     }
-    const stored = running?.namespace || isLater ? await storedNamespaces(spec) : [];
+    // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
+    const stored = watchedIn(await sharedInUpdate(storedResources, storedResources), spec);
+    const leaving: string[] = [];
     for (const urn of hasData || isLater ? stored : []) {
-        if (await stays(present.get(urn), namespace)) continue;
-        const danger = `${name}: resource ${urn} leaves the database's dependsOn, or is renamed or replaced. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
-        if (!allowedBy("namespace", allowChanges).includes(namespace)) {
-            const remedy = `If an update has created a second resource for it, first remove that one with pulumi state delete. Take the change back, give that resource retainOnDelete, and run pulumi up. Only then repeat the change with quorum:allowChanges ["${allowance("namespace", namespace)}"].`;
+        if (!(await stays(present.get(shortened(urn)), namespace))) leaving.push(urn);
+    }
+    await judge(leaving, { spec, wording });
+    // A resource is watched until it has left the state, because an update can fail before its deletions.
+    return [...new Set([...present.keys(), ...stored.map(shortened)])].sort();
+}
+
+async function judge(
+    leaving: readonly string[],
+    { spec, wording }: Pick<AcceptedSpec, "spec" | "wording">,
+): Promise<void> {
+    const { name, namespace, allowChanges } = spec;
+    const entryOf = (urn: string) => allowance("namespace", urn.split("::").at(-1)!);
+    for (const urn of leaving) {
+        const danger = `${name}: resource ${urn} leaves the database's dependsOn, is renamed or replaced, or is a second resource for its namespace. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
+        if (!allowChanges.includes(entryOf(urn))) {
+            const remedy =
+                "If the program still has it, put it into dependsOn. If a refused update has created it as a second resource for that namespace, remove it with pulumi state delete. " +
+                `Otherwise take the change back, give that resource retainOnDelete, and run pulumi up. Only then, or if it is a Namespace.get, repeat the change with quorum:allowChanges ["${entryOf(urn)}"].`;
             throw new Refusal(`${danger} ${wording.say(remedy)}`);
         }
         await pulumi.log.warn(`${danger} Its deletion must be marked [retain] in the preview.`);
     }
-    // A resource is watched until it has left the state, because an update can fail before its deletions.
-    return [...new Set([...present.keys(), ...stored])].sort();
+    for (const resource of allowedBy("namespace", allowChanges)) {
+        const entry = allowance("namespace", resource);
+        if (!leaving.map(entryOf).includes(entry))
+            await pulumi.log.warn(`${name}: ${wording.say(notNeeded(entry))}`);
+    }
 }
 
-/** The resources in the state that are the database's namespace, and were its dependencies. */
-async function storedNamespaces({ name, namespace }: AcceptedSpec["spec"]) {
-    const state = await sharedInUpdate(storedNamespaces, storedResources);
+/**
+ * The URNs of the resources that are the database's namespace, if one of them was its dependency. A rename without an alias stores the
+ * namespace twice, and the deletion of either resource deletes it.
+ */
+function watchedIn(
+    state: readonly StoredResource[],
+    { name, namespace }: AcceptedSpec["spec"],
+): string[] {
     const before = locationsIn(state)
         .filter((each) => each.name === name && each.namespace === namespace)
         .flatMap(({ namespaces = [] }) => namespaces);
-    return state
-        .filter(({ outputs }) => at(outputs, ["metadata", "name"]) === namespace)
-        .map(({ urn }) => shortened(urn))
-        .filter((urn) => before.includes(urn));
+    const uidOf = ({ outputs }: StoredResource) => at(outputs, ["metadata", "uid"]);
+    const named = state.filter(
+        ({ type, urn, outputs }) =>
+            type === TYPE && !isIdentity(urn) && at(outputs, ["metadata", "name"]) === namespace,
+    );
+    const uids = named.filter(({ urn }) => before.includes(shortened(urn))).map(uidOf);
+    return named.filter((each) => uids.includes(uidOf(each))).map(({ urn }) => urn);
 }
 
 /** A preview does not know the ID of a replacement. A plugin gets its dependencies without IDs. */

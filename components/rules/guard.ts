@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout } from "timers/promises";
 
-import { allowance, type Override } from "../specification/allowances";
+import { allowance, notNeeded, type Override } from "../specification/allowances";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { ClusterSpecInput } from "../specification/spec";
@@ -52,14 +52,8 @@ export function describe({ path, old, new: wanted, reason, override }: Finding):
 const UNFINISHED =
     "The last update did not complete, so its changes may never have been applied. Nothing that holds data is replaced.";
 
-/** Overrides that are checked by jobs in Kubernetes, or against the state. The change rules cannot know whether they are needed. */
-const READ_ELSEWHERE: readonly Override[] = [
-    "failover",
-    "image",
-    "majorityLeaves",
-    "membersAway",
-    "namespace",
-];
+/** Overrides that are checked by jobs in Kubernetes. The change rules cannot know whether they are needed. */
+const READ_ELSEWHERE: readonly Override[] = ["failover", "image", "majorityLeaves", "membersAway"];
 
 /**
  * Entries without which an image or a setting is refused. They are needed as long as the image or the setting stays, and not
@@ -98,6 +92,8 @@ function overridden(
     const idle = allowed.filter(
         (entry) =>
             !standing.includes(entry) &&
+            // Only the state shows whether this one is needed (objects/program-namespace.ts).
+            !entry.startsWith("namespace:") &&
             !used.some(({ override }) => override === entry) &&
             (isOver(entry) || !READ_ELSEWHERE.some((rule) => entry.startsWith(`${rule}:`))) &&
             // A job reads this entry too, when an update that failed is continued.
@@ -194,12 +190,7 @@ export function remarksOn(
         ...used.map((finding) =>
             said("warning", `allowed by quorum:allowChanges: ${describe(finding)}`, finding),
         ),
-        ...idle.map((entry) =>
-            said(
-                "warning",
-                `quorum:allowChanges names ${entry}, which nothing in this update needs: take it out.`,
-            ),
-        ),
+        ...idle.map((entry) => said("warning", notNeeded(entry))),
         ...findings
             .filter(({ severity }) => severity === "announced")
             .map((finding) => said("info", finding.reason, finding)),

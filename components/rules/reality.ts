@@ -33,7 +33,10 @@ export function startOf(
 ): Start {
     const isFormed = completed || !running || running.record?.["cluster-id"] !== undefined;
     if (running?.reached === undefined) {
-        return { old: attempted, isReached: completed, isFormed };
+        const { image, version } = attempted;
+        const releases = running ? releasesOf(running, attempted, attempted) : [];
+        const old = { ...attempted, ...newestOf([{ image, version }, ...releases]) };
+        return { old, isReached: completed, isFormed };
     }
     const reached = reviveSpec(running.reached.specification);
     const { roles } = engineOf(reached.engine);
@@ -51,7 +54,7 @@ export function startOf(
         namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
-        ...newestRelease(running, attempted, reached),
+        ...newestOf(releasesOf(running, attempted, reached)),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
@@ -63,21 +66,29 @@ export function startOf(
     return { old, isReached: true, isFormed: true };
 }
 
-/** The newest release that incomplete updates have given to a member. After `--target` or two failures, neither specification has it. */
-function newestRelease({ members }: Running, attempted: Compared, reached: CompleteSpec) {
+type Release = Pick<CompleteSpec, "image" | "version">;
+
+/** The releases that incomplete updates have given to members. After `--target` or two failures, neither specification has them. */
+function releasesOf({ members }: Running, attempted: Compared, reached: CompleteSpec): Release[] {
     const versionOf = (image: string) => versionOfImage(engineOf(reached.engine), image);
-    const releases = members.flatMap(({ name, pod, image }) => {
-        if (image === attempted.image) return { image, version: attempted.version };
+    return members.flatMap(({ name, pod, image, version: declared = reached.version }) => {
+        if (image === "") return [];
         const version = versionOf(image);
+        // A digest or a tag such as `stable` names no version.
+        if (version === undefined && declared !== reached.version)
+            return { image, version: declared };
+        if (image === attempted.image) return { image, version: attempted.version };
         if (version === undefined || version === versionOf(reached.image)) return [];
         // A webhook or an earlier attempt may have named another registry.
         if (version === versionOf(attempted.image)) return { image, version: attempted.version };
         return pod === attempted.pods?.[name] ? [] : { image, version };
     });
-    return releases.sort((one, other) =>
+}
+
+const newestOf = (releases: Release[]): Release | undefined =>
+    releases.sort((one, other) =>
         other.version.localeCompare(one.version, "en", { numeric: true }),
     )[0];
-}
 
 const same = (one: string, other: string): boolean =>
     one === other || (one !== "" && parseQuantity(one) === parseQuantity(other));

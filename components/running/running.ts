@@ -120,7 +120,7 @@ export interface Reached {
 /** The StatefulSet of one member. */
 export interface RunningMember {
     readonly name: string;
-    /** Image of the database container; empty if there is a pod whose container has not started yet. */
+    /** Image of the database container; empty if there is a pod whose container has never started. */
     readonly image: string;
     /** 1, unless it was changed by hand. */
     readonly replicas: number;
@@ -130,6 +130,8 @@ export interface RunningMember {
     readonly node?: string;
     /** The pod that the last update wanted, as a hash ({@link POD_ANNOTATION}). */
     readonly pod?: string;
+    /** The version that the last update wanted ({@link VERSION_ANNOTATION}); left out while the pod is an older one. */
+    readonly version?: string;
     /** The command that has changed the pod by hand since then, for example `kubectl-edit`. */
     readonly editedBy?: string;
 }
@@ -150,6 +152,8 @@ export interface RunningClaim {
 
 /** Annotation of a member's StatefulSet: a hash of the pod that Pulumi wants. */
 export const POD_ANNOTATION = "quorum.dev/pod";
+/** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
+export const VERSION_ANNOTATION = "quorum.dev/version";
 const PREFIX = "quorum.dev/";
 
 /**
@@ -392,19 +396,28 @@ async function mayMakePolicy(config: KubeConfig): Promise<boolean> {
         );
 }
 
-function memberOf({ metadata, spec, status }: V1StatefulSet, process?: V1Pod): RunningMember {
-    const pod = metadata?.annotations?.[POD_ANNOTATION];
+/** @internal */
+export function memberOf(
+    { metadata, spec, status }: V1StatefulSet,
+    process?: V1Pod,
+): RunningMember {
+    const { [POD_ANNOTATION]: pod, [VERSION_ANNOTATION]: version } = metadata?.annotations ?? {};
     const [container] = (process?.spec ?? spec?.template.spec)?.containers ?? [];
     const started = process?.status?.containerStatuses?.find(
         ({ name }) => name === container?.name,
     );
+    const revision = process?.metadata?.labels?.["controller-revision-hash"];
+    // After the first one, a revision becomes the current one only when its pod is ready.
+    const wasReady = metadata?.generation !== 1 && revision === status?.currentRevision;
+    const isUpdated = !process || revision === status?.updateRevision;
     return {
         name: metadata?.name ?? "",
-        image: process !== undefined && !started?.imageID ? "" : (container?.image ?? ""),
+        image: !process || started?.imageID || wasReady ? (container?.image ?? "") : "",
         replicas: spec?.replicas ?? 1,
         isReady: (status?.readyReplicas ?? 0) > 0,
         ...(process?.spec?.nodeName !== undefined && { node: process.spec.nodeName }),
         ...(pod !== undefined && { pod }),
+        ...(version !== undefined && isUpdated && { version }),
         ...editedBy(metadata?.managedFields ?? []),
     };
 }

@@ -14,7 +14,7 @@ import { nearest } from "./nearest";
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
- * - `namespace`: the resource of the named namespace leaves the dependencies of the component
+ * - `namespace`: the named resource, which is the namespace, leaves the dependencies of the component
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
  * - `unfinished`: a change that an incomplete update began is taken back
@@ -65,3 +65,7 @@ export const allowanceSchema = z.string().superRefine((entry, context) => {
         context.addIssue({ code: "custom", message });
     }
 });
+
+/** The warning about an entry that overrides nothing. */
+export const notNeeded = (entry: string): string =>
+    `quorum:allowChanges names ${entry}, which nothing in this update needs: take it out.`;

@@ -17,8 +17,7 @@ test("more new databases than --parallel has steps come up, and too few steps fo
     expect(refused(await stack.up({}, "--parallel=1"))).toMatch(
         /run it with --parallel \d or more/,
     );
-    // The file backend would write the whole state after each of 800 steps.
-    succeeded(await stack.up({ environment: { PULUMI_SKIP_CHECKPOINTS: "true" } }, ...flags));
+    succeeded(await stack.up({}, ...flags));
     expect(cluster.ended.filter((job) => job.endsWith("/membership"))).toHaveLength(count);
     expect(
         (await stack.resources()).filter(

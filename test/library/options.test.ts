@@ -568,3 +568,19 @@ test("docs/library.md has every option of Pulumi's SDK, and a test here or in ma
     const words = (read("options.test.ts") + read("many.test.ts")).split(/[^\w-]+/);
     expect(named.filter((name) => !words.includes(name))).toEqual([]);
 });
+
+test.runIf(IS_LONG)(
+    "refresh --run-program is refused for a database that is not created yet, and for one that is to grow",
+    async () => {
+        const stack = await Stack.create(cluster, "early", {
+            entry: "providers",
+            args: { replicas: 1 },
+        });
+        const refresh = (args = {}) =>
+            stack.pulumi({ args }, "refresh", "--yes", "--skip-preview", "--run-program");
+        expect(refused(await refresh())).toContain("has not got the database's lock");
+        succeeded(await stack.up());
+        expect(refused(await refresh({ replicas: 3 }))).toContain("cannot join or leave");
+        succeeded(await stack.up());
+    },
+);

@@ -46,6 +46,18 @@ describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", (
         );
     });
 
+    test("does not count a job of a rotation by its success in the previous one", async () => {
+        const args = { ...base.args, addons: ["kine"], credentials: { rotate: 1 } };
+        const rotated = await Stack.create(cluster, "rotated", { ...base, args, transform: {} });
+        succeeded(await rotated.up());
+        const next = { args: { credentials: { rotate: 2 } } };
+        for (const job of ["database-rotation", "database-kine"])
+            expect(refused(await rotated.up(next, ...without("Job", `${job}*`)))).toContain(
+                `leaves ${job}`,
+            );
+        succeeded(await rotated.up(next));
+    });
+
     test("does not move to the kept data of another stack", async () => {
         const other = await Stack.create(cluster, "kept", base);
         succeeded(await other.up());
@@ -75,6 +87,9 @@ describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", (
             expect(refused(await guest.preview(change))).toContain(
                 "give that resource retainOnDelete",
             );
+        refused(await guest.up({ foundation: "renamed" }));
+        const [, second] = /resource (\S+::renamed) leaves/.exec(refused(await guest.up()))!;
+        await guest.shell(`pulumi state delete '${second!}'`);
         succeeded(await guest.up({ foundation: "retained" }));
         const allowed = { foundation: "read", args: { allowChanges: ["namespace:team"] } } as const;
         const withoutDeletion = without("Namespace", "team");

@@ -40,12 +40,12 @@ export interface Scenario {
     readonly meeting?: string;
     /** The database depends on its parent, or on a component whose child needs the database. */
     readonly dependency?: "parent" | "circle";
-    /** Whether the program adds a ConfigMap below the component. */
+    /** Whether the program adds a ConfigMap below the component, and a Job below a member. */
     readonly child?: boolean;
     /** Whether there is a second component of the same name, below another parent. */
     readonly twin?: boolean;
     /** Whether the program creates the namespace and a StorageClass. With `read`, it only reads the namespace. */
-    readonly foundation?: boolean | "read" | "retained";
+    readonly foundation?: boolean | "read" | "retained" | "renamed";
     /** Whether the kubeconfig of the program's own provider is an output. */
     readonly newKubernetes?: boolean;
     /** A secret annotation. */

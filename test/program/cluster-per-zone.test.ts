@@ -71,7 +71,7 @@ describe("each Kubernetes cluster", () => {
             "ConfigMap database-b-scripts",
             "EndpointSlice database-b-write",
             "Namespace database-b-namespace",
-            "Namespace database-quorum-b",
+            "Namespace database-b-quorum-identity",
             "NetworkPolicy database-b-egress",
             "NetworkPolicy database-b-ingress",
             "PersistentVolumeClaim database-b-0-disk",

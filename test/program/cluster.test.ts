@@ -75,7 +75,7 @@ describe("a new cluster", () => {
             "Member database-c-0",
             "Membership database-membership",
             "Namespace database-namespace",
-            "Namespace database-quorum",
+            "Namespace database-quorum-identity",
             "NetworkPolicy database-egress",
             "NetworkPolicy database-ingress",
             "PersistentVolumeClaim database-a-0-disk",

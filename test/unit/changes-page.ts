@@ -13,7 +13,7 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
     namespace:
-        "the resource of this namespace leaves the component's `dependsOn`; Pulumi may delete it with all data",
+        "this resource, the database's namespace, leaves the component's `dependsOn`; Pulumi may delete it with all data",
     room: "these members are created although Kubernetes has no room for them now",
     setting:
         "MySQL gets a setting that may do harm. The entry is needed as long as the setting stays",

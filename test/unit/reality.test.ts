@@ -14,7 +14,7 @@ import {
 } from "../../components/rules/reality.js";
 import { remarksOn, remarksOnDrift, type Remark } from "../../components/rules/guard.js";
 import type { Compared } from "../../components/rules/rule.js";
-import type { Running, RunningMember } from "../../components/running/running.js";
+import { memberOf, type Running, type RunningMember } from "../../components/running/running.js";
 import type { ClusterSpecInput } from "../../components/specification/spec.js";
 import { inConfiguration } from "../../components/specification/wording.js";
 
@@ -574,4 +574,54 @@ test.each([
     expect(
         repairsOf({ members, reached, record: { repairs: "4" }, claims: [], jobs: [] }, spec),
     ).toBe(number);
+});
+
+test.each([true, false])(
+    "a digest does not hide an upgrade that no specification has (an update has completed: %s)",
+    (isReached) => {
+        const asked = { ...base, version: "8.4.5", image: "example.com/mysql:stable" };
+        const versionWith = (image: string) => {
+            const members = [member("orders-a-0", { image, version: "9.7.4", pod: "new" })];
+            return startOf(specOf(asked), false, {
+                members,
+                claims: [],
+                jobs: [],
+                ...(isReached && reachedBy(asked)),
+            }).old.version;
+        };
+        expect(versionWith(`mysql@sha256:${"0".repeat(64)}`)).toBe("9.7.4");
+        expect(versionWith("example.com/mysql:stable")).toBe("9.7.4");
+        // That container has not started.
+        expect(versionWith("")).toBe("8.4.5");
+    },
+);
+
+test("before an update has completed, members that are not upgraded yet do not lower the starting version", () => {
+    const members = [member("orders-a-0", { image: "mysql:8.4.5", pod: "older" })];
+    expect(startOf(specOf(base), false, { members, claims: [], jobs: [] }).old.version).toBe(
+        "9.7.4",
+    );
+});
+
+test.each([
+    ["was ready before", "new", "new", { image: "mysql", version: "9.7.4" }],
+    ["has never run", "new", "old", { image: "", version: "9.7.4" }],
+    [
+        "is older than its StatefulSet's version",
+        "old",
+        "old",
+        { image: "mysql", version: undefined },
+    ],
+])("a pending pod whose revision %s", (_, revision, currentRevision, expected) => {
+    const { image, version } = memberOf(
+        {
+            metadata: { generation: 2, annotations: { "quorum.dev/version": "9.7.4" } },
+            status: { replicas: 1, currentRevision, updateRevision: "new" },
+        },
+        {
+            metadata: { labels: { "controller-revision-hash": revision } },
+            spec: { containers: [{ name: "mysql", image: "mysql" }] },
+        },
+    );
+    expect({ image, version }).toEqual(expected);
 });

@@ -1028,6 +1028,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/version: 26.2.2
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0

@@ -1034,6 +1034,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/version: 8.0.26
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0

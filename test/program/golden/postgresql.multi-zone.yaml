@@ -1421,6 +1421,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/version: "18"
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0

@@ -1077,6 +1077,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/version: 2026.1.0.1-b1
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1361,6 +1362,7 @@ StatefulSet database-master-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/version: 2026.1.0.1-b1
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-master-a-0
