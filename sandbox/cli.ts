@@ -1,7 +1,6 @@
 // The sandbox's command line. `make` only calls it.
 
 import { Command } from "commander";
-import { dirname } from "node:path";
 import { removeSandbox, sandboxAnswers, sandboxStatus, stopSandbox } from "./cluster/cluster.js";
 import { runningForm, startedSandboxes } from "./cluster/marks.js";
 import {
@@ -21,8 +20,8 @@ import { apiServerOnKine, KINE_API_PORT, kineOutput, stopKineApiServer } from ".
 import { isSimulator, RECIPES, toolsFor } from "./images/index.js";
 import { ensureImages } from "./images.js";
 import { ensurePackages, requireRoot } from "./packages.js";
-import { cacheDirectory } from "./places.js";
-import { recipesFor, sandboxSteps } from "./prepare.js";
+import { cacheDirectory, cloudDirectory } from "./places.js";
+import { announcementOf, recipesFor, sandboxSteps } from "./prepare.js";
 import { runSteps } from "./progress.js";
 import { describePlugins, preparePlugins } from "./pulumi/home.js";
 import {
@@ -44,7 +43,7 @@ import {
     type Toolbox,
     type Wishes,
 } from "./stack.js";
-import { ALL_TOOLS, binary, ensureTools } from "./tools.js";
+import { ALL_TOOLS, ensureTools } from "./tools.js";
 
 const program = new Command("sandbox")
     .description("A local Kubernetes for trying Quorum, and Quorum on it")
@@ -116,17 +115,13 @@ function zoneNamed(name: string): string {
     return name;
 }
 
-/** Prints the commands among the program's outputs. */
-function printCommands(outputs: Record<string, unknown>): void {
-    const commands = outputs["commands"];
-    if (typeof commands !== "object" || commands === null) return;
-    const folder = dirname(binary("kubernetes", "kubectl"));
-    console.log(`\nTry:\n  export KUBECONFIG=${kubeconfigOf(FIRST)} PATH=${folder}:$PATH`);
-    for (const [name, line] of Object.entries(commands)) {
-        console.log(`  # ${name}\n  ${typeof line === "string" ? line : JSON.stringify(line)}`);
-    }
-    console.log("\nOr: make sql, make status, make pulumi ARGS=preview, make zone-down ZONE=b");
-}
+const NEXT_STEPS = `
+The database runs. Try:
+  make sql                 # a client
+  make status              # nodes and pods
+  make zone-down ZONE=b    # cuts a zone's power; make zone-up ZONE=b restores it
+  make shell               # a shell with pulumi and kubectl
+  make down                # destroys the database, and keeps its data`;
 
 /** Printed last, so that the user does not mistake a simulator for the database. */
 function printSimulator(): void {
@@ -153,7 +148,7 @@ async function bringUpApiServerOnKine(outputs: Record<string, unknown>): Promise
         },
     ]);
     console.log(
-        `\nIt stores everything in the database of ${cluster}. Try:\n` +
+        `\nIt stores everything in the database of ${cluster}. Try in "make shell":\n` +
             `  kubectl --kubeconfig ${kubeconfig} create configmap hello --from-literal=where=kine\n` +
             `  kubectl --kubeconfig ${kubeconfig} get configmap hello -o yaml`,
     );
@@ -181,22 +176,20 @@ program
             wishes.platform ?? configuredPlatform(),
             Math.max(1, present().length),
         );
-        let tools: Toolbox | undefined;
-        await runSteps([
-            ...sandboxSteps(forms, recipesFor(names), ["pulumi"]),
-            {
-                title: "Pulumi's plugins and the stack",
-                work: async (report) => {
-                    tools = await openToolbox(report);
-                    await openStack(tools, wishes);
-                },
-            },
-        ]);
-        if (tools === undefined) return;
+        const recipes = recipesFor(names);
+        console.log(await announcementOf(recipes));
+        await runSteps(
+            sandboxSteps(forms, recipes, async (report) => {
+                await ensureTools(["pulumi"], report);
+                await preparePlugins({ report, cloud: cloudDirectory() });
+            }),
+        );
+        const tools = await openToolbox();
+        await openStack(tools, wishes);
         for (const line of describePlugins(tools)) console.log(line);
         await bringUp(tools);
         const outputs = await stackOutputs(tools);
-        printCommands(outputs);
+        console.log(NEXT_STEPS);
         await bringUpApiServerOnKine(outputs);
         printSimulator();
     });
@@ -350,7 +343,7 @@ program
     .description("build images into the cache")
     .argument("[names...]", "engines, add-ons or images; all by default")
     .action(async (names: string[]) => {
-        const hasConda = await hasMicromamba();
+        const hasConda = hasMicromamba();
         const recipes =
             names.length === 0
                 ? RECIPES.filter(

@@ -2,6 +2,7 @@
 
 import { execa, type Options } from "execa";
 import { accessSync, constants } from "node:fs";
+import { delimiter, join } from "node:path";
 import { SandboxError } from "./failure.js";
 
 /** Runs a program and returns its standard output. Throws SandboxError if it fails. */
@@ -33,6 +34,11 @@ export function isExecutable(file: string): boolean {
     } catch {
         return false;
     }
+}
+
+export function findOnPath(name: string, path = process.env["PATH"] ?? ""): string | undefined {
+    const folders = path.split(delimiter).filter((folder) => folder !== "");
+    return folders.map((folder) => join(folder, name)).find(isExecutable);
 }
 
 function tail(text: string): string {

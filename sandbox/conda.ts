@@ -1,10 +1,8 @@
 // Programs from conda-forge, by the machine's own micromamba. No script of ours installs micromamba.
 
-import { execa } from "execa";
+import { findOnPath } from "./command.js";
 
-export async function hasMicromamba(): Promise<boolean> {
-    return !(await execa("micromamba", ["--version"], { reject: false })).failed;
-}
+export const hasMicromamba = (): boolean => findOnPath("micromamba") !== undefined;
 
 /** The command that installs packages, each as NAME=VERSION, into a new folder. */
 export const installCommand = (folder: string, packages: readonly string[]): string[] => [

@@ -21,6 +21,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { run } from "./command.js";
 import { hasMicromamba } from "./conda.js";
+import { durationOf } from "./duration.js";
 import { SandboxError } from "./failure.js";
 import type { DebianRoot, FilesRoot, ImageRecipe, ProgramRoot } from "./images/recipe.js";
 import { hashOf, hashOfData } from "./images/recipe.js";
@@ -209,7 +210,7 @@ async function writeLayout(
 }
 
 async function buildImage(recipe: ImageRecipe): Promise<void> {
-    if (recipe.needsMicromamba && !(await hasMicromamba())) {
+    if (recipe.needsMicromamba && !hasMicromamba()) {
         throw new SandboxError(
             `The image ${recipe.name} comes from conda-forge. Install micromamba (https://mamba.readthedocs.io), and run this again.`,
         );
@@ -259,7 +260,9 @@ export async function ensureImages(recipes: readonly ImageRecipe[], report: Repo
         async () => {
             for (const recipe of recipes) {
                 if (existsSync(archiveOf(recipe))) continue;
-                report(`build image ${recipe.tags[0]!.reference} (usually ${recipe.usually})`);
+                report(
+                    `build image ${recipe.tags[0]!.reference} (usually ${durationOf(recipe.usually)})`,
+                );
                 await buildImage(recipe);
             }
         },

@@ -2,8 +2,9 @@
 
 import { startSandbox } from "./cluster/cluster.js";
 import type { Form } from "./cluster/plan.js";
+import { durationOf } from "./duration.js";
 import { SandboxError } from "./failure.js";
-import { ensureImages } from "./images.js";
+import { ensureImages, isMade } from "./images.js";
 import {
     IN_EVERY_SANDBOX,
     recipeFor,
@@ -13,9 +14,9 @@ import {
     withSidecars,
 } from "./images/index.js";
 import type { ImageRecipe } from "./images/recipe.js";
-import { ensurePackages, requireRoot } from "./packages.js";
+import { ensurePackages, missingPackages, requireRoot } from "./packages.js";
 import type { ProgressStep } from "./progress.js";
-import { CLUSTER_TOOLS, ensureTools, type ToolName } from "./tools.js";
+import { CLUSTER_TOOLS, ensureTools, missingTools } from "./tools.js";
 
 /** The recipes for these engines, add-ons and images. Throws for a name without a recipe. */
 export function recipesFor(names: readonly string[]): ImageRecipe[] {
@@ -34,20 +35,22 @@ export function recipesFor(names: readonly string[]): ImageRecipe[] {
     return [...new Set([...IN_EVERY_SANDBOX, ...found.flatMap(withSidecars)])];
 }
 
-/** All steps up to running sandboxes of these forms, with the images of these recipes. */
+/** All steps up to running sandboxes of these forms, with the images of these recipes. `meanwhile` runs while images are built. */
 export function sandboxSteps(
     forms: readonly Form[],
     recipes: readonly ImageRecipe[],
-    extraTools: readonly ToolName[] = [],
+    meanwhile?: ProgressStep["work"],
 ): ProgressStep[] {
     return [
         { title: "Debian packages", work: ensurePackages },
         {
-            title: "Tools",
-            work: (report) =>
-                ensureTools([...CLUSTER_TOOLS, ...extraTools, ...toolsFor(recipes)], report),
+            title: "Tools and images",
+            work: async (report) => {
+                await ensureTools([...CLUSTER_TOOLS, ...toolsFor(recipes)], report);
+                // The build of an image uses one processor, and often waits for the network.
+                await Promise.all([ensureImages(recipes, report), meanwhile?.(report)]);
+            },
         },
-        { title: "Images", work: (report) => ensureImages(recipes, report) },
         {
             title: "Sandbox",
             work: async (report) => {
@@ -56,4 +59,36 @@ export function sandboxSteps(
             },
         },
     ];
+}
+
+/** Seconds, measured on two cores. */
+const USUALLY = { packages: 40, start: 120 };
+
+/** What `make up` will do on this machine, and how long that takes. */
+export async function announcementOf(recipes: readonly ImageRecipe[]): Promise<string> {
+    const tools = await missingTools([...CLUSTER_TOOLS, "pulumi", ...toolsFor(recipes)]);
+    // A machine that cannot download the CLI cannot download its provider either.
+    if (tools.some(({ tool, source }) => tool.name === "pulumi" && source !== tool.sources[0])) {
+        tools.push(...(await missingTools(["pulumi-kubernetes"])));
+    }
+    const packages = missingPackages();
+    const steps: (readonly [string, number])[] = [
+        ...(packages.length > 0
+            ? [[`install Debian's ${packages.join(", ")}`, USUALLY.packages] as const]
+            : []),
+        ...tools.map(
+            ({ tool, source }) =>
+                [`get ${tool.name} from ${source.title}`, source.seconds] as const,
+        ),
+        ...recipes
+            .filter((recipe) => !isMade(recipe))
+            .map(({ name, usually }) => [`build the image ${name}`, usually] as const),
+        ["start a local Kubernetes, and the database on it", USUALLY.start],
+    ];
+    const total = steps.reduce((sum, [, seconds]) => sum + seconds, 0);
+    return [
+        `This takes about ${durationOf(total)} on two cores. After an interruption, the same command continues.`,
+        ...steps.map(([what, seconds]) => `${durationOf(seconds).padStart(8)}  ${what}`),
+        "",
+    ].join("\n");
 }

@@ -26,7 +26,7 @@ import { preparePulumi, type PreparedPulumi } from "./pulumi/home.js";
 import type { TreeObject } from "./pulumi/property-tree.js";
 import { idFromInputs } from "./pulumi/resource-gcp/kinds/index.js";
 import { valueAt } from "./pulumi/property-path.js";
-import { binary, isBuilt, type Report } from "./tools.js";
+import { binary, isBuilt } from "./tools.js";
 
 const STACK = "sandbox";
 
@@ -210,9 +210,8 @@ function writeConfig(wishes: Wishes): void {
 export type Toolbox = PreparedPulumi;
 
 /** Prepares Pulumi's CLI. The sandbox's kubectl is first in PATH. */
-export async function openToolbox(report?: Report): Promise<Toolbox> {
+export async function openToolbox(): Promise<Toolbox> {
     const prepared = await preparePulumi({
-        ...(report !== undefined && { report }),
         stateDir: stackDirectory(),
         // The cloud outlives the stack, because disks may be kept. It is deleted with the sandbox.
         cloud: cloudDirectory(),
@@ -337,18 +336,22 @@ export async function runPulumi(tools: Toolbox, args: readonly string[]): Promis
     );
 }
 
-function link(target: string, name: string): void {
-    const path = join(projectDirectory(), name);
-    mkdirSync(dirname(path), { recursive: true });
-    rmSync(path, { force: true });
-    symlinkSync(target, path);
-}
-
-/** Links the entries of a folder of the checkout into the project directory. */
-function linkEntries(folder: string, except: RegExp): void {
-    for (const name of readdirSync(join(programDirectory, folder))) {
-        if (!except.test(name)) link(join(programDirectory, folder, name), join(folder, name));
-    }
+/** Fills a folder with links to the checkout, except its project and stack files. There, `npx pulumi` and `npm run` download no CLI. */
+export function linkCheckout(folder: string, pulumi: string): void {
+    const link = (target: string, name: string) => {
+        const path = join(folder, name);
+        mkdirSync(dirname(path), { recursive: true });
+        rmSync(path, { force: true });
+        symlinkSync(target, path);
+    };
+    const linkEntries = (below: string, except: RegExp) => {
+        for (const name of readdirSync(join(programDirectory, below))) {
+            if (!except.test(name)) link(join(programDirectory, below, name), join(below, name));
+        }
+    };
+    linkEntries(".", /^(Pulumi\.|\.|node_modules$)/);
+    linkEntries("node_modules", /^\./);
+    link(pulumi, "node_modules/.bin/pulumi");
 }
 
 /**
@@ -356,10 +359,7 @@ function linkEntries(folder: string, except: RegExp): void {
  * stack, with links to the rest of the checkout. So `--copy-config-from` finds that configuration, and no command changes the checkout.
  */
 export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
-    linkEntries(".", /^(Pulumi\.|\.|node_modules$)/);
-    linkEntries("node_modules", /^\./);
-    // `npx pulumi` and `npm run` would download a CLI.
-    link(pulumi, "node_modules/.bin/pulumi");
+    linkCheckout(projectDirectory(), pulumi);
     const ignore = () => undefined;
     process.on("SIGINT", ignore);
     try {
@@ -455,7 +455,7 @@ function passwordsInCloud(name: string): string | undefined {
 export async function bringUp(tools: Toolbox): Promise<void> {
     await settlePending(tools);
     await adoptWhatWasKept(tools);
-    await runPulumi(tools, ["up", "--yes", "--skip-preview"]);
+    await runPulumi(tools, ["up", "--yes", "--skip-preview", "--suppress-outputs"]);
 }
 
 /** True if there is a stack. */

@@ -21,5 +21,5 @@ export const backup: ImageRecipe = {
         before: [],
         after: SLIM,
     },
-    usually: "40 s",
+    usually: 40,
 };

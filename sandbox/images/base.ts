@@ -33,5 +33,5 @@ export const base: ImageRecipe = {
         folders: ["/tmp", "/etc", "/proc", "/sys", "/dev", "/var", "/run", "/home", "/www"],
         links: Object.fromEntries(APPLETS.map((name) => [`/bin/${name}`, "busybox"])),
     },
-    usually: "1 s",
+    usually: 1,
 };

@@ -18,5 +18,5 @@ export const kine: ImageRecipe = {
         // A shell, for probes.
         links: { "/bin/sh": "busybox" },
     },
-    usually: "2 s",
+    usually: 2,
 };

@@ -42,6 +42,6 @@ export const mongodb: ImageRecipe = {
             ...withoutLacking(VENDOR),
         ],
     }),
-    usually: "4 min",
+    usually: 180,
     needsMicromamba: true,
 };

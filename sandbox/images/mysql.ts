@@ -42,5 +42,5 @@ export const mysql: ImageRecipe = {
             'install -d -o 999 -g 999 "$1"/var/lib/mysql "$1"/run/mysqld',
         ],
     }),
-    usually: "1 min",
+    usually: 60,
 };

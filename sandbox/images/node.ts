@@ -14,5 +14,5 @@ export const node: ImageRecipe = {
         },
     ],
     root: NODE_ROOT,
-    usually: "90 s",
+    usually: 60,
 };

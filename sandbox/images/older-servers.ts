@@ -33,7 +33,7 @@ export const olderServers: ImageRecipe = {
             `rm -rf "$1"/opt/${release}/{include,man,share/doc,lib/*.a}`,
         ]),
     }),
-    usually: "2 min",
+    usually: 120,
     isOnRequest: true,
     needsMicromamba: true,
 };

@@ -16,5 +16,5 @@ export const pooler: ImageRecipe = {
         packages: ["pgbouncer"],
         after: [],
     }),
-    usually: "40 s",
+    usually: 40,
 };

@@ -34,5 +34,5 @@ export const postgresql: ImageRecipe = {
             'install -d -o 999 -g 999 "$1"/var/lib/postgresql "$1"/run/postgresql',
         ],
     }),
-    usually: "90 s",
+    usually: 90,
 };

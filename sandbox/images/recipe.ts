@@ -1,6 +1,7 @@
 // Recipes of the sandbox's images. A recipe is plain data, so that its hash shows whether a cached image is current.
 
 import { createHash } from "node:crypto";
+import { programDirectory } from "../places.js";
 
 /** A root file system from Debian packages, from files only, or a TypeScript program on Debian packages. */
 export interface ImageRecipe {
@@ -9,8 +10,8 @@ export interface ImageRecipe {
     /** The images that are built. They have the same content and differ in their configuration. */
     readonly tags: readonly ImageTag[];
     readonly root: DebianRoot | FilesRoot | ProgramRoot;
-    /** Measured on two cores. */
-    readonly usually: string;
+    /** Seconds that its build takes, measured on two cores. */
+    readonly usually: number;
     /** Whether it is built and loaded only when it is named. Default: `make images` builds it, and every sandbox loads it. */
     readonly isOnRequest?: true;
     /** Whether it has packages of conda-forge. Without micromamba, `make images` leaves it out. */
@@ -81,7 +82,11 @@ export function hashOf(recipe: ImageRecipe): string {
 
 /** Hash of a recipe, or of a root that several recipes share. */
 export function hashOfData(data: object): string {
-    const text = JSON.stringify([BUILDER_VERSION, data]);
+    // All clones of the repository share the cache.
+    const text = JSON.stringify([BUILDER_VERSION, data]).replaceAll(
+        `${programDirectory}/sandbox`,
+        "",
+    );
     return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 

@@ -88,7 +88,7 @@ export function simulatorImage(image: SimulatorImage): ImageRecipe {
                 ]),
             ),
         },
-        usually: "10 s, the first of them 90 s",
+        usually: 60,
     };
 }
 

@@ -27,5 +27,5 @@ export const tools: ImageRecipe = {
             'rm -rf "$1"/usr/bin/perl* "$1"/usr/lib/*/perl-base "$1"/usr/share/perl5 "$1"/usr/share/zoneinfo',
         ],
     },
-    usually: "40 s",
+    usually: 40,
 };

@@ -15,10 +15,10 @@ import {
     writeFileSync,
 } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { Cloud } from "../cloud/store.js";
 import { cloudEnvironment } from "../cloud/environment.js";
-import { isExecutable } from "../command.js";
+import { findOnPath, isExecutable } from "../command.js";
 import { SandboxError } from "../failure.js";
 import { withLock } from "../lock.js";
 import { cacheDirectory, stateDirectory } from "../places.js";
@@ -76,11 +76,6 @@ export function describePlugins({ standIns, kubernetesProvider }: Plugins): stri
         `Kubernetes provider: Pulumi's release ${release}, ${origin}.`,
         ...standIns.map((name) => `The sandbox's own stand-in is used for ${name}.`),
     ];
-}
-
-function findOnPath(name: string): string | undefined {
-    const folders = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
-    return folders.map((folder) => join(folder, name)).find(isExecutable);
 }
 
 /** True if stand-ins are used even where Pulumi's own plugins are available. For tests of the stand-ins. */
@@ -163,10 +158,7 @@ async function provideRandom(pulumi: string, home: string): Promise<boolean> {
 
 async function provideLanguageHost(pulumi: string, home: string): Promise<boolean> {
     if (!standInsAreForced()) {
-        const beside = isAbsolute(pulumi) ? dirname(pulumi) : undefined;
-        if (beside !== undefined && isExecutable(join(beside, LANGUAGE_HOST.executable))) {
-            return false;
-        }
+        if (isExecutable(join(dirname(pulumi), LANGUAGE_HOST.executable))) return false;
         if (findOnPath(LANGUAGE_HOST.executable) !== undefined) return false;
     }
     // In plugins/ and not on PATH: in every run, the CLI prints a warning about plugins on PATH.
@@ -285,7 +277,7 @@ export function backendIn(directory: string): Record<string, string> {
 
 async function findPulumi(): Promise<string> {
     const pulumi = await pulumiBinary();
-    if (isAbsolute(pulumi) && !isExecutable(pulumi)) {
+    if (!isExecutable(pulumi)) {
         throw new SandboxError(
             `There is no Pulumi CLI on PATH, and none in the cache at ${pulumi}: build the sandbox's tools first.`,
         );
@@ -320,10 +312,7 @@ export async function preparePlugins(
 export async function preparePulumi(options: PulumiOptions = {}): Promise<PreparedPulumi> {
     const { pulumi, home, standIns, kubernetesProvider } = await preparePlugins(options);
     const { cloud, stateDir = stateDirectory("pulumi") } = options;
-    const folders = [
-        ...(cloud === undefined ? [] : [toolsIn(home)]),
-        ...(isAbsolute(pulumi) ? [dirname(pulumi)] : []),
-    ];
+    const folders = [...(cloud === undefined ? [] : [toolsIn(home)]), dirname(pulumi)];
     const isExpected = kubernetesProvider.release === versionBeside(KUBERNETES);
     return {
         pulumi,
@@ -333,6 +322,8 @@ export async function preparePulumi(options: PulumiOptions = {}): Promise<Prepar
             PULUMI_HOME: home,
             ...backendIn(stateDir),
             PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+            // The CLI serializes the whole state after each step, and would spend much of its time collecting that garbage.
+            GOGC: "400",
             PULUMI_CREDENTIAL_STORE: "plaintext",
             PATH: [...folders, userPath()].join(delimiter),
             // In every run, the CLI warns if a provider is older than its SDK package. This variable disables the warning, and changes

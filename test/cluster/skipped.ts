@@ -24,4 +24,4 @@ export function skip(context: TestContext, reason: string): never {
 }
 
 /** Why the sandbox cannot run MongoDB on this machine; `undefined` if it can. */
-export const NO_MONGODB = (await hasMicromamba()) ? undefined : "MongoDB's image needs micromamba";
+export const NO_MONGODB = hasMicromamba() ? undefined : "MongoDB's image needs micromamba";

@@ -3,5 +3,5 @@ import { hasMicromamba } from "../../sandbox/conda.js";
 import { testUnless } from "../cluster/skipped.js";
 
 export const testWithOlderServers = testUnless(
-    (await hasMicromamba()) ? undefined : "the older servers need micromamba",
+    hasMicromamba() ? undefined : "the older servers need micromamba",
 );
