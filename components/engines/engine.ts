@@ -291,7 +291,7 @@ export interface Engine {
     readonly image: (version: string) => string;
     /**
      * Reads the database's version from the name of an image's repository, if the tag has another version: 18 from `spilo-18:4.1-p2`.
-     * Returns `undefined` for any other repository. Left out when the tag has the version.
+     * Such an image also has older versions. Returns `undefined` for any other repository. Left out when the tag has the version.
      */
     readonly versionOfRepository?: (repository: string) => string | undefined;
     /** A member's memory when the configuration has none. Default: `1Gi`. */

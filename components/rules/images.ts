@@ -3,6 +3,7 @@
 import { allowance } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import type { Problem } from "../specification/problems";
+import { majorOf } from "../specification/series";
 import { type ClusterSpec, ENGINE_NAMES } from "../specification/spec";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
@@ -63,6 +64,8 @@ export function doubtOf(engine: Engine, image: string, version?: string): string
         );
     }
     const written = versionOfImage(engine, image);
+    const newest = engine.versionOfRepository?.(repositoryOf(image));
+    if (newest !== undefined && majorOf(wanted) < majorOf(newest)) return undefined;
     return written === undefined || versionsAgree(written, wanted)
         ? undefined
         : `is ${engine.title} ${written} by its name, and quorum:version is ` +

@@ -1,5 +1,6 @@
 // Warnings about pods that cannot start: Kubernetes refuses them because of a quota, a LimitRange or a policy, or cannot pull their
 // image. Pulumi waits for them without a message, and only events contain the reason. The warnings appear while the update runs.
+// So does a line for each image that is being pulled.
 
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "./connection";
@@ -9,7 +10,7 @@ import { knowsHooks, repeating } from "./update";
 const INTERVAL = 10_000;
 
 /** The fields of an event that are used here. */
-interface RefusalEvent {
+interface PodEvent {
     readonly metadata: { readonly uid?: string };
     readonly involvedObject: { readonly kind?: string; readonly name?: string };
     readonly reason?: string;
@@ -30,11 +31,20 @@ export function tellRefusedPods({ connection, namespace, prefixes }: RefusedPods
         return () => undefined;
     }
     const told = new Set<string>();
-    let before: readonly RefusalEvent[] | undefined;
+    let before: readonly PodEvent[] | undefined;
     const look = async () => {
-        const events = await refusals(connection, namespace);
-        for (const { object, refusal } of newRefusals(events ?? [], before ?? events ?? [])) {
-            if (!told.has(object) && prefixes.some((prefix) => object.includes(` ${prefix}-`))) {
+        const events = await eventsIn(connection, namespace);
+        const isOwn = (name: string) => prefixes.some((prefix) => name.startsWith(`${prefix}-`));
+        const own = events?.filter(({ involvedObject }) => isOwn(involvedObject.name ?? "")) ?? [];
+        for (const image of newPulls(own, before ?? own)) {
+            if (told.has(image)) continue;
+            told.add(image);
+            await pulumi.log
+                .info(`Kubernetes pulls image ${image}, which can take minutes.`)
+                .catch(() => undefined);
+        }
+        for (const { object, refusal } of newRefusals(own, before ?? own)) {
+            if (!told.has(object)) {
                 told.add(object);
                 const text = `Kubernetes ${refusal}. The update waits until this is corrected.`;
                 await pulumi.log.warn(text).catch(() => undefined);
@@ -47,37 +57,45 @@ export function tellRefusedPods({ connection, namespace, prefixes }: RefusedPods
     return stop;
 }
 
-const refusals = (connection: Connection, namespace: string): Promise<RefusalEvent[] | undefined> =>
+const eventsIn = (connection: Connection, namespace: string): Promise<PodEvent[] | undefined> =>
     connection.ask(async (config) => {
         const { CoreV1Api } = await import("@kubernetes/client-node");
-        const fieldSelector = "type=Warning";
         const api = config.makeApiClient(CoreV1Api);
-        return (await api.listNamespacedEvent({ namespace, fieldSelector })).items;
+        const lists = await Promise.all(
+            ["type=Warning", "reason=Pulling"].map((fieldSelector) =>
+                api.listNamespacedEvent({ namespace, fieldSelector }),
+            ),
+        );
+        return lists.flatMap(({ items }) => items);
     });
 
-/**
- * The refusals since the previous read, among all warnings. Kubernetes counts an event that occurs again, so no clocks are compared.
- *
- * @internal
- */
+/** Kubernetes counts an event that occurs again, so no clocks are compared. */
+const since = (events: readonly PodEvent[], before: readonly PodEvent[]) =>
+    events.filter(({ metadata, count }) => {
+        const old = before.find((each) => each.metadata.uid === metadata.uid);
+        return old === undefined || (count ?? 1) > (old.count ?? 1);
+    });
+
+/** @internal The images whose download has begun since an earlier read. */
+export const newPulls = (events: readonly PodEvent[], before: readonly PodEvent[]): string[] =>
+    since(events, before).flatMap(
+        ({ message = "" }) => /^Pulling image "(.+)"/.exec(message)?.[1] ?? [],
+    );
+
+/** @internal The refusals since an earlier read. */
 export const newRefusals = (
-    events: readonly RefusalEvent[],
-    before: readonly RefusalEvent[],
+    events: readonly PodEvent[],
+    before: readonly PodEvent[],
 ): { readonly object: string; readonly refusal: string }[] =>
-    events
-        .filter(({ metadata, count }) => {
-            const old = before.find((each) => each.metadata.uid === metadata.uid);
-            return old === undefined || (count ?? 1) > (old.count ?? 1);
-        })
-        .flatMap((event) => {
-            const { kind = "", name = "" } = event.involvedObject;
-            const object = `${kind} ${name}`;
-            const refusal = refusalIn(event, object);
-            return refusal === undefined ? [] : [{ object, refusal }];
-        });
+    since(events, before).flatMap((event) => {
+        const { kind = "", name = "" } = event.involvedObject;
+        const object = `${kind} ${name}`;
+        const refusal = refusalIn(event, object);
+        return refusal === undefined ? [] : [{ object, refusal }];
+    });
 
 /** What Kubernetes refuses, as a clause; `undefined` if the event is another warning. */
-function refusalIn({ reason, message = "" }: RefusalEvent, object: string): string | undefined {
+function refusalIn({ reason, message = "" }: PodEvent, object: string): string | undefined {
     if (reason === "FailedCreate") {
         const cause = message.replace(/^.* is forbidden: |^.*?(failed error|Error creating): /, "");
         return `creates no pod for ${object}: ${cause}`;

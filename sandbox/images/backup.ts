@@ -3,6 +3,7 @@
 
 import { SLIM } from "./debian.js";
 import type { ImageRecipe } from "./recipe.js";
+import { asEnv, vendorFacts, withoutLacking } from "./vendor.js";
 
 export const RCLONE_IMAGE = "localhost/rclone:sid";
 
@@ -11,7 +12,7 @@ export const backup: ImageRecipe = {
     tags: [
         {
             reference: RCLONE_IMAGE,
-            config: { Env: ["PATH=/usr/local/bin:/usr/bin:/bin"], Entrypoint: ["rclone"] },
+            config: { Env: asEnv(vendorFacts("backup").environment), Entrypoint: ["rclone"] },
         },
     ],
     root: {
@@ -19,7 +20,7 @@ export const backup: ImageRecipe = {
         suite: "sid",
         packages: ["rclone", "ca-certificates"],
         before: [],
-        after: SLIM,
+        after: [...SLIM, ...withoutLacking(vendorFacts("backup"))],
     },
     usually: 40,
 };

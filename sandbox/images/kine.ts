@@ -2,12 +2,13 @@
 
 import { binary, toolVersion } from "../tools.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
+import { asEnv, vendorFacts } from "./vendor.js";
 
 export const kine: ImageRecipe = {
     name: "kine",
     tags: withRebuild(`localhost/kine:${toolVersion("kine")}`, {
         User: "65532:65532",
-        Env: ["PATH=/bin"],
+        Env: asEnv(vendorFacts("kine").environment),
         Entrypoint: ["/bin/kine"],
     }),
     root: {

@@ -5,7 +5,7 @@ import { seriesOf } from "../../components/specification/series.js";
 import { installCommand } from "../conda.js";
 import { databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
-import { asEnv, vendorFacts, withoutLacking } from "./vendor.js";
+import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
 
 const VENDOR = vendorFacts("mongodb");
 /** The first is of the default series. */
@@ -40,6 +40,7 @@ export const mongodb: ImageRecipe = {
             // Each node gets a link to every file.
             'find "$1"/opt/mongosh -type f "(" -name "*.map" -o -name "*.ts" -o -name "*.md" ")" -delete',
             ...withoutLacking(VENDOR),
+            ...withBash(VENDOR),
         ],
     }),
     usually: 180,

@@ -2,7 +2,7 @@
 
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
-import { asEnv, vendorFacts, withoutLacking } from "./vendor.js";
+import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
 
 const VENDOR = vendorFacts("mysql");
 
@@ -34,6 +34,7 @@ export const mysql: ImageRecipe = {
         packages: ["mysql-server-core", "mysql-client-core", "tzdata"],
         after: [
             ...withoutLacking(VENDOR),
+            ...withBash(VENDOR),
             // The server would read Debian's defaults before ours.
             'rm -rf "$1"/etc/mysql "$1"/usr/share/mysql-test',
             `rm -f ${UNUSED_PROGRAMS.map((name) => `"$1"/usr/bin/${name}`).join(" ")}`,

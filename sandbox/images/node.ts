@@ -2,6 +2,7 @@
 
 import type { ImageRecipe } from "./recipe.js";
 import { NODE_ROOT } from "./simulator.js";
+import { asEnv, vendorFacts } from "./vendor.js";
 
 export const NODE_IMAGE = "localhost/node:sid";
 
@@ -10,7 +11,7 @@ export const node: ImageRecipe = {
     tags: [
         {
             reference: NODE_IMAGE,
-            config: { Env: ["PATH=/usr/local/bin:/usr/bin:/bin"], Cmd: ["node"] },
+            config: { Env: asEnv(vendorFacts("node").environment), Cmd: ["node"] },
         },
     ],
     root: NODE_ROOT,

@@ -2,12 +2,13 @@
 
 import { databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
+import { asEnv, vendorFacts } from "./vendor.js";
 
 export const pooler: ImageRecipe = {
     name: "pooler",
     tags: withRebuild("localhost/pgbouncer:1.25", {
         User: "65534:65534",
-        Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"],
+        Env: asEnv(vendorFacts("pooler").environment),
         Cmd: ["pgbouncer", "/etc/pgbouncer/pgbouncer.ini"],
     }),
     root: databaseRoot({

@@ -1,19 +1,28 @@
-// The image of PostgreSQL 18 from Debian, with Spilo's release of Patroni from PyPI.
+// The image of PostgreSQL 18 from Debian, with Spilo's release of Patroni from PyPI. Like Spilo, it also has PostgreSQL 17, where
+// micromamba can install that.
 
+import { hasMicromamba, installCommand } from "../conda.js";
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
-import { asEnv, vendorFacts, withoutLacking } from "./vendor.js";
+import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
 
 const VENDOR = vendorFacts("postgresql");
 const PYTHON = '"$1"/usr/lib/python3/dist-packages';
+const OLDER = "/usr/lib/postgresql/17";
+const WITH_OLDER = [
+    `${installCommand(`"$1"${OLDER}`, ["postgresql=17.10"]).join(" ")} --relocate-prefix ${OLDER}`,
+    `rm -rf "$1"${OLDER}/{include,man,share/{doc,man,terminfo},lib/*.a,lib/lib*san.*,bin/openssl}`,
+];
 
 export const postgresql: ImageRecipe = {
     name: "postgresql",
-    tags: withRebuild("localhost/postgresql:18", {
-        User: `${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
-        Env: asEnv(VENDOR.environment),
-        Cmd: ["patroni"],
-    }),
+    tags: ["18", "17"].flatMap((major) =>
+        withRebuild(`localhost/postgresql:${major}`, {
+            User: `${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
+            Env: asEnv(VENDOR.environment),
+            Cmd: ["patroni"],
+        }),
+    ),
     root: databaseRoot({
         user: "postgres",
         home: "/var/lib/postgresql",
@@ -25,6 +34,8 @@ export const postgresql: ImageRecipe = {
         ],
         after: [
             ...withoutLacking(VENDOR),
+            ...withBash(VENDOR),
+            ...(hasMicromamba() ? WITH_OLDER : []),
             'chroot "$1" localedef --inputfile=en_US --charmap=UTF-8 en_US.UTF-8',
             // Debian's package brings the dependencies and the commands.
             `pip3 install --quiet --no-deps --no-compile --target "$1"/tmp/pip patroni==${VENDOR.versions.patroni!}`,

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { binary } from "../tools.js";
 import type { DebianRoot, ImageRecipe } from "./recipe.js";
 import { withRebuild } from "./recipe.js";
+import { asEnv, vendorFacts, withBash } from "./vendor.js";
 
 const SIMULATORS = join(dirname(dirname(fileURLToPath(import.meta.url))), "simulators");
 
@@ -55,12 +56,11 @@ export interface SimulatorImage {
 
 /** The recipe of a simulator's image: `localhost/<engine>-simulator:<version>`. */
 export function simulatorImage(image: SimulatorImage): ImageRecipe {
-    const folders = Object.keys(image.commands).map((path) => dirname(path));
+    const vendor = vendorFacts(image.engine);
     const config = (version: string) => ({
         User: `${image.user}:${image.user}`,
         Env: [
-            `PATH=${[...new Set(folders), "/usr/local/bin", "/usr/bin", "/bin"].join(":")}`,
-            "LANG=C.UTF-8",
+            ...asEnv(vendor.environment),
             // The only difference between two versions.
             `SIMULATED_VERSION=${version}`,
         ],
@@ -76,7 +76,7 @@ export function simulatorImage(image: SimulatorImage): ImageRecipe {
         tags: [...withRebuild(first!.reference, first!.config), ...others],
         root: {
             kind: "program",
-            base: NODE_ROOT,
+            base: { ...NODE_ROOT, after: [...NODE_ROOT.after, ...withBash(vendor)] },
             entry: join(SIMULATORS, image.engine, "main.ts"),
             sources: sourcesHash(["shared", ...(image.alsoOf ?? []), image.engine]),
             bundle: BUNDLE,

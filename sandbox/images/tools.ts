@@ -3,6 +3,7 @@
 
 import { SLIM } from "./debian.js";
 import type { ImageRecipe } from "./recipe.js";
+import { asEnv, vendorFacts } from "./vendor.js";
 
 export const TOOLS_IMAGE = "localhost/tools:bookworm";
 
@@ -12,7 +13,7 @@ export const tools: ImageRecipe = {
         {
             reference: TOOLS_IMAGE,
             config: {
-                Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
+                Env: asEnv(vendorFacts("tools").environment),
                 Cmd: ["bash"],
             },
         },

@@ -1,26 +1,35 @@
 // Facts about the vendors' images (vendors/*.json), which the sandbox's images follow. They come from build files, and not from the images.
 
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename } from "node:path";
+import { hasMicromamba, installCommand } from "../conda.js";
 
+/** A fact that is not known is left out. test/workflow/images.ts compares the others with the image. */
 export interface VendorFacts {
-    /** The engine's default image. */
+    /** Quorum's default. */
     readonly image: string;
     readonly source: string;
     /** The size of the download. */
-    readonly megabytes: number;
-    /** The ID of the database's user. */
-    readonly user: number;
+    readonly megabytes?: number;
+    /** The ID of the user that the image has for its server. */
+    readonly user?: number;
     /** Without the variables that only the image's own build and scripts read. */
     readonly environment: Readonly<Record<string, string>> & { readonly PATH: string };
-    /** The sandbox installs this Patroni. Its bash is still Debian's. */
-    readonly versions: { readonly bash: string; readonly patroni?: string };
+    /** Of bash only where Quorum runs scripts. */
+    readonly versions: { readonly bash?: string; readonly patroni?: string };
+    /** Programs that Quorum needs. */
+    readonly programs: readonly string[];
     /** Programs that Debian has, and the image does not. */
     readonly lacks: readonly string[];
 }
 
-export const vendorFacts = (engine: string): VendorFacts =>
+export const VENDOR_IMAGES = readdirSync(new URL("vendors", import.meta.url)).map((file) =>
+    basename(file, ".json"),
+);
+
+export const vendorFacts = (name: string): VendorFacts =>
     JSON.parse(
-        readFileSync(new URL(`vendors/${engine}.json`, import.meta.url), "utf8"),
+        readFileSync(new URL(`vendors/${name}.json`, import.meta.url), "utf8"),
     ) as VendorFacts;
 
 /** An environment as the `Env` of an image. */
@@ -30,3 +39,13 @@ export const asEnv = (environment: Readonly<Record<string, string>>): string[] =
 /** The lines of a recipe that delete the programs which the vendor's image lacks. */
 export const withoutLacking = ({ environment, lacks }: VendorFacts): string[] =>
     lacks.map((name) => `rm -f "$1"{${environment.PATH.replaceAll(":", ",")}}/${name}`);
+
+/** The lines of a recipe that install the vendor's version of bash. Without micromamba, Debian's stays. */
+export const withBash = ({ versions: { bash } }: VendorFacts): string[] =>
+    bash !== undefined && hasMicromamba()
+        ? [
+              installCommand('"$1"/opt/bash', [`bash=${bash}`]).join(" "),
+              'rm -rf "$1"/opt/bash/{include,share,lib/*.a,lib/lib*san.*}',
+              'ln -sf /opt/bash/bin/bash "$1"/usr/bin/bash',
+          ]
+        : [];

@@ -57,7 +57,7 @@ export interface Scenario {
 }
 
 /** Time limit of a command, in milliseconds. */
-const TIMEOUT = process.env["QUORUM_LONG"] === "1" ? 850_000 : 240_000;
+const TIMEOUT = process.env["QUORUM_LONG"] === "1" ? 1_500_000 : 240_000;
 
 export interface Result {
     readonly isOk: boolean;

@@ -66,7 +66,7 @@ const upgradeCheck = (of: World, env: Record<string, string> = {}, image: readon
             MAY_BE_AWAY: "",
             MAX_LAG: "16777216",
             TIMEOUT: "60",
-            MAJOR: "18",
+            QUORUM_MAJOR: "18",
             ...env,
         },
         shorter: { PATIENCE: 2 },

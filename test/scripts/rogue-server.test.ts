@@ -91,7 +91,7 @@ describe.concurrent("PostgreSQL", () => {
                     QUORUM_PLAN: "plan=new",
                     FIRST: "orders-a-0",
                     MAX_LAG: "16777216",
-                    MAJOR: "18",
+                    QUORUM_MAJOR: "18",
                 },
             },
             shorter: { ELECTION_SECONDS: 2, PATIENCE: 2 },

@@ -425,7 +425,7 @@ describe("an image", () => {
         ["mysql", "mysql:latest", "9.7.7"],
         ["mysql", `mysql@${DIGEST}`, "8.4.10"],
         ["postgresql", "localhost/postgresql:18", undefined],
-        ["postgresql", "ghcr.io/zalando/spilo-17:4.0-p3", "17"],
+        ["postgresql", "ghcr.io/zalando/spilo-18:4.1-p2", "17"],
         ["postgresql", "registry.example/postgres:18.1", "18.1"],
         ["mongodb", "localhost/mongodb-simulator:8.0.26-r1", undefined],
         ["cockroachdb", "mirror/cockroach:v26.2.2", undefined],

@@ -108,7 +108,7 @@ describe("durability", () => {
 describe("versions", () => {
     test("17 and 18 have an image, others are refused", () => {
         expect(postgresql.image("18")).toBe("ghcr.io/zalando/spilo-18:4.1-p2");
-        expect(postgresql.image("17.6")).toBe("ghcr.io/zalando/spilo-17:4.0-p3");
+        expect(postgresql.image("17.6")).toBe("ghcr.io/zalando/spilo-18:4.1-p2");
         expect(problemsOf({ version: "16.2" })).toEqual([
             {
                 path: "version",

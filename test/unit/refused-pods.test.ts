@@ -1,7 +1,7 @@
 // The messages of an update about pods that Kubernetes refuses. The text around the reason is that of Kubernetes' controllers
 // (stateful_pod_control.go, controller_utils.go). test/cluster/habits.test.ts shows that events are read while an update waits.
 import { expect, test } from "vitest";
-import { newRefusals } from "../../components/running/refused-pods.js";
+import { newPulls, newRefusals } from "../../components/running/refused-pods.js";
 
 const event = (uid: string, kind: string, name: string, message: string, count = 1) => ({
     metadata: { uid },
@@ -69,4 +69,11 @@ test("an image that cannot be pulled is reported, and other warnings are not", (
             refusal: "cannot pull image mysql:9.7.9 for Pod orders-a-0-0: not found",
         },
     ]);
+});
+
+test("an image is named when its download begins in this update", () => {
+    const [earlier, now] = ["mysql:9.7.1", "mysql:9.7.4"].map((image) =>
+        event(image, "Pod", "orders-a-0-0", `Pulling image "${image}"`),
+    );
+    expect(newPulls([earlier!, now!, member], [earlier!])).toEqual(["mysql:9.7.4"]);
 });

@@ -9,7 +9,7 @@ import { archiveProgram } from "../archive/bundle";
 import { familyEngine, memoryFlags, rootClient } from "./family";
 
 /** The newest regular release in the documentation of 2026-06-12. */
-const DEFAULT_VERSION = "26.2.2";
+const DEFAULT_VERSION = "26.2.2"; // renovate: cockroachdb/cockroach
 /**
  * The oldest supported series. It is the first in which a session can open the internal tables that jobs read (dialect.sh, `UNLOCK`). The
  * vendor no longer supports older ones.

@@ -9,7 +9,7 @@ import { familyEngine, memoryFlags } from "../cockroachdb/family";
 import type { Port } from "../engine";
 
 /** The newest image in the vendor's courses (github.com/KWDB/playground, 2026-08-11). */
-const DEFAULT_VERSION = "3.2.2";
+const DEFAULT_VERSION = "3.2.2"; // renovate: kwdb/kwdb
 /** This series is refused: it cannot limit the cache of last rows (`ts.last_cache_size.max_limit` is new in 3.1.0). */
 const TOO_OLD = "3.0";
 

@@ -363,7 +363,7 @@ function validate(spec: CompleteSpec): Problem[] {
     return problems;
 }
 
-const DEFAULT_VERSION = "9.7.4";
+const DEFAULT_VERSION = "9.7.4"; // renovate: mysql
 
 /** The release series as a number, in upgrade order. 8.4 and 9.7 have long-term support; the 9.x between them are innovation releases. */
 function series(version: string): number | undefined {

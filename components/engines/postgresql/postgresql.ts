@@ -133,13 +133,10 @@ const READINESS_SECONDS = TTL_SECONDS + 10;
 
 const DEFAULT_VERSION = "18";
 
-/** Spilo's images by PostgreSQL's major version. The tag has Spilo's own release number (Patroni 4.1). */
-const IMAGES: Readonly<Record<number, string>> = {
-    17: "ghcr.io/zalando/spilo-17:4.0-p3",
-    18: "ghcr.io/zalando/spilo-18:4.1-p2",
-};
+/** It has PostgreSQL 14 to 18. The tag is Spilo's own release number, which begins with Patroni's series. */
+const IMAGE = "ghcr.io/zalando/spilo-18:4.1-p2";
 /** The supported major versions. 17 is the first with a collation that does not depend on the image (initdb --locale-provider). */
-const MAJORS = Object.keys(IMAGES).map(Number);
+const MAJORS = [17, 18];
 
 /** The members' /etc/passwd: initdb needs a name for its user id, and an image may have none for {@link POSTGRES_USER}. */
 const PASSWD = `root:x:0:0:root:/root:/bin/bash
@@ -339,6 +336,7 @@ function configuration({ spec }: PodFacts): Record<string, string> {
 
 const environment = (facts: PodFacts): Record<string, string> => ({
     ...clusterEnvironment(facts),
+    QUORUM_MAJOR: `${majorOf(facts.spec.version)}`,
     // Independent of the image's locales: C.UTF-8 is part of the C library of all these images.
     LC_ALL: "C.UTF-8",
 });
@@ -363,7 +361,6 @@ function member(facts: PodFacts, self: Member): MemberPlan {
                 env: {
                     ...environment(facts),
                     QUORUM_MEMBER: self.name,
-                    QUORUM_MAJOR: `${majorOf(spec.version)}`,
                     HOME: PRIVATE,
                 },
                 ports: [SQL, REST],
@@ -487,7 +484,6 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
             ...environment(facts),
             HOME: "/tmp",
             MAX_LAG: `${MAX_LAG_READY_MB * MIB}`,
-            MAJOR: `${majorOf(facts.spec.version)}`,
             ...(mayLack !== "" && { MAY_LACK: mayLack }),
         },
     };
@@ -495,12 +491,18 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
 
 /** Docker's official image, which has no Patroni (https://github.com/docker-library/postgres). */
 const WITHOUT_PATRONI = /^(docker\.io\/)?(library\/)?postgres(?=[:@]|$)/;
+/** Before 4.1, Patroni ignores the lag in a readiness probe (patroni/api.py). */
+const WITH_OLD_PATRONI = /\bspilo-\d+:([1-3]\.|4\.0\b)/;
 
 function validate({ image, version }: CompleteSpec): Problem[] {
     const problems: Problem[] = [];
     if (!MAJORS.includes(majorOf(version))) {
         const reason = `must be PostgreSQL ${MAJORS.join(" or ")}, for example ${DEFAULT_VERSION}`;
         problems.push({ path: "version", value: version, reason });
+    }
+    if (WITH_OLD_PATRONI.test(image)) {
+        const reason = `has a Patroni before 4.1, which reports a lagging replica as ready: name ${IMAGE} with quorum:version ${version}`;
+        problems.push({ path: "image", value: image, reason });
     }
     if (WITHOUT_PATRONI.test(image)) {
         const reason =
@@ -567,7 +569,7 @@ export const postgresql: Engine = {
     name: "postgresql",
     title: "PostgreSQL",
     defaultVersion: DEFAULT_VERSION,
-    image: (version) => IMAGES[majorOf(version)] ?? IMAGES[majorOf(DEFAULT_VERSION)]!,
+    image: () => IMAGE,
     versionOfRepository: (repository) => /^spilo-(\d+)$/.exec(repository)?.[1],
     container: "postgresql",
     user: POSTGRES_USER,
@@ -607,7 +609,7 @@ export const postgresql: Engine = {
         },
         sqlKeywords(),
     ],
-    // A version is a major version, because Spilo has one image for each.
+    // A version is a major version, because the image decides the minor one.
     versionForm: /^\d+$/,
     minimumReplicas: 1,
     // A lock in Kubernetes decides who is primary, not a vote of the members: a failover works with two members, too.

@@ -83,7 +83,7 @@ const STARTUP_SECONDS = 600;
 /** How long the readiness probe may fail: while masters restart one by one, a tserver may get no answer from them. */
 const READINESS_SECONDS = 30;
 
-const DEFAULT_VERSION = "2026.1.0.1-b1";
+const DEFAULT_VERSION = "2026.1.0.1-b1"; // renovate: yugabytedb/yugabyte
 /** The oldest supported series: the first with PostgreSQL 15. Older data needs a special procedure (YSQL major upgrade). */
 const FIRST_SERIES = "2025.1";
 

@@ -27,6 +27,6 @@ test("the CLI of the package `pulumi` is not used", async () => {
 
 test("the user's CLI is used, even if the package's CLI comes first in PATH", async () => {
     vi.stubEnv("PATH", [ofPackages, ofUser].join(delimiter));
-    expect(await pulumiBinary()).toBe("pulumi");
+    expect(await pulumiBinary()).toBe(join(ofUser, "pulumi"));
     expect(userPath()).toBe(ofUser);
 });

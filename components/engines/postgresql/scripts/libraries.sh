@@ -3,8 +3,8 @@
 # upgrade-check.sh.
 # shellcheck shell=bash
 
-# From the plan: MAJOR (PostgreSQL's), MAY_LACK (libraries, comma separated).
-: "${MAJOR:?}"
+# From the plan: QUORUM_MAJOR (PostgreSQL's), MAY_LACK (libraries, comma separated).
+: "${QUORUM_MAJOR:?}"
 
 readonly USED="SELECT DISTINCT 'library ' || library FROM (
   SELECT probin FROM pg_proc WHERE oid >= 16384
@@ -29,7 +29,7 @@ find_libraries() { # PRIMARY
 
 # Prints those of `used` that the image lacks. In an image that does not say where its libraries are, none is found.
 missing_libraries() {
-  local own=/usr/lib/postgresql/$MAJOR/lib library file
+  local own=/usr/lib/postgresql/$QUORUM_MAJOR/lib library file
   [[ -d $own ]] || own=$(pg_config --pkglibdir 2>/dev/null) || own=/nowhere
   sed -n 's/^library //p' <<<"$used" | sort -u | while IFS= read -r library; do
     file=${library/#\$libdir/$own}

@@ -3,8 +3,8 @@
 # shellcheck shell=bash
 source "${BASH_SOURCE%/*}/connect.sh"
 
-# Debian's psql is a wrapper that needs Perl, which not every image has. So the folder of the newest real psql comes first.
-for each in /usr/lib/postgresql/*/bin; do PATH=$each:$PATH; done
+# Debian's psql is a wrapper that needs Perl, which not every image has. So the folder of the cluster's major version comes first.
+for each in /usr/lib/postgresql/${QUORUM_MAJOR:-*}/bin; do PATH=$each:$PATH; done
 
 # The folder with the members' certificate and the CA's certificate (shared/certificates.sh).
 readonly CERTIFICATES=${QUORUM_CERTIFICATES:-/quorum/certificates}
