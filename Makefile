@@ -74,7 +74,7 @@ test: $(PACKAGES)
 
 torture: $(PACKAGES)
 	QUORUM_TORTURE_MINUTES='$(or $(MINUTES),10)' QUORUM_TORTURE_SEED='$(or $(SEED),1)' \
-		QUORUM_TORTURE_CLUSTERS='$(or $(CLUSTERS),2)' QUORUM_TORTURE_FAULT='$(FAULT)' npx vitest run --project torture
+		QUORUM_TORTURE_CLUSTERS='$(or $(CLUSTERS),2)' QUORUM_TORTURE_FAULT='$(FAULT)' npx vitest run test/faults/torture.test.ts
 
 verify: $(PACKAGES)
 	@node --import tsx test/verify/main.ts --engine='$(ENGINE)' --image='$(IMAGE)' --cluster='$(CLUSTER)' \

@@ -3,9 +3,9 @@ import type { Progress } from "../components/engines/archive/migration/progress.
 import { PlainServer } from "../test/cluster/plain-server.js";
 import { succeeded } from "../test/servers/container.js";
 import { startWriters, WRITTEN } from "../test/servers/drivers.js";
-import { Move as MysqlMove } from "../test/servers/mysql/move.js";
+import { Move as MysqlMove } from "../test/migration/mysql/move.js";
 import { Bench } from "../test/servers/pods.js";
-import { Move as PostgresqlMove } from "../test/servers/postgresql/move.js";
+import { Move as PostgresqlMove } from "../test/migration/postgresql/move.js";
 import { OLD_PASSWORD, Server } from "../test/servers/servers.js";
 import { load, type Run, type Section } from "./measure.js";
 

@@ -1,19 +1,21 @@
-// `make test`: runs all checks, the quick ones first, and ends with a line that has the counts. After a failure no later group of checks
-// runs, because these take minutes and would tell less.
+// `npm test` and `make test`: runs tests in one of three sizes (CONTRIBUTING.md), and ends with a line that has the counts.
 import { Command } from "commander";
 import { execa } from "execa";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import path from "node:path";
 import { stripVTControlCharacters } from "node:util";
-
-const ROOT = path.resolve(import.meta.dirname, "..");
-
-interface Counts {
-    passed: number;
-    failed: number;
-    skipped: number;
-}
+import { LISTS, LONG, ROOT, SHORT } from "./lists.js";
+import { writePage } from "./record/page.js";
+import {
+    addResults,
+    ageOfRecord,
+    commit,
+    type Counts,
+    readResults,
+    RECORDED,
+    unfinishedOf,
+} from "./record/record.js";
 
 /** The fields of vitest's JSON report that are used here. */
 interface Report {
@@ -32,40 +34,6 @@ interface Report {
 
 /** Checks that count as one test each. They run at the same time, because each of them uses only one processor. */
 const CHECKS = ["format:check", "lint", "typecheck"];
-/** Needs only the npm packages. */
-const UNIT = "unit";
-/**
- * Vitest projects without a cluster, whose tests have time limits of seconds. At most two of them run at the same time, and nothing else.
- */
-const QUICK = [[UNIT, "stand-ins"], ["scripts"], ["servers"], ["library"]];
-/** Only computes. It runs beside the projects with a cluster, at a lower priority. */
-const BACKGROUND = "program";
-/** Projects with a cluster. The first two share it, and each of the others has it for itself. */
-const ON_CLUSTERS = [["sandbox", "cluster"], ["torture"], ["laptop"], ["cloud"]];
-/**
- * These run only when they are named, because they take long: every key of platform gke, three Kubernetes clusters side by side, more kinds
- * of clusters, all tests of the real engines and of their backups, repeated faults, all tests of the simulated engines, and `make verify`
- * with each engine.
- */
-const ON_REQUEST = [
-    "keys",
-    "side-by-side",
-    "shapes",
-    "engines",
-    "backup",
-    "faults",
-    "simulators",
-    "verify",
-];
-
-/** The tests of a cluster depend on each other, so the first failure ends the project. */
-const OPTIONS: Readonly<Record<string, string[]>> = {
-    cluster: ["--bail=1"],
-    cloud: ["--bail=1"],
-    "side-by-side": ["--bail=1"],
-    engines: ["--bail=1"],
-    simulators: ["--bail=1"],
-};
 
 const total: Counts = { passed: 0, failed: 0, skipped: 0 };
 
@@ -96,42 +64,52 @@ async function check(script: string): Promise<void> {
     else fail(script, all);
 }
 
-const checks = (scripts: readonly string[]) => Promise.all(scripts.map(check));
-
-/** Builds what the cache lacks. On a new machine this takes longer than any test may. */
-async function prepare(): Promise<void> {
-    const { exitCode } = await execa("make", ["--no-print-directory", "tools", "images"], {
-        cwd: ROOT,
-        stdio: "inherit",
-        reject: false,
-    });
-    if (exitCode !== 0) fail("tools, images", "They could not be built: see above.");
+/** Runs a command with its output on the terminal. Resolves to whether it has succeeded. */
+async function command(program: string, ...args: string[]): Promise<boolean> {
+    const { failed } = await execa(program, args, { cwd: ROOT, stdio: "inherit", reject: false });
+    if (failed) fail([program, ...args].join(" "), "It has failed: see above.");
+    return !failed;
 }
 
-async function project(name: string): Promise<void> {
+/** Builds what the cache lacks. On a new machine this takes longer than any test may. */
+const prepare = () => command("make", "--no-print-directory", "tools", "images");
+
+interface Manner {
+    readonly workers?: number;
+    /** Whether it gets the processors only when nothing else needs them. */
+    readonly isBackground?: boolean;
+    /** Whether the long tests run too, and the results are recorded. */
+    readonly isWhole?: boolean;
+}
+
+async function vitest(
+    files: readonly string[],
+    { workers = availableParallelism(), isBackground, isWhole }: Manner = {},
+): Promise<void> {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
     const file = path.join(folder, "report.json");
+    const reporters = ["verbose", "json", ...(isWhole ? ["./test/record/reporter.ts"] : [])];
     const { exitCode } = await execa(
         "nice",
         [
-            `--adjustment=${name === BACKGROUND ? 19 : 0}`,
-            "npx",
-            "vitest",
-            "run",
-            "--project",
-            name,
-            ...(OPTIONS[name] ?? []),
-            "--reporter=verbose",
-            "--reporter=json",
+            ...["-n", isBackground ? "19" : "0", "npx", "vitest", "run", `--maxWorkers=${workers}`],
+            ...reporters.map((name) => `--reporter=${name}`),
             `--outputFile.json=${file}`,
+            ...files.map((name) => path.join(ROOT, name)),
         ],
-        { cwd: ROOT, stdio: "inherit", reject: false },
+        // With a terminal as its input, vitest would report the tests after Ctrl-C as skipped.
+        {
+            cwd: ROOT,
+            stdio: ["ignore", "inherit", "inherit"],
+            reject: false,
+            env: { ...(isWhole && LONG), ...process.env },
+        },
     );
     const before = total.failed;
     add(file);
     rmSync(folder, { recursive: true, force: true });
     if (exitCode !== 0 && total.failed === before) {
-        fail(name, "It ended with an error outside its tests: see above.");
+        fail("vitest", "It ended with an error outside its tests: see above.");
     }
 }
 
@@ -151,46 +129,96 @@ function add(file: string): void {
     }
 }
 
-/** Runs a group of checks, and prints how long it took. After a failure it runs nothing. */
-async function step(names: readonly string[], run: () => Promise<unknown>): Promise<void> {
-    const name = names.join(", ");
-    if (total.failed > 0) {
-        console.log(`== ${name}: not run after a failure`);
-        return;
-    }
+async function benchmark(file: string): Promise<void> {
+    const started = Date.now();
+    const words = `ARGS=${path.basename(file, ".ts")} --rounds 1 --busy`;
+    const passed = Number(await command("make", "--no-print-directory", "bench", words));
+    total.passed += passed;
+    const [time, seconds] = [new Date().toISOString(), secondsSince(started)];
+    addResults({
+        [file]: { commit: await commit(), time, seconds, passed, failed: 1 - passed, skipped: 0 },
+    });
+}
+
+const secondsSince = (time: number) => Math.round((Date.now() - time) / 1000);
+
+/** Runs a step, and prints how long it took. */
+async function step(name: string, run: () => Promise<unknown>): Promise<void> {
     const started = Date.now();
     console.log(`\n== ${name}`);
     await run();
-    console.log(`== ${name}: ${Math.round((Date.now() - started) / 1000)} s`);
+    console.log(`== ${name}: ${secondsSince(started)} s`);
 }
 
-async function main(selected: string[]): Promise<void> {
-    const wanted = (name: string) =>
-        selected.includes(name) || (selected.length === 0 && !ON_REQUEST.includes(name));
-    const run = async (names: readonly string[]): Promise<void> => {
-        const these = names.filter(wanted);
-        if (these.length > 0) await step(these, () => Promise.all(these.map(project)));
+/** `make test`. After a failure no later step runs, because these take minutes and would tell less. */
+async function runShort(): Promise<void> {
+    const onPods = async () => {
+        await (await import("../sandbox/index.js")).ensureSandbox();
+        await vitest(SHORT.onPods, { workers: 2 });
     };
-    const scripts = CHECKS.filter(wanted);
-    if (scripts.length > 0) await step(scripts, () => checks(scripts));
-    const projects = [...QUICK.flat(), BACKGROUND, ...ON_CLUSTERS.flat(), ...ON_REQUEST].filter(
-        wanted,
+    const steps = {
+        [CHECKS.join(", ")]: () => Promise.all(CHECKS.map(check)),
+        unit: () => vitest(SHORT.unit),
+        "tools and images": prepare,
+        "without pods": () => vitest(SHORT.withoutPods),
+        "on pods": () => Promise.all([onPods(), vitest(SHORT.besidePods, { isBackground: true })]),
+    };
+    for (const [name, run] of Object.entries(steps)) {
+        if (total.failed > 0) console.log(`== ${name}: not run after a failure`);
+        else await step(name, run);
+    }
+    console.log(`\nAll other tests take hours: make test ARGS=all. ${await ageOfRecord()}`);
+}
+
+/** Runs files with their long tests, and records them. A failure does not end the run. */
+async function runWhole(files: readonly string[], isAgain: boolean): Promise<void> {
+    const results = readResults();
+    const left = unfinishedOf(files, results);
+    const due = isAgain || left.length === 0 ? files : left;
+    addResults(
+        Object.fromEntries(
+            due.map((file) => [file, results[file] && { ...results[file], isDue: true }]),
+        ),
     );
-    if (projects.some((name) => name !== UNIT)) await step(["tools", "images"], prepare);
-    for (const names of QUICK) await run(names);
-    const background = run([BACKGROUND]);
-    for (const names of ON_CLUSTERS) await run(names);
-    for (const name of ON_REQUEST) await run([name]);
-    await background;
-    if (selected.length === 0) {
+    const needsTools = due.some((file) => !SHORT.unit.includes(file));
+    if (needsTools && !(await prepare())) return;
+    for (const [name, all] of Object.entries(RECORDED)) {
+        const these = all.filter((file) => due.includes(file));
+        const list = LISTS.find((each) => each.name === name);
+        if (these.length === 0) continue;
+        await step(name, async () => {
+            if (list) await vitest(these, { isWhole: true, workers: list.isSerial && 1 });
+            else for (const file of these) await benchmark(file);
+        });
+        await writePage();
+    }
+    if (due.length < files.length) {
         console.log(
-            `\nNot run, because they take some more hours: make test ARGS="${ON_REQUEST.join(" ")}"`,
+            `\nThis continued an earlier run: ${files.length - due.length} files had passed, and did not run now. --again runs them too.`,
         );
     }
+    console.log(`\n${await ageOfRecord()}`);
+}
+
+const NAMES = `all, ${Object.keys(RECORDED).join(", ")}, or the path of a test file`;
+
+async function main(
+    names: string[],
+    { quick = false, again = false },
+    program: Command,
+): Promise<void> {
+    const all = Object.values(RECORDED).flat();
+    const filesNamed = (name: string) =>
+        RECORDED[name] ?? all.filter((file) => name === "all" || name === file);
+    const unknown = names.filter((name) => filesNamed(name).length === 0);
+    if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
+    if (names.length > 0) await runWhole([...new Set(names.flatMap(filesNamed))], again);
+    else await (quick ? vitest(SHORT.unit) : runShort());
+
     if (failures.length > 0) console.log(`\nFailed:\n\n${failures.join("\n\n")}`);
     if (total.skipped > 0) {
         console.log(
-            "\nSkipped tests are long ones that QUORUM_LONG=1 or `backup` runs, or need micromamba, shellcheck, a sample database or another engine.",
+            "\nSkipped tests follow a failed one, run only in their whole list, or need micromamba, a sample database or another engine.",
         );
     }
     const skipped = total.skipped > 0 ? `, ${total.skipped} skipped` : "";
@@ -199,10 +227,11 @@ async function main(selected: string[]): Promise<void> {
 }
 
 await new Command("test")
-    .description("Runs the checks and tests; with names, only those")
-    .argument(
-        "[names...]",
-        [...CHECKS, ...QUICK.flat(), BACKGROUND, ...ON_CLUSTERS.flat(), ...ON_REQUEST].join(", "),
+    .description(
+        "Runs the checks and the core tests. With names, runs those lists whole, and records them",
     )
+    .argument("[names...]", NAMES)
+    .option("--quick", "only the unit tests")
+    .option("--again", "also the files that an unfinished run has passed")
     .action(main)
     .parseAsync();

@@ -1,10 +1,9 @@
-// The record of one run of the conformance tests for one engine, stored as JSON outside the checkout. `npm run conformance:table` copies
-// the records to docs/conformance, and generates docs/conformance.md only from that folder.
-import { execa } from "execa";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+// The record of one run of the conformance tests for one engine, stored as JSON in docs/conformance.
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { RunnerTask, RunnerTestSuite } from "vitest";
-import { stateDirectory } from "../../sandbox/places.js";
+import { ROOT } from "../lists.js";
+import { commit } from "../record/record.js";
 import type { Report } from "./workload.js";
 
 /** The client's counts in one step of a test. */
@@ -51,10 +50,7 @@ export interface Row {
     readonly doubled: number;
 }
 
-/** Folder of the records, set by QUORUM_CONFORMANCE. Default: a folder in the sandbox's state directory. `make stop` keeps it. */
-export function recordFolder(): string {
-    return process.env["QUORUM_CONFORMANCE"] || stateDirectory("conformance");
-}
+const FOLDER = path.join(ROOT, "docs/conformance");
 
 /** Stores the record of a run. A run of selected tests (`vitest -t`) is stored only if one of them failed. */
 export async function keepRecord(
@@ -75,16 +71,15 @@ export async function keepRecord(
         commit: await commit(),
         promises,
     };
-    mkdirSync(recordFolder(), { recursive: true });
-    const file = path.join(recordFolder(), `${subject.cluster}.json`);
+    const file = path.join(FOLDER, `${subject.cluster}.json`);
     writeFileSync(file, `${JSON.stringify(record, undefined, 2)}\n`);
 }
 
-/** All records in a folder, sorted by title. */
-export function readRecords(folder: string): ConformanceRecord[] {
-    return readdirSync(folder)
+/** All records, sorted by title. */
+export function readRecords(): ConformanceRecord[] {
+    return readdirSync(FOLDER)
         .filter((name) => name.endsWith(".json"))
-        .map((name) => readFileSync(path.join(folder, name), "utf8"))
+        .map((name) => readFileSync(path.join(FOLDER, name), "utf8"))
         .map((text) => JSON.parse(text) as ConformanceRecord)
         .sort((left, right) => left.title.localeCompare(right.title));
 }
@@ -114,16 +109,3 @@ export const stepsOf = (test: string, rows: readonly Row[], simulator: boolean):
                 longestReadGap: Math.round(report.longestReadGap),
             }),
         }));
-
-/** The commit of this checkout, followed by `+` if there are uncommitted changes. */
-export async function commit(): Promise<string> {
-    const git = async (...args: string[]): Promise<string> => {
-        const { stdout } = await execa("git", args, {
-            cwd: path.resolve(import.meta.dirname, "../.."),
-            reject: false,
-        });
-        return stdout;
-    };
-    const changed = (await git("status", "--porcelain")) !== "";
-    return `${await git("rev-parse", "--short", "HEAD")}${changed ? "+" : ""}`;
-}

@@ -3,6 +3,7 @@
 //
 // The tests prove nothing about slower hardware or networks, or about large databases.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { IS_LONG } from "../long.js";
 import type { Row } from "./conformance-record.js";
 import { describeRow } from "./conformance-rows.js";
 import {
@@ -71,12 +72,12 @@ const LONGEST_HAND_OVER = 10_000;
 const PASSWORD_KEY = "app-password";
 
 /**
- * Registers the tests of one subject. Each test needs the result of the previous one, so they run in order. `beginning` registers only the
- * first: a cluster is formed and accepts writes.
+ * Registers the tests of one subject. Each test needs the result of the previous one, so they run in order. `core` runs only
+ * forming, scaling, a new image, a killed primary and adoption.
  */
 export function conformance(
     subject: Subject,
-    extent: "whole" | "beginning" = "whole",
+    extent: "whole" | "core" = IS_LONG ? "whole" : "core",
     place: Place = SANDBOX,
 ): void {
     const { engine, image, scale } = subject;
@@ -90,9 +91,11 @@ export function conformance(
         ? undefined
         : "it cuts the power of machines, or wipes the disk of a running database";
     const testScaling = testUnless(noRoom);
-    const testWithPowerSwitch = testUnless(noPower);
+    const notCore = extent === "core" ? "it runs only in its whole list" : undefined;
+    const testInWhole = testUnless(notCore);
+    const testWithPowerSwitch = testUnless(notCore ?? noPower);
     /** Number of members after the tests of scaling. */
-    const count = noRoom === undefined ? scale.again : 3;
+    const count = (notCore ?? noRoom) === undefined ? scale.again : 3;
     describe.skipIf(subject.isMissing)(subject.title, () => {
         const guest = { cluster: subject.cluster, images: [engine] };
         const namespace = place.namespaceOf(subject.cluster);
@@ -185,15 +188,16 @@ export function conformance(
             await expectLeader(member("a"));
         });
 
-        if (extent === "beginning") return;
-
-        test("an update without a change changes nothing, and a refresh finds no drift", async () => {
-            const again = await up();
-            expect(again.output).toMatch(/Resources:\n +\d+ unchanged\n/);
-            const refreshed = await stack.refresh("--expect-no-changes");
-            expect(refreshed.output).toMatch(/Resources:\n +\d+ unchanged\n/);
-            expect(refreshed.exitCode).toBe(0);
-        });
+        testInWhole(
+            "an update without a change changes nothing, and a refresh finds no drift",
+            async () => {
+                const again = await up();
+                expect(again.output).toMatch(/Resources:\n +\d+ unchanged\n/);
+                const refreshed = await stack.refresh("--expect-no-changes");
+                expect(refreshed.output).toMatch(/Resources:\n +\d+ unchanged\n/);
+                expect(refreshed.exitCode).toBe(0);
+            },
+        );
 
         testScaling("members are added without a restart of the existing ones", async () => {
             const before = await namespace.members();
@@ -222,12 +226,15 @@ export function conformance(
             },
         );
 
-        testScaling("a member that returns after its retirement is seeded again", async () => {
-            await underLoad(`scale out ${scale.back} to ${scale.again}`, () =>
-                up({ replicas: scale.again }),
-            );
-            await namespace.ready(scale.again);
-        });
+        testUnless(notCore ?? noRoom)(
+            "a member that returns after its retirement is seeded again",
+            async () => {
+                await underLoad(`scale out ${scale.back} to ${scale.again}`, () =>
+                    up({ replicas: scale.again }),
+                );
+                await namespace.ready(scale.again);
+            },
+        );
 
         if (place.machines) {
             const { larger, largerDisks } = place.machines;
@@ -267,7 +274,7 @@ export function conformance(
         });
 
         if (leader) {
-            test("a switchover by configuration loses no transaction", async () => {
+            testInWhole("a switchover by configuration loses no transaction", async () => {
                 await underLoad("switchover", () => up({ primary: member("c") }));
                 await expectLeader(member("c"));
                 await namespace.ready(count);
@@ -276,16 +283,19 @@ export function conformance(
             });
         }
 
-        test(`${leader ? "a replica" : "a member"}'s pod is deleted and comes back`, async () => {
-            await underLoad("replica's pod deleted", async () => {
-                await namespace.deletePod(member("b"));
-                await sleep(2000);
-                await namespace.ready(count);
-            });
-        });
+        testInWhole(
+            `${leader ? "a replica" : "a member"}'s pod is deleted and comes back`,
+            async () => {
+                await underLoad("replica's pod deleted", async () => {
+                    await namespace.deletePod(member("b"));
+                    await sleep(2000);
+                    await namespace.ready(count);
+                });
+            },
+        );
 
         const one = leader ? "the primary" : "another member";
-        test(`writes continue after ${one}'s pod was deleted`, async () => {
+        testInWhole(`writes continue after ${one}'s pod was deleted`, async () => {
             await underLoad("primary's pod deleted", async () => {
                 await namespace.deletePod(await leading());
                 await sleep(3000);
@@ -303,7 +313,7 @@ export function conformance(
         });
 
         // In a place without room for more members, no member was added that could leave now.
-        testUnless(noPower ?? noRoom)(
+        testUnless(notCore ?? noPower ?? noRoom)(
             "a membership job that fails deletes nothing, and the next update continues",
             async () => {
                 // Zone c has no power. The job must first move leadership there, so it may not retire a member. For an engine without a
@@ -330,28 +340,33 @@ export function conformance(
             },
         );
 
-        test("members restart one at a time, even if all are told to restart at once", async () => {
-            const before = await namespace.members();
-            const runs = ({ status }: Pod): boolean =>
-                (status.containerStatuses ?? []).some(
-                    ({ name, state }) => name === subject.container && state?.running !== undefined,
-                );
-            const watch = watchReadiness(namespace, runs);
-            await underLoad("restart of all members", async () => {
-                await namespace.kubectl("rollout", "restart", "statefulset");
-                await eventually("every member to have another pod", 400, async () =>
-                    [...(await namespace.members())].every(
-                        ([name, { metadata }]) => metadata.uid !== before.get(name)!.metadata.uid,
-                    ),
-                );
-                await namespace.ready(before.size);
-            });
-            expect(await watch.fewestReady()).toBeGreaterThanOrEqual(before.size - 1);
-            // Without failover, writes wait for the only primary.
-            if (subject.failsOver) {
-                expect(rows.at(-1)!.report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
-            }
-        });
+        testInWhole(
+            "members restart one at a time, even if all are told to restart at once",
+            async () => {
+                const before = await namespace.members();
+                const runs = ({ status }: Pod): boolean =>
+                    (status.containerStatuses ?? []).some(
+                        ({ name, state }) =>
+                            name === subject.container && state?.running !== undefined,
+                    );
+                const watch = watchReadiness(namespace, runs);
+                await underLoad("restart of all members", async () => {
+                    await namespace.kubectl("rollout", "restart", "statefulset");
+                    await eventually("every member to have another pod", 400, async () =>
+                        [...(await namespace.members())].every(
+                            ([name, { metadata }]) =>
+                                metadata.uid !== before.get(name)!.metadata.uid,
+                        ),
+                    );
+                    await namespace.ready(before.size);
+                });
+                expect(await watch.fewestReady()).toBeGreaterThanOrEqual(before.size - 1);
+                // Without failover, writes wait for the only primary.
+                if (subject.failsOver) {
+                    expect(rows.at(-1)!.report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
+                }
+            },
+        );
 
         testWithPowerSwitch("no acknowledged write is lost when a zone loses power", async () => {
             // Without failover, writes would only wait until the primary has power again. So a replica's zone loses power instead.

@@ -13,7 +13,7 @@ import { countingHere, type CountingClient } from "./workload.js";
 export interface Seen {
     readonly suite: Readonly<RunnerTestSuite>;
     readonly rows: readonly Row[];
-    /** Whether all tests were registered, and not only the first. */
+    /** Whether all tests were to run, and not only the core. */
     readonly isWhole: boolean;
 }
 

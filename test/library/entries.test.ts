@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest"
 import type * as automation from "../../automation/index.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
+import { IS_LONG } from "../long.js";
 import { ScriptedCluster, ZONES } from "./kubelets.js";
 import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
 
@@ -123,7 +124,7 @@ test("quorum/automation reports no refusal for an update that has waited for a m
     await back;
 });
 
-test.runIf(process.env["QUORUM_LONG"] === "1")(
+test.runIf(IS_LONG)(
     "quorum/automation calls an update complete only after all of its steps",
     async () => {
         const { deploy, status, environment } = await automationOf("unused-again");

@@ -1,9 +1,8 @@
 // Many databases in one program, and many updates in one process. The kubelets are an imitation (kubelets.ts). QUORUM_LONG=1 runs more.
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { IS_LONG } from "../long.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
-
-const IS_LONG = process.env["QUORUM_LONG"] === "1";
 
 let cluster: ScriptedCluster;
 beforeAll(async () => {

@@ -2,10 +2,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { IS_LONG } from "../long.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
-
-const IS_LONG = process.env["QUORUM_LONG"] === "1";
 
 let cluster: ScriptedCluster;
 beforeAll(async () => {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 
-describe.runIf(process.env["QUORUM_LONG"] === "1")("a database of one member", () => {
+describe("a database of one member", () => {
     const base = {
         entry: "existingPlatform",
         args: { engine: "mysql", version: "8.4.5", replicas: 1 },

@@ -7,6 +7,7 @@ import { parse, stringify } from "yaml";
 import { programDirectory } from "../../sandbox/places.js";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
 import { binary } from "../../sandbox/tools.js";
+import { IS_LONG } from "../long.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
 
 /** The ways to a database: Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */
@@ -57,7 +58,7 @@ export interface Scenario {
 }
 
 /** Time limit of a command, in milliseconds. */
-const TIMEOUT = process.env["QUORUM_LONG"] === "1" ? 1_500_000 : 240_000;
+const TIMEOUT = IS_LONG ? 1_500_000 : 240_000;
 
 export interface Result {
     readonly isOk: boolean;

@@ -1,4 +1,4 @@
-// The exact admission policy of a cluster. test/stand-ins/rights.test.ts shows its effect in the API server.
+// The exact admission policy of a cluster. test/program/rights.test.ts shows its effect in the API server.
 import { expect, test } from "vitest";
 import { DatabaseCluster, existingPlatform } from "../../components/index.js";
 import type { EngineName } from "../../components/specification/spec.js";

@@ -1,5 +1,5 @@
 // The add-on backup and `origin` in the whole program, on a fake engine: what they create, and in which order. The tests do not prove that
-// anything can be restored: test/cluster/backup.test.ts does.
+// anything can be restored: test/backup/backup.test.ts does.
 import { beforeAll, expect, test } from "vitest";
 import { runProgram, type PropertyMap, type RunResult } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";

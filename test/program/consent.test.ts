@@ -1,5 +1,5 @@
 // A specification that names a Secret or cluster of another namespace, in the whole program on a fake engine. A stand-in for the API server
-// has only Secrets. test/stand-ins/automation.test.ts has the real CLI and API server.
+// has only Secrets. test/program/automation-cli.test.ts has the real CLI and API server.
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:https";

@@ -1,6 +1,6 @@
 // Protection against a foreign server that answers at the name of every member, before the scripts know anything else about the cluster. No
 // job may send it a password. The scripts are real. Their clients are stand-ins, which get an answer from the foreign server
-// unless they verify it. test/cluster/rogue-server.test.ts shows that the real clients then refuse it.
+// unless they verify it. test/faults/rogue-server.test.ts shows that the real clients then refuse it.
 import { describe, expect, test, vi } from "vitest";
 import { play } from "./mysql-scripts.js";
 import { runScript } from "./script-pod.js";

@@ -1,5 +1,5 @@
 // The rotation of passwords in a running cluster, by the real jobs with stand-ins for the programs (script-pod.ts): the order of the steps,
-// and the state after a job that dies at any point. test/cluster/rotation.test.ts shows that MySQL and PostgreSQL treat the statements as
+// and the state after a job that dies at any point. test/engines/rotation.test.ts shows that MySQL and PostgreSQL treat the statements as
 // assumed here.
 import { describe, expect, test, vi } from "vitest";
 import { play } from "./mysql-scripts.js";

@@ -25,9 +25,6 @@ import { given } from "../unit/given.js";
 import { ApiServer } from "./api-server.js";
 import { type Container, type ContainerPlan, type Ending, startContainer } from "./container.js";
 
-/** Whether the long lists run. The project `backup` sets it. */
-export const IS_LONG = process.env["QUORUM_LONG"] === "1";
-
 /** What the clusters and servers of one test file share: a folder, names, a CA and the API server. */
 export class Bench {
     public readonly folder = fs.mkdtempSync(join(tmpdir(), "quorum-servers-"));

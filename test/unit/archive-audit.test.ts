@@ -1,4 +1,4 @@
-// What the audit reads, and which clock expiry believes. The store is a map here; test/servers/archive.test.ts has a real one.
+// What the audit reads, and which clock expiry believes. The store is a map here; test/backup/archive.test.ts has a real one.
 import { createHash, createHmac } from "node:crypto";
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,7 +1,8 @@
 // docs/conformance.md, as it is made from the records of conformance runs.
 import { expect, test } from "vitest";
-import { conformancePage } from "../cluster/conformance-page.js";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
+import { conformancePage } from "../record/page.js";
+import { RECORDED, type Results, unfinishedOf } from "../record/record.js";
 
 const step = (name: string, gaps: Partial<Step> = {}): Step => ({
     name,
@@ -88,4 +89,43 @@ test("a step shows its failed writes and the longest time without a write, of al
     const page = conformancePage([{ ...REAL, promises: [...REAL.promises, again] }]);
     expect(row(page, "there")).toEqual(["1, 1.2 s"]);
     expect(row(page, "steady")).toEqual(["2, 0.9 s"]);
+});
+
+const GREEN = {
+    commit: "abc",
+    time: "2026-12-28T10:00:00Z",
+    seconds: 10,
+    passed: 1,
+    failed: 0,
+    skipped: 0,
+};
+
+test("a list is green only if all its files have passed, and it names every commit", () => {
+    const [first, ...others] = RECORDED["benchmarks"]!;
+    const most = Object.fromEntries(others.map((file) => [file, GREEN]));
+    const shown = (results: Results) => row(conformancePage([], results), "benchmarks")!;
+    expect(shown({})[0]).toBe("not run");
+    expect(shown(most)[0]).toBe("only 6 of 7 files");
+    expect(shown({ ...most, [first!]: { ...GREEN, failed: 1 } })[0]).toBe("FAILED");
+    const later = { ...GREEN, commit: "def", time: "2026-12-29T10:00:00Z" };
+    expect(shown({ ...most, [first!]: later })).toEqual([
+        "green",
+        "7, 0, 0",
+        "70 s",
+        "2026-12-28",
+        "abc, def",
+    ]);
+});
+
+test("an interrupted run continues with the files that it has not passed", () => {
+    const results: Results = {
+        passed: GREEN,
+        failed: { ...GREEN, failed: 1 },
+        old: { ...GREEN, isDue: true },
+    };
+    expect(unfinishedOf(["passed", "failed", "old", "new"], results)).toEqual([
+        "failed",
+        "old",
+        "new",
+    ]);
 });

@@ -1,4 +1,4 @@
-// The settings that MySQL's stored data depends on. test/servers/mysql/settings.test.ts shows their effect on real servers.
+// The settings that MySQL's stored data depends on. test/migration/mysql/settings.test.ts shows their effect on real servers.
 import { expect, test } from "vitest";
 import { refuseOtherKind } from "../../components/engines/archive/origin.js";
 import type { Task } from "../../components/engines/archive/task.js";

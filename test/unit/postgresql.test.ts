@@ -165,7 +165,7 @@ describe("a member that stays", () => {
 describe("access", () => {
     test("a member may write the record, Patroni's objects and its own pod, each by name, and nothing else", () => {
         const of = facts(spec());
-        // test/stand-ins/rights.test.ts shows which parts of these objects a member may write.
+        // test/program/rights.test.ts shows which parts of these objects a member may write.
         const access = postgresql
             .memberAccess(of, of.first)
             .map(({ apiGroup, resource, names, verbs }) => ({

@@ -7,10 +7,10 @@ import { clusterPlace } from "./place.js";
 
 /** Engines with refusal tests of their own. The others use refusals-of-all.ts. */
 const FILES: Readonly<Partial<Record<EngineName, () => Promise<unknown>>>> = {
-    cockroachdb: () => import("../cluster/cockroachdb-refusals.test.js"),
-    kaiwudb: () => import("../cluster/cockroachdb-refusals.test.js"),
-    mongodb: () => import("../cluster/mongodb-refusals.test.js"),
-    yugabytedb: () => import("../cluster/yugabytedb-refusals.test.js"),
+    cockroachdb: () => import("../engines/cockroachdb-refusals.test.js"),
+    kaiwudb: () => import("../engines/cockroachdb-refusals.test.js"),
+    mongodb: () => import("../engines/mongodb-refusals.test.js"),
+    yugabytedb: () => import("../engines/yugabytedb-refusals.test.js"),
 };
 
 const trial = trialOfEnvironment() as ClusterTrial;

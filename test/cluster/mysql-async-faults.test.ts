@@ -1,5 +1,0 @@
-// MySQL with asynchronous replication: faults that last for seconds. No replica takes over, so writes wait until the leader is back.
-import { faults } from "./faults.js";
-import { mysqlAsync } from "./subjects.js";
-
-faults(mysqlAsync, 1);

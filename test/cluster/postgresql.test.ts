@@ -1,5 +1,0 @@
-// Conformance tests for PostgreSQL with Patroni.
-import { conformance } from "./conformance.js";
-import { postgresql } from "./subjects.js";
-
-conformance(postgresql);

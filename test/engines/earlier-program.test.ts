@@ -1,0 +1,114 @@
+// An update of Quorum itself: an earlier version of the program has created a database, and the current version updates it while clients
+// write. The current version must understand the earlier one's records, Secrets and disks. The earlier version is a checkout of a commit,
+// with the packages of that time.
+import { execa } from "execa";
+import { existsSync, renameSync, rmSync } from "node:fs";
+import path from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
+import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
+import { isReady, Namespace } from "../cluster/kubernetes.js";
+import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "../cluster/stack.js";
+import { mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
+import { compare, Workload } from "../cluster/workload.js";
+
+/** The last commit in which MySQL's agent was a shell script. */
+const EARLIER = "6458700";
+/** Limit for the time without writes, in milliseconds, where another member takes over from a primary that restarts. */
+const LONGEST_HAND_OVER = 10_000;
+
+/** A checkout of a commit with its packages. It is kept for later runs. */
+async function checkout(commit: string): Promise<string> {
+    const folder = cacheDirectory("earlier", commit);
+    if (existsSync(folder)) return folder;
+    const unfinished = `${folder}.unfinished`;
+    rmSync(unfinished, { recursive: true, force: true });
+    await execa("git", ["clone", "--quiet", programDirectory, unfinished]);
+    await execa("git", ["checkout", "--quiet", commit], { cwd: unfinished });
+    await execa("npm", ["ci", "--no-audit", "--no-fund"], { cwd: unfinished });
+    renameSync(unfinished, folder);
+    return folder;
+}
+
+let earlier: typeof Stack;
+beforeAll(async () => {
+    const file = path.join(await checkout(EARLIER), "test/cluster/stack.ts");
+    ({ Stack: earlier } = (await import(pathToFileURL(file).href)) as { Stack: typeof Stack });
+});
+
+describe.each([
+    { subject: mysqlGroup, cluster: "old-group" },
+    { subject: mysqlAsync, cluster: "old-async" },
+    { subject: postgresql, cluster: "old-pgsql" },
+])("$subject.title", ({ subject, cluster }) => {
+    const namespace = new Namespace(cluster);
+    const config = {
+        ...subject.config,
+        name: cluster,
+        engine: subject.engine,
+        image: subject.image,
+        zones: ["a", "b", "c"],
+        storage: LOCAL_STORAGE,
+    };
+    let stack: Stack;
+    beforeAll(async () => {
+        await ensureSandbox([subject.engine]);
+        stack = await Stack.open(`test-${cluster}`, kubeconfigPath());
+        await clear(stack, namespace);
+        succeeded(await (await earlier.open(`test-${cluster}`, kubeconfigPath())).up(config));
+    });
+    afterAll(() => discard(stack, namespace));
+
+    if (subject === mysqlGroup)
+        test("keeps its other members while the first one cannot start", async () => {
+            const others = async () =>
+                [...(await namespace.members())]
+                    .filter(([name]) => name !== `${cluster}-b-0`)
+                    .map(([name, pod]) => [
+                        name,
+                        isReady(pod),
+                        pod.status.containerStatuses?.map((each) => each.restartCount),
+                    ]);
+            const before = await others();
+            // The update waits for two minutes. By then all pods have the new scripts.
+            const stalled = await stack.up({
+                ...config,
+                agentImage: "localhost/node:none",
+                membershipTimeout: 60,
+            });
+            expect(stalled.output).toContain("cannot pull image localhost/node:none");
+            expect(await others()).toEqual(before);
+        });
+
+    test("is updated by the current version, and no acknowledged write is lost", async () => {
+        const client = subject.client(
+            await namespace.secret(`${cluster}-credentials`, "app-password"),
+        );
+        const hosts = {
+            write: await namespace.serviceIp(cluster),
+            read: await namespace.serviceIp(`${cluster}-read`),
+        };
+        await client.prepare(hosts.write);
+        const report = await Workload.during(client, hosts, async () => {
+            const result = await stack.up(config);
+            console.log(result.output);
+            succeeded(result);
+        });
+        console.log(
+            `${report.acknowledged} writes, ${report.failed} failed, longest gap ${Math.round(report.longestGap)} ms`,
+            report.failures,
+        );
+        expect(await compare(client, hosts.write, report.ids)).toEqual({ lost: [], doubled: [] });
+        expect(await subject.allIn(namespace, 3)).toBe(true);
+        if (subject.failsOver) expect(report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
+
+        const uids = async () =>
+            [...(await namespace.members()).values()].map(({ metadata }) => metadata.uid).sort();
+        const before = await uids();
+        succeeded(await stack.up(config));
+        expect(await uids()).toEqual(before);
+        succeeded(await stack.up({ ...config, replicas: 5 }));
+        expect(await subject.allIn(namespace, 5)).toBe(true);
+    });
+});

@@ -1,0 +1,80 @@
+// One replica set through every series under writes, and through the loss of most of its disks.
+import { readFileSync } from "node:fs";
+import { expect } from "vitest";
+import { mongodbImage } from "../../sandbox/images/mongodb.js";
+import { programDirectory } from "../../sandbox/places.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { missingRows } from "../cluster/missing-rows.js";
+import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
+import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { mongodb } from "../cluster/subjects.js";
+import { openTrial } from "../cluster/trial.js";
+import { countingHere, differenceOf } from "../cluster/workload.js";
+
+const test = testUnless(NO_MONGODB);
+const at = (version: string) => ({ version, image: mongodbImage(version) });
+const { engine, container, config } = mongodb;
+const trial = openTrial({
+    cluster: "series",
+    images: [engine],
+    container,
+    config: { ...config, engine, ...at("7.0.34") },
+});
+const { name, namespace } = trial;
+const asAdmin = (zone: string, code: string) =>
+    trial.inside(
+        trial.member(zone),
+        "bash",
+        "/quorum/scripts/client.sh",
+        "--admin",
+        "--quiet",
+        "--eval",
+        code,
+    );
+
+let acknowledged: readonly number[] = [];
+/** Afterwards every member must have every acknowledged write of this file. */
+async function underWrites(work: () => Promise<unknown>): Promise<void> {
+    const client = countingHere(
+        mongodbClient(name)(await namespace.secret(`${name}-credentials`, "app-password")),
+    );
+    const host = await namespace.serviceIp(name);
+    const { ids, failed, longestGap } = await client.during({ write: host, read: host }, work);
+    console.log(`${ids.length} writes, ${failed} failed, longest gap ${Math.round(longestGap)} ms`);
+    expect(ids.length).toBeGreaterThan(0);
+    acknowledged = [...acknowledged, ...ids];
+    for (const [member, pod] of await namespace.members()) {
+        const read = async () => differenceOf(await client.ids(pod.status.podIP!), acknowledged);
+        expect(await missingRows(member, 30, read)).toEqual({ lost: [], doubled: [] });
+    }
+}
+
+test("mongod may open more files than its container starts with", async () => {
+    await trial.up();
+    expect(await trial.inside(trial.member("a"), "bash", "-c", "ulimit -Sn")).toBe("1024");
+    expect(await trial.inside(trial.member("a"), "cat", "/proc/1/limits")).toMatch(
+        /Max open files +(\d+) +\1 /,
+    );
+});
+
+test("7.0 is upgraded to 8.0 and to 8.3 without a lost write", async () => {
+    await underWrites(async () => {
+        for (const change of [at("8.0.23"), { finalizeUpgrade: "8.0" }, at("8.3.7")])
+            await trial.up(change);
+    });
+    expect(await asAdmin("a", "db.version()")).toBe("8.3.7");
+});
+
+test("after the loss of two disks, the page's recipe and an unchanged update bring all members back", async () => {
+    await Promise.all(["a", "b"].map((zone) => namespace.loseDisk(trial.member(zone))));
+    const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");
+    await asAdmin("c", /--admin --eval '(.*?)'/s.exec(page)![1]!.replace("orders", name));
+    await eventually(
+        "a primary",
+        120,
+        async () => (await asAdmin("c", "db.hello().isWritablePrimary")) === "true",
+    );
+    await underWrites(() => trial.up());
+    await namespace.ready(3);
+    expect((await trial.up()).output).toMatch(/Resources:\n +\d+ unchanged\n/);
+});

@@ -1,0 +1,76 @@
+// The record of the whole lists: the last result of each test file and benchmark. It is committed, and docs/conformance.md is made from it.
+import { execa } from "execa";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { BENCHMARKS, filesOf, LISTS, ROOT } from "../lists.js";
+
+export interface Counts {
+    passed: number;
+    failed: number;
+    skipped: number;
+}
+
+export interface Result extends Counts {
+    /** Followed by `+` if the checkout had uncommitted changes. */
+    readonly commit: string;
+    /** Its end, as in ISO 8601. */
+    readonly time: string;
+    readonly seconds: number;
+    /** Whether a run that includes it has begun since. */
+    readonly isDue?: true;
+}
+
+/** File -> its last result. */
+export type Results = Readonly<Partial<Record<string, Result>>>;
+
+/** List -> its files. */
+export const RECORDED: Readonly<Record<string, readonly string[]>> = {
+    ...Object.fromEntries(LISTS.map((list) => [list.name, filesOf(list)])),
+    benchmarks: BENCHMARKS.map((name) => `bench/${name}.ts`),
+};
+
+const FILE = path.join(ROOT, "docs/conformance.json");
+
+export const readResults = (): Results =>
+    existsSync(FILE) ? (JSON.parse(readFileSync(FILE, "utf8")) as Results) : {};
+
+/** Adds results, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
+export function addResults(added: Results): void {
+    const all = { ...readResults(), ...added };
+    const lines = Object.values(RECORDED)
+        .flat()
+        .filter((file) => all[file])
+        .map((file) => `  "${file}": ${JSON.stringify(all[file])}`);
+    writeFileSync(`${FILE}.part`, `{\n${lines.join(",\n")}\n}\n`);
+    renameSync(`${FILE}.part`, FILE);
+}
+
+/** The files that an earlier run has left: it has not come to them, or they have failed. */
+export const unfinishedOf = (files: readonly string[], results: Results): string[] =>
+    files.filter((file) => results[file]?.failed !== 0 || results[file].isDue);
+
+const git = async (...args: string[]): Promise<string> =>
+    (await execa("git", args, { cwd: ROOT, reject: false })).stdout;
+
+/** The commit of this checkout, followed by `+` if anything but the record has changed. */
+export async function commit(): Promise<string> {
+    const changed = await git("status", "--porcelain", "--", ".", ":!docs/conformance*");
+    return `${await git("rev-parse", "--short", "HEAD")}${changed === "" ? "" : "+"}`;
+}
+
+/** The results of some files, the oldest first. */
+export const resultsOf = (files: readonly string[], results: Results): Result[] =>
+    files
+        .flatMap((file) => results[file] ?? [])
+        .sort((one, other) => one.time.localeCompare(other.time));
+
+/** How old and how complete the record is, as a sentence. */
+export async function ageOfRecord(): Promise<string> {
+    const files = Object.values(RECORDED).flat();
+    const found = resultsOf(files, readResults());
+    const green = `${found.filter(({ failed }) => failed === 0).length} of ${files.length} files are green in docs/conformance.md.`;
+    const [oldest] = found;
+    if (!oldest) return green;
+    const behind = await git("rev-list", "--count", `${oldest.commit.replace("+", "")}..HEAD`);
+    return `${green} Its oldest result is of ${oldest.time.slice(0, 10)}${behind && `, ${behind} commits ago`}.`;
+}

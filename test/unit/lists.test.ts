@@ -1,0 +1,28 @@
+// No test and no benchmark is forgotten by test/lists.ts.
+import { execa } from "execa";
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { BENCHMARKS, filesOf, LISTS, SHORT } from "../lists.js";
+
+const LISTED = LISTS.flatMap(filesOf);
+
+test("every test file is in one list", async () => {
+    const { stdout } = await execa(
+        "git",
+        ["ls-files", "--cached", "--others", "--exclude-standard", "*.test.ts"],
+        { lines: true },
+    );
+    expect([...LISTED].sort()).toEqual(stdout.sort());
+});
+
+test("every file of `make test` exists", () => {
+    expect(
+        Object.values(SHORT)
+            .flat()
+            .filter((file) => !LISTED.includes(file)),
+    ).toEqual([]);
+});
+
+test("every benchmark is listed", () => {
+    expect(readFileSync("bench/main.ts", "utf8")).toContain(`= [${BENCHMARKS.join(", ")}];`);
+});
