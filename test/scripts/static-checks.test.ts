@@ -1,8 +1,9 @@
-// Static checks of the scripts. test/cluster shows on real pods that they do the right thing.
+// Static checks of the scripts and workflows. test/engines shows on real pods that they do the right thing.
 import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
+import { binary, ensureTools } from "../../sandbox/tools.js";
 
 const root = path.resolve(import.meta.dirname, "../../components");
 const folders = readdirSync(root, { recursive: true, encoding: "utf8" })
@@ -48,3 +49,11 @@ test("no script searches a text with a star before an extended pattern", () => {
     const searching = scripts.filter((file) => /\*[@?+!*]\(/.test(readFileSync(file, "utf8")));
     expect(searching).toEqual([]);
 });
+
+test.each([".github/workflows/images.yaml", "examples/ci/database.yaml"])(
+    "%s passes actionlint",
+    async (file) => {
+        await ensureTools(["actionlint"], console.log);
+        await execa(binary("actionlint"), [file]);
+    },
+);

@@ -1,0 +1,84 @@
+// The steps of the public workflow, on an imitation of kind: the sandbox with one node and its own images.
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { hasMicromamba } from "../../sandbox/conda.js";
+import { HELPER_IMAGES } from "../../sandbox/images/index.js";
+import { VENDOR_IMAGES, vendorFacts } from "../../sandbox/images/vendor.js";
+import {
+    ensureSandbox,
+    imageFor,
+    kubeconfigPath,
+    nodesIn,
+    preparePulumi,
+    stopSandbox,
+} from "../../sandbox/index.js";
+import { linkCheckout } from "../../sandbox/stack.js";
+import { binary } from "../../sandbox/tools.js";
+import { ROOT } from "../lists.js";
+import { compareImage } from "../workflow/images.js";
+import { followReadme } from "../workflow/laptop.js";
+import type { Terminal } from "../workflow/terminal.js";
+
+const folder = mkdtempSync(path.join(tmpdir(), "quorum-workflow-"));
+const images = {
+    ...Object.fromEntries(VENDOR_IMAGES.map((name) => [name, imageFor(name)!])),
+    tools: HELPER_IMAGES.toolsImage,
+    node: HELPER_IMAGES.agentImage,
+};
+
+async function openTerminal(): Promise<Terminal> {
+    const cwd = mkdtempSync(path.join(folder, "clone-"));
+    const { pulumi, env } = await preparePulumi({ stateDir: path.join(cwd, ".state") });
+    linkCheckout(cwd, pulumi);
+    for (const file of ["Pulumi.yaml", "Pulumi.dev.yaml"])
+        cpSync(path.join(ROOT, file), path.join(cwd, file));
+    const PATH = [path.dirname(binary("kubernetes")), env["PATH"]].join(path.delimiter);
+    return { cwd, images, env: { ...env, PATH, KUBECONFIG: kubeconfigPath() } };
+}
+
+const ensureKind = (...names: string[]) => ensureSandbox(names, undefined, nodesIn(""));
+
+beforeAll(() => ensureKind("mysql", "backup"));
+afterAll(async () => {
+    await stopSandbox(() => undefined);
+    rmSync(folder, { recursive: true });
+});
+
+test("the comparison finds each kind of difference", async () => {
+    const facts = {
+        ...vendorFacts("tools"),
+        environment: { PATH: "/bin" },
+        versions: { bash: "4.4" },
+        programs: ["emacs"],
+        lacks: ["curl"],
+    };
+    expect((await compareImage("tools", await openTerminal(), facts)).join("\n")).toMatch(
+        /PATH is \/usr.*bash is 5.*emacs is missing.*curl is there/s,
+    );
+});
+
+test.runIf(hasMicromamba())(
+    "the sandbox's images have the facts of the vendors' images",
+    async () => {
+        await ensureKind(...Object.values(images));
+        const terminal = await openTerminal();
+        const differences = await Promise.all(
+            VENDOR_IMAGES.map((name) => compareImage(name, terminal)),
+        );
+        // Its PATH chooses the release.
+        expect(differences.flat()).toEqual([
+            expect.stringMatching(/^localhost\/mongo:8.0: PATH is /),
+        ]);
+    },
+);
+
+test.for(["mysql", "postgresql", "mongodb"] as const)(
+    "the README's commands, a failover, a backup and a restore keep the rows of %s",
+    async (engine, { skip }) => {
+        skip(engine === "mongodb" && !hasMicromamba(), "its image needs micromamba");
+        await ensureKind(engine);
+        await followReadme(engine, await openTerminal());
+    },
+);

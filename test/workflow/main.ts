@@ -1,0 +1,35 @@
+// The steps of .github/workflows/images.yaml. test/platforms/workflow.test.ts runs the same steps on the sandbox.
+import { Argument, Command } from "commander";
+import { VENDOR_IMAGES } from "../../sandbox/images/vendor.js";
+import { ROOT } from "../lists.js";
+import { compareImage } from "./images.js";
+import { followReadme, STATEMENTS } from "./laptop.js";
+import { typingIn } from "./terminal.js";
+
+const terminal = { cwd: ROOT, env: {} };
+
+const program = new Command("workflow").hook("preAction", async () => {
+    const context = await typingIn(terminal)("kubectl config current-context");
+    if (!context.startsWith("kind-"))
+        program.error(
+            `These steps create and delete databases without asking, so they run only on kind, and not on ${context}.`,
+        );
+});
+program
+    .command("laptop")
+    .description("follow the README; then fail over, back up and restore")
+    .addArgument(new Argument("<engine>").choices(Object.keys(STATEMENTS)))
+    .action((engine: keyof typeof STATEMENTS) => followReadme(engine, terminal));
+program
+    .command("images")
+    .description("compare the default images with their files of facts")
+    .action(async () => {
+        const differences: string[] = [];
+        for (const name of VENDOR_IMAGES)
+            differences.push(
+                ...(await compareImage(name, terminal).catch((error: unknown) => [String(error)])),
+            );
+        if (differences.length > 0)
+            program.error(`sandbox/images/vendors says something else:\n${differences.join("\n")}`);
+    });
+await program.parseAsync();
