@@ -30,10 +30,10 @@ help: ## Print this
 	@echo
 	@echo 'make sandbox         start the sandbox without a database; ENGINE=... and IMAGE=... load images; PLATFORM=gke'
 	@echo '  CLUSTERS=3         three Kubernetes clusters side by side, with one zone each'
-	@echo 'make tools, images   build in advance what `make up` would build (tools: 25 min, once)'
+	@echo 'make tools, images   get all tools, build all images, in advance'
 	@echo 'make kubeconfig      print the path for KUBECONFIG'
 	@echo 'make tenants         start a service on the sandbox that gives each tenant a database (examples/tenants)'
-	@echo 'make test, bench     run the tests, the benchmarks'
+	@echo 'make test, bench     run the core tests, the benchmarks; make test ARGS=all runs and records all of both'
 	@echo 'make torture MINUTES=30 SEED=7 CLUSTERS=3   disturb updates of MySQL and PostgreSQL, for so many minutes'
 	@echo 'make verify ENGINE=cockroachdb   check the promises on the current cluster of kubectl, with the vendor'\''s image; asks first'
 	@echo '  IMAGE=... another image; CLUSTER=sandbox instead of yours; writes a page with the results'

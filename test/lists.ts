@@ -38,7 +38,7 @@ export const LISTS: readonly List[] = [
 /** The sections of `make bench`. A run of all lists ends with one round of each. */
 export const BENCHMARKS = ["preview", "forming", "rest", "gaps", "busy", "backup", "migration"];
 
-/** What a whole list sets, unless the environment has a value. Without it, these tests take one engine and few rounds. */
+/** What a whole list sets. Without it, these tests take one engine and few rounds. */
 export const LONG: Readonly<Record<string, string>> = {
     QUORUM_LONG: "1",
     QUORUM_KEYS: "all",

@@ -157,14 +157,15 @@ async function provideRandom(pulumi: string, home: string): Promise<boolean> {
 }
 
 async function provideLanguageHost(pulumi: string, home: string): Promise<boolean> {
-    if (!standInsAreForced()) {
-        if (isExecutable(join(dirname(pulumi), LANGUAGE_HOST.executable))) return false;
-        if (findOnPath(LANGUAGE_HOST.executable) !== undefined) return false;
-    }
+    // The CLI prefers these to its plugins, also to a forced stand-in.
+    const hasOwn =
+        isExecutable(join(dirname(pulumi), LANGUAGE_HOST.executable)) ||
+        findOnPath(LANGUAGE_HOST.executable) !== undefined;
+    if (hasOwn && !standInsAreForced()) return false;
     // In plugins/ and not on PATH: in every run, the CLI prints a warning about plugins on PATH.
     const executable = join(pluginFolder(home, LANGUAGE_HOST), LANGUAGE_HOST.executable);
     await installStandIn(LANGUAGE_HOST, executable, join(home, "stand-ins"));
-    return true;
+    return !hasOwn;
 }
 
 /**

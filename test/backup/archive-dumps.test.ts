@@ -2,6 +2,7 @@
 // test/backup/backup-dumps.test.ts has a real MongoDB.
 import { buildSync } from "esbuild";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { IS_LONG } from "../long.js";
 import { postgresql } from "../../components/engines/postgresql/postgresql.js";
 import {
     Archived,
@@ -14,7 +15,6 @@ import { Bench, LocalCluster } from "../servers/pods.js";
 
 const PROGRAM = `
 import { main } from "../../components/engines/archive/dumps/main";
-import { IS_LONG } from "../long.js";
 const show = ({ runner, folder }) => runner.run(["cat", folder + "/dump"]);
 main({
     make: ({ runner, folder }) => runner.run(["sh", "-c", "date +%s >" + folder + "/dump"]),

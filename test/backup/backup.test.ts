@@ -164,7 +164,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         await expect(asAccount("backup-verify")).rejects.toThrow("Forbidden");
     });
 
-    // It takes two minutes, so only the project `backup` runs it.
+    // It takes two minutes, so only the whole list runs it.
     test.runIf(IS_LONG)(
         "a lost piece of the log raises an alarm, and a new base backup is taken by itself",
         async () => {

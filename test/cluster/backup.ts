@@ -13,7 +13,7 @@ import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "
 import { mysqlAsync, mysqlGroup, postgresql } from "./subjects.js";
 import { sleep } from "./workload.js";
 
-/** The engines that are tested. Default: PostgreSQL. The project `backup` names all (vitest.config.mts). */
+/** The engines that are tested. Default: PostgreSQL. The whole list names all (../lists.ts). */
 export const BACKED_UP = Object.entries({
     postgresql,
     "mysql-group": mysqlGroup,

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { RunnerTask, RunnerTestSuite } from "vitest";
 import { ROOT } from "../lists.js";
-import { commit } from "../record/record.js";
+import { commit } from "../runner/record.js";
 import type { Report } from "./workload.js";
 
 /** The client's counts in one step of a test. */

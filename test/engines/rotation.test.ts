@@ -19,7 +19,7 @@ const ARRIVAL_SECONDS = 240;
 const secretOf = (trial: Trial, name: string, key: string): Promise<string> =>
     trial.namespace.secret(`${trial.name}-${name}`, key);
 
-/** Clusters of the tested engines. `make test` tests one engine, and the project `engines` all of them (vitest.config.mts). */
+/** Clusters of the tested engines. Default: one. The whole list names all (../lists.ts). */
 const ROTATED = (process.env["QUORUM_ROTATED"] ?? "new-group").split(",");
 const ENGINES = [
     { subject: mysqlGroup, cluster: "new-group", keepsOld: true, speaks: ["mysql", 3306] },

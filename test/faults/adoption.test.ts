@@ -3,7 +3,7 @@ import { adoption } from "../cluster/adoption.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { mongodb, mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
 
-/** Numbers of rounds. Default: one adoption on one engine. The project `engines` sets more in these variables (vitest.config.mts). */
+/** Numbers of rounds. Default: one adoption on one engine. The whole list sets more (../lists.ts). */
 const adoptions = Number(process.env["QUORUM_ADOPTIONS"] ?? 1);
 const lostStates = Number(process.env["QUORUM_LOST_STATES"] ?? 0);
 const powerCuts = Number(process.env["QUORUM_POWER_CUTS"] ?? 0);

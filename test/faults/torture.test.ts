@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { stepsOf, Victim } from "../cluster/torture.js";
 
-/** Duration of the disturbances. The default is for `make test`: with preparation and cleanup, the run takes ten minutes. */
+/** Duration of the disturbances. With preparation and cleanup, the default run takes ten minutes. */
 const MINUTES = Number(process.env["QUORUM_TORTURE_MINUTES"] ?? 2);
 const SEED = Number(process.env["QUORUM_TORTURE_SEED"] ?? 1);
 /** The only kind of fault in this run. Default: all kinds. */

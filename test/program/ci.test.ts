@@ -1,4 +1,4 @@
-// The comment of examples/ci about an update of a running cluster. test/stand-ins shows that the CLI prints previews in this form.
+// The comment of examples/ci about an update of a running cluster. ci-cli.test.ts shows that the CLI prints previews in this form.
 import { expect, test } from "vitest";
 import { commentOf } from "../../examples/ci/comment.js";
 import { runProgram } from "../../sandbox/pulumi-engine/index.js";

@@ -1,4 +1,4 @@
-// The stacks in this repository, one for each environment: the first preview of each, and the values that they share. test/stand-ins
+// The stacks in this repository, one for each environment: the first preview of each, and the values that they share. environments-cli.test.ts
 // shows that Pulumi merges the files like the fake engine.
 import { beforeAll, describe, expect, test } from "vitest";
 import {

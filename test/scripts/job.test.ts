@@ -1,4 +1,4 @@
-// The functions in engines/shared/job.sh that all jobs use, run by bash with an invented cluster record. test/cluster shows the jobs on
+// The functions in engines/shared/job.sh that all jobs use, run by bash with an invented cluster record. test/engines shows the jobs on
 // real pods.
 import { execa } from "execa";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// A member's checks before its database may start (shared/member.sh). test/cluster shows on pods that the engines run them.
+// A member's checks before its database may start (shared/member.sh). test/engines shows on pods that the engines run them.
 import { execa } from "execa";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

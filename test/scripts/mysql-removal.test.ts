@@ -1,5 +1,5 @@
 // The removal of a MySQL database: `pulumi destroy` closes it before its members stop, and a later stack takes over its disks. The scripts
-// run with a stand-in for the client (mysql-scripts.ts). test/cluster shows real servers.
+// run with a stand-in for the client (mysql-scripts.ts). test/engines shows real servers.
 import { describe, expect, test } from "vitest";
 import { mysql } from "../../components/engines/mysql/mysql.js";
 import { factsOf } from "../../components/plan/facts.js";

@@ -1,5 +1,5 @@
 // Runs MySQL's scripts as they are mounted, with stand-ins for the client and the API server that answer from a table. Tests use it for the
-// decisions of a script after an answer, an error or no answer. test/cluster shows real servers.
+// decisions of a script after an answer, an error or no answer. test/engines shows real servers.
 import { execa } from "execa";
 import {
     chmodSync,

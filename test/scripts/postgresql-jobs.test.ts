@@ -1,5 +1,5 @@
 // The decisions and the output of PostgreSQL's jobs. The scripts are real, and the programs that they call are stand-ins (script-pod.ts).
-// test/cluster shows that PostgreSQL and Patroni answer like the stand-ins.
+// test/engines shows that PostgreSQL and Patroni answer like the stand-ins.
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 import { describe, expect, test, vi } from "vitest";
 import { PASSWORD, runScript } from "./script-pod.js";

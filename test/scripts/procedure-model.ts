@@ -1,7 +1,7 @@
 // A model of the world around the scripts that decide on membership (engines/shared/procedure.sh, admission.sh). bash runs the real
 // scripts. Each action that reaches beyond a script is a question to this model. The model answers one question at a time, in an order that
 // depends on a seed. A process may also die before it gets an answer. The database is the simplest one that keeps data on several members.
-// test/cluster shows on pods what real engines do behind the verbs.
+// test/engines shows on pods what real engines do behind the verbs.
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";

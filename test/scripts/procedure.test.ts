@@ -1,7 +1,7 @@
 // The two dangerous promises of membership: a cluster is formed once, and a retired member's data never comes back. bash runs the real
 // scripts (engines/shared/procedure.sh, admission.sh) in a model that answers their questions in any order (procedure-model.ts). In the
 // model jobs die at any point or run beside the next one, members restart or lose their disks, and the API server does not answer.
-// test/cluster shows on pods what engines do behind the verbs.
+// test/engines shows on pods what engines do behind the verbs.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";

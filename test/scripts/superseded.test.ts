@@ -1,5 +1,5 @@
 // A job must not undo what a later update did (shared/record.sh, shared/job.sh). bash runs the real scripts, with a record in a file in
-// place of the API server. test/program shows that Pulumi writes the record before the job starts; test/cluster shows that an old job
+// place of the API server. test/program shows that Pulumi writes the record before the job starts; test/engines shows that an old job
 // in a pod ends by itself.
 import { execa } from "execa";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 // Members that are told to stop together stop one by one (engines/shared/turns.sh, admission.sh). The scripts are real, and files stand for
-// the API server and the database. The tests of each engine's scripts show how its members check each other. test/cluster shows on pods
+// the API server and the database. The tests of each engine's scripts show how its members check each other. test/engines shows on pods
 // that no row is lost.
 import { execa } from "execa";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

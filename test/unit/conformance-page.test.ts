@@ -1,8 +1,8 @@
 // docs/conformance.md, as it is made from the records of conformance runs.
 import { expect, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
-import { conformancePage } from "../record/page.js";
-import { RECORDED, type Results, unfinishedOf } from "../record/record.js";
+import { conformancePage } from "../runner/page.js";
+import { laterResult, RECORDED, type Results } from "../runner/record.js";
 
 const step = (name: string, gaps: Partial<Step> = {}): Step => ({
     name,
@@ -117,15 +117,9 @@ test("a list is green only if all its files have passed, and it names every comm
     ]);
 });
 
-test("an interrupted run continues with the files that it has not passed", () => {
-    const results: Results = {
-        passed: GREEN,
-        failed: { ...GREEN, failed: 1 },
-        old: { ...GREEN, isDue: true },
-    };
-    expect(unfinishedOf(["passed", "failed", "old", "new"], results)).toEqual([
-        "failed",
-        "old",
-        "new",
-    ]);
+test("neither a skipped file nor a second try on the same commit erases a failure", () => {
+    const failed = { ...GREEN, failed: 1 };
+    expect(laterResult(failed, { ...GREEN, passed: 0, skipped: 1 })).toBe(failed);
+    expect(laterResult(failed, GREEN)).toEqual({ ...GREEN, isFlaky: true });
+    expect(laterResult({ ...failed, commit: "older" }, GREEN)).toBe(GREEN);
 });

@@ -2,7 +2,8 @@
 import { execa } from "execa";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { BENCHMARKS, filesOf, LISTS, SHORT } from "../lists.js";
+import { BENCHMARKS, filesOf, LISTS, ROOT, SHORT } from "../lists.js";
+import { hasFailed, outcomesOf } from "../runner/outcome.js";
 
 const LISTED = LISTS.flatMap(filesOf);
 
@@ -25,4 +26,17 @@ test("every file of `make test` exists", () => {
 
 test("every benchmark is listed", () => {
     expect(readFileSync("bench/main.ts", "utf8")).toContain(`= [${BENCHMARKS.join(", ")}];`);
+});
+
+test("a file fails if it has no result, or if vitest fails without a reason", () => {
+    const result = {
+        name: `${ROOT}/one`,
+        status: "passed" as const,
+        message: "",
+        startTime: 0,
+        endTime: 0,
+        assertionResults: [],
+    };
+    expect(outcomesOf(["one", "two"], [result], true).map(hasFailed)).toEqual([false, true]);
+    expect(outcomesOf(["one"], [result], true).map(hasFailed)).toEqual([true]);
 });

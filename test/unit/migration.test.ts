@@ -1,4 +1,4 @@
-// The parts of a migration that all engines share, on a link whose answers the test writes. test/servers has real servers.
+// The parts of a migration that all engines share, on a link whose answers the test writes. test/migration has real servers.
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { Checksum } from "../../components/engines/archive/migration/checksum.js";

@@ -1,4 +1,4 @@
-// The running cluster, compared with the wanted one. test/program and test/stand-ins show that the hooks ask for the comparison, and
+// The running cluster, compared with the wanted one. test/program shows that the hooks ask for the comparison, and
 // that the running cluster is read.
 import { describe, expect, test } from "vitest";
 import { without } from "../../components/specification/input.js";
@@ -613,15 +613,16 @@ test.each([
         { image: "mysql", version: undefined },
     ],
 ])("a pending pod whose revision %s", (_, revision, currentRevision, expected) => {
-    const { image, version } = memberOf(
+    const objects: unknown = [
         {
             metadata: { generation: 2, annotations: { "quorum.dev/version": "9.7.4" } },
-            status: { replicas: 1, currentRevision, updateRevision: "new" },
+            status: { currentRevision, updateRevision: "new" },
         },
         {
             metadata: { labels: { "controller-revision-hash": revision } },
             spec: { containers: [{ name: "mysql", image: "mysql" }] },
         },
-    );
+    ];
+    const { image, version } = memberOf(...(objects as Parameters<typeof memberOf>));
     expect({ image, version }).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 // The access of pods to Kubernetes clusters other than their own (shared/record.sh, shared/remotes.sh). The scripts and bash are real; curl
-// is a stand-in that logs its calls. test/cluster shows that an API server accepts these calls.
+// is a stand-in that logs its calls. test/engines shows that an API server accepts these calls.
 import { execa } from "execa";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // Each engine has one way to open a privileged session in its scripts, and one in each of its programs. This test reads the sources, and
-// fails for any other call of a database's client or driver. test/servers shows that these ways are safe.
+// fails for any other call of a database's client or driver. The tests with a hostile owner show that these ways are safe.
 import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";

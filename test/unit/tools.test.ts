@@ -1,5 +1,5 @@
 // The tools that a pod installs for its scripts (engines/shared/lay-tools.sh), installed here from this machine's own programs, and
-// the scripts' requests with them. test/cluster shows on real pods that another image's C library does not matter.
+// the scripts' requests with them. test/engines shows on real pods that another image's C library does not matter.
 import { execa } from "execa";
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";

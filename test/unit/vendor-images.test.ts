@@ -59,7 +59,7 @@ test("Renovate's patterns find each default image, in the code and in its facts"
             )
             .map(({ groups }) => `${groups!["depName"]!}:${groups!["currentValue"]!}`),
     );
-    const expected = Object.values(DEFAULTS).map((image) => image!.replace(":v", ":"));
+    const expected = Object.values(DEFAULTS).map((image) => image.replace(":v", ":"));
     expect(found.sort()).toEqual([...expected, ...expected].sort());
 });
 

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import path from "node:path";
 import { createInterface } from "node:readline/promises";
 import { programDirectory } from "../../sandbox/places.js";
-import { commit } from "../record/record.js";
+import { commit } from "../runner/record.js";
 import type { Kubectl } from "../cluster/kubernetes.js";
 import { sleep } from "../cluster/workload.js";
 import { gather } from "./evidence.js";

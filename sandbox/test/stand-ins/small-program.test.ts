@@ -3,7 +3,7 @@
 
 import { execa } from "execa";
 import { once } from "node:events";
-import { readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { preparePulumi, type PreparedPulumi } from "../../pulumi/home.js";
@@ -96,7 +96,9 @@ afterAll(async () => {
 });
 
 test("the stand-ins in use are named, and the Kubernetes provider is Pulumi's own", () => {
-    expect(prepared.standIns).toEqual(["language-nodejs", "resource-random"]);
+    // A downloaded CLI has its own language host.
+    const host = existsSync(`${prepared.pulumi}-language-nodejs`) ? [] : ["language-nodejs"];
+    expect(prepared.standIns).toEqual([...host, "resource-random"]);
     expect(prepared.kubernetesProvider.release).toMatch(/^4\.\d+\.\d+$/);
 });
 

@@ -230,6 +230,8 @@ CronJob database-client:
                     value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
+                  - name: QUORUM_MAJOR
+                    value: "18"
                   - name: LC_ALL
                     value: C.UTF-8
                   - name: HOME
@@ -631,6 +633,8 @@ Job database-membership:
                 value: orders-write
               - name: QUORUM_DATABASE
                 value: app
+              - name: QUORUM_MAJOR
+                value: "18"
               - name: LC_ALL
                 value: C.UTF-8
               - name: HOME
@@ -656,7 +660,7 @@ Job database-membership:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_PLAN
-                value: plan=8265e52a06316f5a
+                value: plan=ef95441d3aaaa69d
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN
@@ -882,14 +886,14 @@ Job database-membership-upgrade:
                 value: orders-write
               - name: QUORUM_DATABASE
                 value: app
+              - name: QUORUM_MAJOR
+                value: "18"
               - name: LC_ALL
                 value: C.UTF-8
               - name: HOME
                 value: /tmp
               - name: MAX_LAG
                 value: "16777216"
-              - name: MAJOR
-                value: "18"
               - name: TIMEOUT
                 value: "300"
               - name: MAY_BE_AWAY
@@ -1487,12 +1491,12 @@ StatefulSet database-a-0:
                 value: orders-write
               - name: QUORUM_DATABASE
                 value: app
+              - name: QUORUM_MAJOR
+                value: "18"
               - name: LC_ALL
                 value: C.UTF-8
               - name: QUORUM_MEMBER
                 value: orders-a-0
-              - name: QUORUM_MAJOR
-                value: "18"
               - name: HOME
                 value: /run/quorum
               - name: QUORUM_POD_IP

@@ -1,4 +1,4 @@
-// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/cluster shows that real servers accept
+// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/engines shows that real servers accept
 // the statements.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -10,7 +10,7 @@ import {
     type Step,
 } from "../cluster/conformance-record.js";
 import { ROOT } from "../lists.js";
-import { type Counts, readResults, RECORDED, type Results, resultsOf } from "./record.js";
+import { type Counts, isGreen, readResults, RECORDED, type Results, resultsOf } from "./record.js";
 
 const INTRODUCTION = `# Conformance
 
@@ -65,7 +65,7 @@ function lists(results: Results): string {
             found.length < files.length ? `only ${found.length} of ${files.length} files` : "green";
         return [
             name,
-            sum("failed") > 0 ? "FAILED" : part,
+            sum("failed") > 0 ? "FAILED" : found.every(isGreen) ? part : "FLAKY",
             `${sum("passed")}, ${sum("failed")}, ${sum("skipped")}`,
             durationOf(sum("seconds")),
             found[0]!.time.slice(0, 10),

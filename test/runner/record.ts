@@ -16,8 +16,8 @@ export interface Result extends Counts {
     /** Its end, as in ISO 8601. */
     readonly time: string;
     readonly seconds: number;
-    /** Whether a run that includes it has begun since. */
-    readonly isDue?: true;
+    /** Whether it has both failed and passed on this commit. */
+    readonly isFlaky?: true;
 }
 
 /** File -> its last result. */
@@ -34,9 +34,20 @@ const FILE = path.join(ROOT, "docs/conformance.json");
 export const readResults = (): Results =>
     existsSync(FILE) ? (JSON.parse(readFileSync(FILE, "utf8")) as Results) : {};
 
-/** Adds results, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
-export function addResults(added: Results): void {
-    const all = { ...readResults(), ...added };
+/** The result that the record keeps. A file whose tests were all skipped proves nothing, and a second try does not erase a failure. */
+export function laterResult(old: Result | undefined, next: Result): Result | undefined {
+    if (next.passed + next.failed === 0) return old;
+    const hasFailed = old?.commit === next.commit && !next.commit.endsWith("+") && !isGreen(old);
+    return hasFailed && next.failed === 0 ? { ...next, isFlaky: true } : next;
+}
+
+export const isGreen = (result: Result | undefined): boolean =>
+    result?.failed === 0 && !result.isFlaky;
+
+/** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
+export function addResult(name: string, result: Result): void {
+    const old = readResults();
+    const all = { ...old, [name]: laterResult(old[name], result) };
     const lines = Object.values(RECORDED)
         .flat()
         .filter((file) => all[file])
@@ -44,10 +55,6 @@ export function addResults(added: Results): void {
     writeFileSync(`${FILE}.part`, `{\n${lines.join(",\n")}\n}\n`);
     renameSync(`${FILE}.part`, FILE);
 }
-
-/** The files that an earlier run has left: it has not come to them, or they have failed. */
-export const unfinishedOf = (files: readonly string[], results: Results): string[] =>
-    files.filter((file) => results[file]?.failed !== 0 || results[file].isDue);
 
 const git = async (...args: string[]): Promise<string> =>
     (await execa("git", args, { cwd: ROOT, reject: false })).stdout;
@@ -68,7 +75,7 @@ export const resultsOf = (files: readonly string[], results: Results): Result[] 
 export async function ageOfRecord(): Promise<string> {
     const files = Object.values(RECORDED).flat();
     const found = resultsOf(files, readResults());
-    const green = `${found.filter(({ failed }) => failed === 0).length} of ${files.length} files are green in docs/conformance.md.`;
+    const green = `${found.filter(isGreen).length} of ${files.length} files are green in docs/conformance.md.`;
     const [oldest] = found;
     if (!oldest) return green;
     const behind = await git("rev-list", "--count", `${oldest.commit.replace("+", "")}..HEAD`);

@@ -1,0 +1,24 @@
+// PostgreSQL 17 from an image whose PATH names 18, as in Spilo's.
+import { expect, test } from "vitest";
+import { hasMicromamba } from "../../sandbox/conda.js";
+import { postgresql } from "../cluster/subjects.js";
+import { openTrial } from "../cluster/trial.js";
+
+const { engine, container, config } = postgresql;
+const trial = openTrial({
+    cluster: "older",
+    images: [engine],
+    container,
+    config: { ...config, engine, image: "localhost/postgresql:17", replicas: 2 },
+});
+
+test.runIf(hasMicromamba())("members run 17, and a setting is tried on 17", async () => {
+    await trial.up();
+    const ask = ["/quorum/scripts/client.sh", "--superuser", "-Atc", "SHOW server_version"];
+    expect(await trial.inside(trial.member("b"), "bash", ...ask)).toMatch(/^17\./);
+    // New in 18.
+    await trial.refused(
+        { settings: { log_lock_failures: "on" } },
+        /unrecognized configuration parameter.*log_lock_failures/,
+    );
+});

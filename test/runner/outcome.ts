@@ -1,0 +1,126 @@
+// Runs tests, checks and commands, and returns what has come of them.
+import { execa } from "execa";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import path from "node:path";
+import type { JsonTestResults } from "vitest/reporters";
+import { ROOT } from "../lists.js";
+
+/** The outcome of a test file, or of a command that counts as one test. */
+export interface Outcome {
+    readonly name: string;
+    readonly seconds: number;
+    readonly passed: number;
+    readonly skipped: number;
+    /** One text for each failure. */
+    readonly failures: readonly string[];
+}
+
+const secondsOf = (milliseconds: number) => Math.round(milliseconds / 1000);
+
+/** Runs a step, and prints how long it took. */
+export async function step<T>(name: string, run: () => Promise<T>): Promise<T> {
+    const started = Date.now();
+    console.log(`\n== ${name}`);
+    const result = await run();
+    console.log(`== ${name}: ${secondsOf(Date.now() - started)} s`);
+    return result;
+}
+
+export async function command(name: string, program: string, ...args: string[]): Promise<Outcome> {
+    const both = ["pipe", "inherit"] as const;
+    const { failed, all, durationMs } = await execa(program, args, {
+        cwd: ROOT,
+        stdout: both,
+        stderr: both,
+        all: true,
+        reject: false,
+    });
+    const failures = failed ? [all.split("\n").slice(-10).join("\n")] : [];
+    return { name, seconds: secondsOf(durationMs), passed: Number(!failed), skipped: 0, failures };
+}
+
+/** They run at the same time, because each of them uses only one processor. */
+export const checks = (): Promise<Outcome[]> =>
+    Promise.all(
+        ["format:check", "lint", "typecheck"].map((name) =>
+            command(name, "npm", "run", "--silent", name),
+        ),
+    );
+
+/** Builds what the cache lacks. On a new machine this takes longer than any test may. Only a failure has an outcome. */
+export const prepare = async (): Promise<Outcome[]> =>
+    [await command("tools and images", "make", "--no-print-directory", "tools", "images")].filter(
+        hasFailed,
+    );
+
+export const hasFailed = ({ failures }: Outcome): boolean => failures.length > 0;
+
+interface Manner {
+    readonly workers?: number;
+    /** Whether it gets the processors only when nothing else needs them. */
+    readonly isBackground?: boolean;
+    readonly env?: NodeJS.ProcessEnv;
+}
+
+export async function vitest(
+    files: readonly string[],
+    { workers = availableParallelism(), isBackground, env }: Manner = {},
+): Promise<Outcome[]> {
+    const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
+    const report = path.join(folder, "report.json");
+    const { failed } = await execa(
+        "nice",
+        [
+            ...["-n", isBackground ? "19" : "0", "npx", "vitest", "run", `--maxWorkers=${workers}`],
+            ...["--reporter=verbose", "--reporter=json", `--outputFile.json=${report}`],
+            ...files.map((name) => path.join(ROOT, name)),
+        ],
+        // With a terminal as its input, vitest would report the tests after Ctrl-C as skipped.
+        { cwd: ROOT, stdio: ["ignore", "inherit", "inherit"], reject: false, env },
+    );
+    const results = existsSync(report)
+        ? (JSON.parse(readFileSync(report, "utf8")) as JsonTestResults).testResults
+        : [];
+    rmSync(folder, { recursive: true, force: true });
+    return outcomesOf(files, results, failed);
+}
+
+/** A file without a complete result has failed. So have all files after an error that no test explains. */
+export function outcomesOf(
+    files: readonly string[],
+    results: JsonTestResults["testResults"],
+    isFailed: boolean,
+): Outcome[] {
+    const outcomes = files.map((name) => {
+        const result = results.find((each) => each.name === path.join(ROOT, name));
+        if (!result)
+            return {
+                name,
+                seconds: 0,
+                passed: 0,
+                skipped: 0,
+                failures: ["It has not run: see above."],
+            };
+        const tests = (...states: string[]) =>
+            result.assertionResults.filter(({ status }) => states.includes(status));
+        const failures = tests("failed", "pending").map(({ fullName, failureMessages }) =>
+            [fullName, ...(failureMessages ?? [])].join("\n"),
+        );
+        if (result.status === "failed" && failures.length === 0) failures.push(result.message);
+        const seconds = secondsOf(result.endTime - result.startTime);
+        return {
+            name,
+            seconds,
+            passed: tests("passed").length,
+            skipped: tests("skipped", "todo").length,
+            failures,
+        };
+    });
+    return isFailed && !outcomes.some(hasFailed)
+        ? outcomes.map((outcome) => ({
+              ...outcome,
+              failures: ["There was an error outside of the tests: see above."],
+          }))
+        : outcomes;
+}

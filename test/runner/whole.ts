@@ -1,0 +1,82 @@
+// Runs files with their long tests, and records each result. A failure does not end the run, and an interrupted run can be continued.
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
+import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
+import { writePage } from "./page.js";
+import { addResult, commit, RECORDED } from "./record.js";
+
+/** The names that the last run was given, and the files that it has passed. It exists until that run has passed all. */
+const UNFINISHED = path.join(ROOT, ".unfinished-tests");
+
+/** Variables that choose engines or rounds would make a part of a file look like all of it. */
+const NARROWING = /^QUORUM_(?!(CACHE|STATE|PAGILA|SAKILA)$)/;
+
+function passedBefore(title: string): string[] {
+    const [before, ...files] = existsSync(UNFINISHED)
+        ? readFileSync(UNFINISHED, "utf8").split("\n")
+        : [];
+    return before === title ? files : [];
+}
+
+/** The parts of a run. An interruption loses at most one of them. */
+function batchesOf(due: readonly string[]): (readonly [string, () => Promise<Outcome[]>])[] {
+    const unset = Object.keys(process.env).filter((name) => NARROWING.test(name));
+    const env = { ...Object.fromEntries(unset.map((name) => [name, undefined])), ...LONG };
+    return Object.entries(RECORDED).flatMap(([name, all]) => {
+        const files = all.filter((file) => due.includes(file));
+        const list = LISTS.find((each) => each.name === name);
+        if (!list) return files.map((file) => [file, () => benchmark(file)] as const);
+        if (list.isSerial)
+            return files.map((file) => [file, () => vitest([file], { env })] as const);
+        return files.length > 0 ? [[name, () => vitest(files, { env })] as const] : [];
+    });
+}
+
+const benchmark = async (file: string): Promise<Outcome[]> => [
+    await command(
+        file,
+        "make",
+        "--no-print-directory",
+        "bench",
+        `ARGS=${path.basename(file, ".ts")} --rounds 1 --busy`,
+    ),
+];
+
+/** `title` identifies the run that may be continued. */
+export async function runWhole(
+    title: string,
+    files: readonly string[],
+    isAgain: boolean,
+): Promise<Outcome[]> {
+    const done = isAgain ? [] : passedBefore(title);
+    const due = files.filter((file) => !done.includes(file));
+    const keepProgress = () => writeFileSync(UNFINISHED, [title, ...done].join("\n"));
+    keepProgress();
+    const all = due.every((file) => SHORT.unit.includes(file)) ? [] : await prepare();
+    if (all.some(hasFailed)) return all;
+    for (const [name, run] of batchesOf(due)) {
+        const before = await commit();
+        const outcomes = await step(name, run);
+        const tested = before === (await commit()) ? before : before.replace(/\+?$/, "+");
+        for (const { name, failures, ...counts } of outcomes) {
+            addResult(name, {
+                commit: tested,
+                time: new Date().toISOString(),
+                ...counts,
+                failed: failures.length,
+            });
+            if (failures.length === 0 && counts.passed > 0) done.push(name);
+        }
+        keepProgress();
+        await writePage();
+        all.push(...outcomes);
+    }
+    if (!all.some(hasFailed)) rmSync(UNFINISHED, { force: true });
+    if (due.length < files.length) {
+        console.log(
+            `\nThis continued an earlier run: ${files.length - due.length} files had passed, and did not run now. --again runs them too.`,
+        );
+    }
+    return all;
+}
