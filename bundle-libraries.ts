@@ -1,7 +1,7 @@
 // Puts two libraries into the package, each as one file. The Kubernetes client is 850 ES modules, and loading them costs every preview more
 // than a second. As one file, zod loads in half of the time (make bench ARGS=preview).
 
-import { buildSync } from "esbuild";
+import { buildSync, transformSync } from "esbuild";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 
@@ -17,9 +17,10 @@ const USE = new RegExp(
 
 /** Writes the bundle and its licences into a folder of compiled files, and makes these files load the bundle. */
 export function bundleClient(folder: string): void {
-    const names = new Set<string>();
+    const [names, words] = [new Set<string>(), new Set<string>()];
     for (const file of readdirSync(folder).filter((name) => name.endsWith(".js"))) {
         const code = readFileSync(join(folder, file), "utf8");
+        code.match(/\w+/g)!.forEach((word) => words.add(word));
         for (const [, several, one] of code.matchAll(USE)) {
             const used = (several ?? one)?.match(/\w+/g);
             if (!used) throw new Error(`${file} must name the parts of ${CLIENT} that it imports.`);
@@ -34,6 +35,16 @@ export function bundleClient(folder: string): void {
         CLIENT,
         `export { KubeConfig } from "${CLIENT}/dist/config.js";
         export { ${[...names].join()} } from "${CLIENT}/dist/gen/index.js";`,
+        (code) => withOnlyRequests(code, words),
+    );
+}
+
+/** Removes the methods for all other requests, which are two thirds of the client. A bundler removes no methods. */
+function withOnlyRequests(code: string, used: ReadonlySet<string>): string {
+    const requests = new Set(code.match(/(?<=^ {2})\w+(?=WithHttpInfo\()/gm));
+    const methods = /^ {2}(?:async )?(\w+?)(?:WithHttpInfo)?\(.*\{\n(?: {4}.*\n)* {2}\}\n/gm;
+    return code.replaceAll(methods, (method, name: string) =>
+        requests.has(name) && !used.has(name) ? "" : method,
     );
 }
 
@@ -53,22 +64,30 @@ export function bundleZod(folder: string): void {
     writeBundle(bundle, "zod", 'export { z } from "zod";');
 }
 
-function writeBundle(outfile: string, library: string, contents: string): void {
+function writeBundle(
+    outfile: string,
+    library: string,
+    contents: string,
+    prune = (code: string) => code,
+): void {
     const licences = outfile.replace(/\.js$/, "-licences.txt");
-    const { metafile } = buildSync({
+    const { metafile, outputFiles } = buildSync({
         stdin: { contents, resolveDir: __dirname },
-        outfile,
-        banner: {
-            js: `// Parts of ${library} and its dependencies, bundled. See ${basename(licences)}.`,
-        },
+        write: false,
+        // node-fetch needs this package only where Node.js has no URL.
+        alias: { "whatwg-url": "url" },
         bundle: true,
-        minifyWhitespace: true,
         metafile: true,
         platform: "node",
         format: "cjs",
         target: "es2022",
         logLevel: "error",
     });
+    const banner = `// Parts of ${library} and its dependencies, bundled. See ${basename(licences)}.`;
+    writeFileSync(
+        outfile,
+        transformSync(prune(outputFiles[0]!.text), { banner, minifyWhitespace: true }).code,
+    );
     writeFileSync(licences, licencesOf(Object.keys(metafile.inputs)));
 }
 

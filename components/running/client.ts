@@ -3,8 +3,10 @@
 import type { KubeConfig } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
 import { existsSync, readFileSync } from "fs";
+import { Agent } from "https";
 import { homedir } from "os";
 import * as path from "path";
+import { createSecureContext } from "tls";
 import { argumentOf, valueIfKnown } from "./update";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
@@ -88,12 +90,15 @@ export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     tellPlugin(config);
     const login = new RequestContext(cluster.server, HttpMethod.GET);
     await config.applySecurityAuthentication(login);
+    const agent = login.getAgent()!;
+    // Otherwise Node.js reads the certificates again for each request.
+    if (agent instanceof Agent) agent.options.secureContext = createSecureContext(agent.options);
     // Every request passes through this function.
     config.applySecurityAuthentication = (request) => {
         for (const [name, value] of Object.entries(login.getHeaders())) {
             request.setHeaderParam(name, value);
         }
-        request.setAgent(login.getAgent()!);
+        request.setAgent(agent);
         request.setSignal(AbortSignal.timeout(TIMEOUT));
         return Promise.resolve();
     };

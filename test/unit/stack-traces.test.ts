@@ -18,12 +18,13 @@ async function translationsOfPromise(): Promise<number> {
     return translate.mock.calls.length;
 }
 
-test("the stack of a promise of Pulumi's SDK is not translated, and that of an error is", async () => {
-    expect(await translationsOfPromise()).toBe(0);
-    expect(new Error().stack).toBe("translated");
-});
-
+// First, because the next test changes the SDK for the rest of this file.
 test("PULUMI_DEBUG_PROMISE_LEAKS keeps all stacks", async () => {
     vi.stubEnv("PULUMI_DEBUG_PROMISE_LEAKS", "true");
     expect(await translationsOfPromise()).toBeGreaterThan(0);
+});
+
+test("the stack of a promise of Pulumi's SDK is not translated, and that of an error is", async () => {
+    expect(await translationsOfPromise()).toBe(0);
+    expect(new Error().stack).toBe("translated");
 });
