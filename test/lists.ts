@@ -69,12 +69,15 @@ export const SHORT = {
     /** Also `npm test`, so they need only the npm packages. */
     unit: whole("unit"),
     withoutPods: [
-        ...whole("scripts"),
+        ...some(
+            "scripts",
+            "static-checks procedure mysql mongodb-jobs postgresql-election superseded turns",
+        ),
+        ...some("program", "manifests refusals admission-policy"),
         ...some("library", "entries"),
+        ...some("backup", "archive"),
         ...some("migration", "mysql/migration postgresql/migration"),
     ],
     /** Two at a time, so none may cut a zone's power or need another form of the sandbox. */
-    onPods: [...some("engines", "mysql-group postgresql mongodb"), ...some("backup", "backup")],
-    /** They only compute, and get the processors while the tests on pods wait. */
-    besidePods: some("program", "manifests cluster refusals admission-policy library"),
+    onPods: some("engines", "mysql-group postgresql mongodb"),
 } as const;

@@ -16,11 +16,7 @@ async function runShort(): Promise<Outcome[]> {
         "on pods": async () => {
             // Otherwise one file could find the sandbox half started by another.
             await (await import("../sandbox/index.js")).ensureSandbox();
-            const runs = [
-                vitest(SHORT.onPods, { workers: 2 }),
-                vitest(SHORT.besidePods, { workers: 1, isBackground: true }),
-            ];
-            return (await Promise.all(runs)).flat();
+            return vitest(SHORT.onPods, { workers: 2 });
         },
     };
     const outcomes: Outcome[] = [];

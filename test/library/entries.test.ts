@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([cluster.stop(), other.stop()]));
 
-describe.each(ENTRIES)("through %s", (entry) => {
+describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry) => {
     const name = entry.toLowerCase();
     let stack: Stack;
     let objects: string[];

@@ -58,21 +58,19 @@ export const hasFailed = ({ failures }: Outcome): boolean => failures.length > 0
 
 interface Manner {
     readonly workers?: number;
-    /** Whether it gets the processors only when nothing else needs them. */
-    readonly isBackground?: boolean;
     readonly env?: NodeJS.ProcessEnv;
 }
 
 export async function vitest(
     files: readonly string[],
-    { workers = availableParallelism(), isBackground, env }: Manner = {},
+    { workers = availableParallelism(), env }: Manner = {},
 ): Promise<Outcome[]> {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
     const report = path.join(folder, "report.json");
     const { failed } = await execa(
-        "nice",
+        "npx",
         [
-            ...["-n", isBackground ? "19" : "0", "npx", "vitest", "run", `--maxWorkers=${workers}`],
+            ...["vitest", "run", `--maxWorkers=${workers}`],
             ...["--reporter=verbose", "--reporter=json", `--outputFile.json=${report}`],
             ...files.map((name) => path.join(ROOT, name)),
         ],
