@@ -44,6 +44,8 @@ export interface Subject {
     readonly upgrade?: { readonly image: string; readonly config: Config };
     /** Name of the database's container. */
     readonly container: string;
+    /** Whether the server is the first process of that container. Default: false. */
+    readonly isFirstProcess?: boolean;
     /** Configuration in addition to the one that all engines share. */
     readonly config: Config;
     readonly client: (appPassword: string) => EngineClient;
@@ -303,9 +305,14 @@ export function conformance(
             });
         });
 
-        test(`writes continue after ${one}'s processes were killed`, async () => {
+        const noKill =
+            subject.isFirstProcess && place !== SANDBOX
+                ? "only its node can kill the first process of a container"
+                : undefined;
+        testUnless(noKill)(`writes continue after ${one}'s processes were killed`, async () => {
             await underLoad("primary's processes killed", async () => {
-                const isKilled = await namespace.killContainer(await leading(), subject.container);
+                const kill = subject.isFirstProcess ? "killFromOutside" : "killContainer";
+                const isKilled = await namespace[kill](await leading(), subject.container);
                 expect(isKilled).toBe(true);
                 await sleep(3000);
                 await namespace.ready(count);

@@ -180,6 +180,26 @@ export class Namespace {
         );
     }
 
+    /** Kills a container from this machine, so only in the sandbox. From inside, its first process cannot be killed. */
+    public async killFromOutside(member: string, container: string): Promise<boolean> {
+        const field = `{.status.containerStatuses[?(@.name=="${container}")].containerID}`;
+        const [id] = /\w{64}/.exec(
+            await this.kubectl("get", "pod", `${member}-0`, "-o", `jsonpath=${field}`),
+        )!;
+        const killed = readdirSync("/proc").filter((pid) => {
+            try {
+                return (
+                    readFileSync(`/proc/${pid}/cgroup`, "utf8").includes(id) &&
+                    process.kill(Number(pid), "SIGKILL")
+                );
+            } catch {
+                // It is no process, or has ended.
+                return false;
+            }
+        });
+        return killed.length > 0;
+    }
+
     /** Replaces the disk of a member with a new, empty one. */
     public async loseDisk(member: string): Promise<void> {
         if (this.other) {

@@ -131,8 +131,15 @@ export function clientOf(
     };
 }
 
-/** Name of the member that reports itself as the writable primary. */
+/** Name of the member that reports itself as the writable primary. The preferred member calls an election after each of its restarts. */
 export async function leaderOf(namespace: Namespace): Promise<string> {
+    const end = Date.now() + 30_000;
+    let leader: string | undefined;
+    while (leader === undefined && Date.now() < end) leader = await leaderNow(namespace);
+    return leader ?? "nobody";
+}
+
+async function leaderNow(namespace: Namespace): Promise<string | undefined> {
     for (const [name, pod] of await namespace.members()) {
         if (pod.status.podIP === undefined) continue;
         const client = new MongoClient(`mongodb://${pod.status.podIP}:${PORT}`, {
@@ -149,5 +156,5 @@ export async function leaderOf(namespace: Namespace): Promise<string> {
             .finally(() => client.close());
         if (hello?.["isWritablePrimary"] === true) return name;
     }
-    return "nobody";
+    return undefined;
 }

@@ -114,6 +114,7 @@ export const mongodb: Subject = {
     cluster: "mongo",
     engine: "mongodb",
     container: "mongodb",
+    isFirstProcess: true,
     image: "localhost/mongo:8.0",
     config: { version: "8.0.23", resources: { cpu: "100m", memory: "1Gi" } },
     client: mongodbClient("mongo"),
