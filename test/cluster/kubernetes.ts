@@ -58,8 +58,8 @@ interface Claim {
 
 /**
  * Shell script that kills all processes of a container, and prints their number. The first process ignores signals from inside its
- * container, even SIGKILL, unless it handles them. A database that runs as the first process handles ABRT and QUIT as a crash. Go's
- * programs end by ABRT. mongod ends by QUIT, while it still reports ABRT (signal_handlers_synchronous.cpp, `terminateDepth`).
+ * container, even SIGKILL, unless it handles them. Go's programs end by ABRT. mongod survives ABRT and QUIT for seconds at least, so it needs
+ * {@link Namespace.killFromOutside}.
  */
 const KILL_ALL =
     "killed=-1; for each in /proc/[0-9]*; do [[ $each = /proc/1 ]] || ((++killed)); done; " +
