@@ -9,7 +9,7 @@ const trial = openTrial({
     cluster: "older",
     images: [engine],
     container,
-    config: { ...config, engine, image: "localhost/postgresql:17", replicas: 2 },
+    config: { ...config, engine, image: "localhost/postgresql:17", version: "17", replicas: 2 },
 });
 
 test.runIf(hasMicromamba())("members run 17, and a setting is tried on 17", async () => {
