@@ -16,6 +16,8 @@ export async function compareImage(
     const image = terminal.images?.[name] ?? facts.image;
     const pod = `facts-${name}`;
     const inside = (line: string) => type(`kubectl exec ${pod} -- sh -c '${line}; true'`);
+    // A new Kubernetes cluster refuses pods until it has this account.
+    await type("kubectl wait serviceaccount/default --for=create --timeout=2m");
     await type(
         `kubectl run ${pod} --image=${image} --restart=Never --stdin --attach=false --command -- sh`,
     );
