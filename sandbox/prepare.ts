@@ -61,7 +61,7 @@ export function sandboxSteps(
     ];
 }
 
-/** Seconds, measured on two cores. */
+/** Seconds, estimated for two cores. */
 const USUALLY = { packages: 40, start: 120 };
 
 /** What `make up` will do on this machine, and how long that takes. */

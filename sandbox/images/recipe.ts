@@ -10,7 +10,7 @@ export interface ImageRecipe {
     /** The images that are built. They have the same content and differ in their configuration. */
     readonly tags: readonly ImageTag[];
     readonly root: DebianRoot | FilesRoot | ProgramRoot;
-    /** Seconds that its build takes, measured on two cores. */
+    /** Seconds that its build takes, estimated for two cores. */
     readonly usually: number;
     /** Whether it is built and loaded only when it is named. Default: `make images` builds it, and every sandbox loads it. */
     readonly isOnRequest?: true;

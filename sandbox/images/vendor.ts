@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { hasMicromamba, installCommand } from "../conda.js";
 
-/** A fact that is not known is left out. test/workflow/images.ts compares the others with the image. */
+/** A fact that is not known is left out. test/workflow/images.ts compares environment, versions and programs with the image. */
 export interface VendorFacts {
     /** Quorum's default. */
     readonly image: string;

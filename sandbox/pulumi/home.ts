@@ -323,7 +323,7 @@ export async function preparePulumi(options: PulumiOptions = {}): Promise<Prepar
             PULUMI_HOME: home,
             ...backendIn(stateDir),
             PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
-            // The CLI serializes the whole state after each step, and would spend much of its time collecting that garbage.
+            // The CLI serializes the whole state after each step. With this value, it collects that garbage less often.
             GOGC: "400",
             PULUMI_CREDENTIAL_STORE: "plaintext",
             PATH: [...folders, userPath()].join(delimiter),

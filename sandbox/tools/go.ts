@@ -19,7 +19,7 @@ interface ChangedModule {
 }
 
 interface Build {
-    /** Duration with empty caches, measured on two cores. */
+    /** Duration with empty caches, estimated for two cores. */
     readonly seconds: number;
     /** Binary name -> main package. */
     readonly binaries: Readonly<Record<string, string>>;
@@ -92,7 +92,7 @@ async function compile(build: Build, { name, version, work, output }: Order): Pr
     const variables = Object.entries(build.variables ?? {}).map(
         ([name, value]) => `-X ${name}=${value}`,
     );
-    // No debug information, and inlining only in the standard library: that is where Pulumi's CLI spends its time.
+    // No debug information, and inlining only in the standard library, whose JSON encoder writes Pulumi's state after each step.
     const flags = [
         "-trimpath",
         "-gcflags=all=-dwarf=false -c=1 -l",
