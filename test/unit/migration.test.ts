@@ -107,6 +107,22 @@ describe("a cutover", () => {
         ]);
     });
 
+    test.each([
+        ["describe", { ...unequal, notes: [] }, { ...equal, notes: [] }],
+        ["obstacles", ["t is not replicated yet"], []],
+    ])(
+        "lets the follower carry what %s has found, and refuses what stays",
+        async (verb, before, after) => {
+            let answer: unknown = before;
+            expect((await run({ [verb]: before })).calls).not.toContain("closeNew");
+            const { refusal } = await run({
+                [verb]: () => answer,
+                follow: () => void (answer = after),
+            });
+            expect(refusal).toBeUndefined();
+        },
+    );
+
     test("counts the rows of a table as it has read them last", async () => {
         const more = { old: checksumOf(["a", "b"]), new: checksumOf(["a", "b"]) };
         expect((await run({}, { checksums: more })).proof!.rows).toBe(2);

@@ -9,7 +9,7 @@
 //
 // The caller opens both sides again after an error.
 
-import { log, Refused } from "../log";
+import { log, messageOf, Refused } from "../log";
 import { now, SECOND, type Time } from "../time";
 import { catchUp, compare, compareDefinitions, type Observer, type Reading } from "./comparison";
 import {
@@ -54,10 +54,26 @@ function refuse(differences: readonly Difference[]): void {
     if (differences.length > 0) throw new Refused(formatDifferences(differences));
 }
 
+/** The follower carries some definitions itself, such as partitions and accounts, but only while the new cluster is not behind. */
+async function lastingDifferences(link: Link): Promise<Difference[]> {
+    const look = async () => {
+        const { differences } = await compareDefinitions(link);
+        return [...asObstacles(await link.obstacles()), ...differences];
+    };
+    const found = await look();
+    if (found.length === 0) return found;
+    try {
+        await catchUp(link, PATIENCE.open);
+        await link.follow();
+    } catch (error) {
+        return [...found, ...asObstacles([messageOf(error)])];
+    }
+    return look();
+}
+
 /** Resolves when the new cluster takes writes. */
 export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
-    const early = await compareDefinitions(link);
-    refuse([...asObstacles(await link.obstacles()), ...early.differences]);
+    refuse(await lastingDifferences(link));
     await catchUp(link, PATIENCE.open);
     await journal.enter({ name: "comparing" });
     await link.closeNew();
