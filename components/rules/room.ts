@@ -238,6 +238,7 @@ const memoryShortage: Shortage = (waiting, nodes, wanted) => {
     const reason =
         `no node has room for ${names(waiting).join(", ")}, which ${waiting.length === 1 ? "asks" : "ask"} for ` +
         `${showRoom(asked)}${waiting.length === 1 ? "" : " each"}. ` +
+        `The membership job needs ${showRoom(askedByJob(wanted))} at the same time. ` +
         `Free before this update: ${shown}. ${waysToFit(waiting, wanted)}`;
     return [refuse("resources", wanted.resources, reason, names(waiting).join(","))];
 };
@@ -259,6 +260,16 @@ const showRoom = ({ cpu, memory }: Room): string =>
 const askedBy = (wanted: Side, member: Member): Room =>
     requestsOf(wanted, wanted.definition.member(factsOf(wanted, wanted.plan), member).containers);
 
+const askedByJob = (wanted: Side): Room =>
+    requestsOf(wanted, [wanted.definition.membership(factsOf(wanted, wanted.plan))]);
+
+const holds = (room: Room, asked: Room): boolean =>
+    room.cpu >= asked.cpu && room.memory >= asked.memory;
+const less = (room: Room, asked: Room): Room => ({
+    cpu: room.cpu - asked.cpu,
+    memory: room.memory - asked.memory,
+});
+
 /** The nodes that a member of a zone can use. */
 export const nodesIn = (nodes: readonly InventoryNode[], zone: string): InventoryNode[] =>
     nodes.filter((node) => zone === ANY_ZONE || node.zone === zone);
@@ -272,7 +283,7 @@ function nodesFor(nodes: readonly InventoryNode[], { zone, index }: Member, want
 
 /**
  * Gives each new member a node as the scheduler would: of those with enough room, the one with the most free memory. Returns
- * the members without a node.
+ * the members without a node. The membership job waits for the members, so one node must keep room for it.
  */
 function placeMembers(nodes: readonly InventoryNode[], running: Running, wanted: Side): Waiting[] {
     const free = new Map(nodes.map(({ name, cpu, memory }) => [name, { cpu, memory }]));
@@ -287,9 +298,14 @@ function placeMembers(nodes: readonly InventoryNode[], running: Running, wanted:
         const here = nodesFor(nodes, member, wanted);
         const taken = wanted.spread === "required" ? (hosts.get(member.role) ?? []) : [];
         const open = here.filter(({ name }) => !taken.includes(name));
+        const job = askedByJob(wanted);
+        const leavesRoomForJob = (chosen: string) =>
+            [...free].some(([name, room]) =>
+                holds(name === chosen ? less(room, asked) : room, job),
+            );
         const [best] = open
             .map(({ name }) => ({ name, ...free.get(name)! }))
-            .filter(({ cpu, memory }) => cpu >= asked.cpu && memory >= asked.memory)
+            .filter((node) => holds(node, asked) && leavesRoomForJob(node.name))
             .sort((one, other) => other.memory - one.memory);
         if (best === undefined) {
             return [
@@ -299,7 +315,7 @@ function placeMembers(nodes: readonly InventoryNode[], running: Running, wanted:
                 },
             ];
         }
-        free.set(best.name, { cpu: best.cpu - asked.cpu, memory: best.memory - asked.memory });
+        free.set(best.name, less(best, asked));
         put(member.role, best.name);
         return [];
     });

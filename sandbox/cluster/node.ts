@@ -24,8 +24,8 @@ const NODES_AT_ONCE = 6;
 const file = (node: SandboxNode, ...below: string[]): string => join(node.directory, ...below);
 
 /** Each kubelet sees the memory of the whole machine, so everything except the node's share is reserved. */
-function reservedMemory(): string {
-    const share = (totalmem() * MEMORY_FOR_PODS) / NODES_AT_ONCE;
+function reservedMemory({ oneOf = NODES_AT_ONCE }: SandboxNode): string {
+    const share = (totalmem() * MEMORY_FOR_PODS) / oneOf;
     return `${Math.floor((totalmem() - share) / (1 << 20))}Mi`;
 }
 
@@ -47,7 +47,7 @@ function kubeletConfiguration(node: SandboxNode): object {
         cgroupDriver: "cgroupfs",
         cgroupRoot: podGroupOf(node),
         enforceNodeAllocatable: ["pods"],
-        systemReserved: { memory: reservedMemory() },
+        systemReserved: { memory: reservedMemory(node) },
         ...(node.taints === undefined ? {} : { registerWithTaints: node.taints }),
         ...(node.machine === undefined ? {} : { providerID: node.machine.providerId }),
         failSwapOn: false,

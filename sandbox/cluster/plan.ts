@@ -128,6 +128,8 @@ export interface NodeRecord {
     /** In addition to the labels of its zone and region. */
     readonly labels?: Readonly<Record<string, string>>;
     readonly taints?: readonly Taint[];
+    /** The number of nodes that share this machine's memory. Default: those of `make up`. */
+    readonly oneOf?: number;
     /** Undefined for a node that the sandbox has from the start. */
     readonly machine?: Machine;
 }
@@ -197,7 +199,12 @@ export const nodesIn = (...zones: readonly string[]): Form => ({
     number: 0,
     machines: "own",
     isJoined: false,
-    nodes: zones.map((zone, index) => ({ name: `node${index + 1}`, zone, number: index + 1 })),
+    nodes: zones.map((zone, index) => ({
+        name: `node${index + 1}`,
+        zone,
+        number: index + 1,
+        oneOf: zones.length,
+    })),
 });
 
 /** Three clusters side by side, each with one node in a zone of its own. */

@@ -190,6 +190,12 @@ describe("a new cluster without a place is refused", () => {
             "pulumi config set --path quorum:pod.cpuLimit 1",
         ],
         [
+            "if the node has room for the members, but not for the job beside them",
+            { resources: { memory: "1Gi" } },
+            kubernetes([node("small", undefined, { memory: 3 * (GIB + 96 * MIB) + 64 * MIB })]),
+            "no node has room for orders-2, which asks",
+        ],
+        [
             "if a quota has room for the members, but not for the job beside them",
             { resources: { memory: "1Gi" } },
             { ...kubernetes(cloud), quotas: [{ name: "team", left: { pods: 4 } }] },
