@@ -136,9 +136,12 @@ export function conformance(
         const leading = async (): Promise<string> =>
             leader ? await leader(namespace) : member("a");
 
+        const attempt = (all: Config) =>
+            stack.up({ ...all, ...place.configFor?.(all["replicas"] as number) });
+
         const up = async (change: Config = {}): Promise<Result> => {
             config = { ...config, ...change };
-            const result = await stack.up(config);
+            const result = await attempt(config);
             succeeded(result);
             return result;
         };
@@ -306,7 +309,7 @@ export function conformance(
         });
 
         const noKill =
-            subject.isFirstProcess && place !== SANDBOX
+            subject.isFirstProcess && !place.isOnThisMachine
                 ? "only its node can kill the first process of a container"
                 : undefined;
         testUnless(noKill)(`writes continue after ${one}'s processes were killed`, async () => {
@@ -327,14 +330,13 @@ export function conformance(
                 // leader, it may not retire a member while a remaining one is down.
                 const wanted = {
                     replicas: 3,
-                    membershipTimeout: 60,
                     ...(leader && { primary: member("c") }),
                 };
                 const before = await namespace.names("statefulsets");
                 const claims = await namespace.names("persistentvolumeclaims");
                 await power!.off(namespace, member("c"));
                 await power!.isNoticed(namespace, member("c"));
-                const failed = await stack.up({ ...config, ...wanted });
+                const failed = await attempt({ ...config, ...wanted, membershipTimeout: 60 });
                 expect(failed.exitCode).not.toBe(0);
                 expect(failed.output).toContain("REFUSED");
                 expect(await namespace.names("statefulsets")).toEqual(before);

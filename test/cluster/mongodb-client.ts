@@ -4,6 +4,7 @@
 import { MongoClient, type Collection } from "mongodb";
 import { Resolver } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
+import { setTimeout } from "node:timers/promises";
 import { checkServerIdentity } from "node:tls";
 import type { Namespace } from "./kubernetes.js";
 import type { WideOutputs } from "./per-zone.js";
@@ -134,9 +135,12 @@ export function clientOf(
 /** Name of the member that reports itself as the writable primary. The preferred member calls an election after each of its restarts. */
 export async function leaderOf(namespace: Namespace): Promise<string> {
     const end = Date.now() + 30_000;
-    let leader: string | undefined;
-    while (leader === undefined && Date.now() < end) leader = await leaderNow(namespace);
-    return leader ?? "nobody";
+    while (Date.now() < end) {
+        const leader = await leaderNow(namespace);
+        if (leader !== undefined) return leader;
+        await setTimeout(500);
+    }
+    return "nobody";
 }
 
 async function leaderNow(namespace: Namespace): Promise<string | undefined> {

@@ -37,6 +37,10 @@ export interface Place {
     readonly zones: readonly string[];
     /** Configuration of all clusters in this place. */
     readonly config: Config;
+    /** Configuration that depends on the number of members. */
+    configFor?(replicas: number): Config;
+    /** Whether the processes of its pods can be killed from this machine. */
+    readonly isOnThisMachine?: boolean;
     /** The name of every cluster in this place. Default: each test has its own. */
     readonly cluster?: string;
     /** The only engine that is tested there. Default: all engines. */
@@ -101,12 +105,13 @@ export async function destroyAndKeep(stack: Stack, namespace: Namespace): Promis
 export const rebuilt = ({ image }: Subject): Promise<string> => Promise.resolve(`${image}-r1`);
 
 /** The zone of a member in the sandbox. Members are named `<cluster>-<zone>-<index>`. */
-const zoneOf = (member: string): string => member.split("-").at(-2)!;
+export const zoneOf = (member: string): string => member.split("-").at(-2)!;
 
 /** The sandbox: six machines in three zones, with disks of their own. */
 export const SANDBOX: Place = {
     zones: ["a", "b", "c"],
     config: { storage: LOCAL_STORAGE },
+    isOnThisMachine: true,
     power: {
         off: (_, member) => zoneDown(zoneOf(member)),
         isNoticed: (_, member) => isLost(zoneOf(member)),

@@ -24,7 +24,7 @@ test("a record that cannot be read at all ends the job with a message", async ()
     const { exitCode, lines } = await run("record_read() { false; }; read_record; log never");
     expect(exitCode).toBe(1);
     expect(lines.at(-1)).toBe(
-        "REFUSED: the cluster record could not be read within 3 seconds. Nothing was removed; run pulumi up again when that is fixed.",
+        "REFUSED: the cluster record could not be read within 3 seconds. No disk was deleted; run pulumi up again when that is fixed.",
     );
 });
 

@@ -62,7 +62,7 @@ await() { # WHAT COMMAND...
   local seconds=$((TIMEOUT - SECONDS + moved_at)) what=$1
   shift
   STANDSTILL=$TIMEOUT wait_until "$((seconds > 0 ? seconds : 0))" "$what" "$@" ||
-    refuse "$what within $TIMEOUT seconds. Nothing was removed; run pulumi up again when that is fixed."
+    refuse "$what within $TIMEOUT seconds. No disk was deleted; run pulumi up again when that is fixed."
 }
 
 # Reads the record. If the API server does not answer, the job waits until it does.

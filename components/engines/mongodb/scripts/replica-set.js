@@ -220,7 +220,7 @@ function awaitAnswer(what, question, giveUp) {
 
 const refuseLate = (what) =>
     refuse(
-        `${what} within the job's time. Nothing was removed; run pulumi up again when that is fixed.`,
+        `${what} within the job's time. No disk was deleted; run pulumi up again when that is fixed.`,
     );
 
 /** The time since which all members that answer are in no replica set. */
