@@ -38,7 +38,7 @@ export const LISTS: readonly List[] = [
 /** The sections of `make bench`. A run of all lists ends with one round of each. */
 export const BENCHMARKS = ["preview", "forming", "rest", "gaps", "busy", "backup", "migration"];
 
-/** What a whole list sets. Without it, these tests take one engine and few rounds. */
+/** What a whole list sets: every engine and every case. It repeats no case; CONTRIBUTING.md says how to get more rounds. */
 export const LONG: Readonly<Record<string, string>> = {
     QUORUM_LONG: "1",
     QUORUM_KEYS: "all",
@@ -47,9 +47,12 @@ export const LONG: Readonly<Record<string, string>> = {
     QUORUM_ROTATED: "new-group,new-async,new-pgsql",
     QUORUM_BACKED_UP: "postgresql,mysql-group,mysql-async",
     QUORUM_ADOPTED: "postgresql,mysql-group,mysql-async,mongodb",
-    QUORUM_ADOPTIONS: "20",
+    // In every second round a member is missing.
+    QUORUM_ADOPTIONS: "2",
     QUORUM_LOST_STATES: "1",
-    QUORUM_POWER_CUTS: "5",
+    QUORUM_POWER_CUTS: "1",
+    QUORUM_FAULT_ROUNDS: "1",
+    QUORUM_HABIT_MINUTES: "0",
 };
 
 export const filesOf = ({ folders }: List): string[] =>

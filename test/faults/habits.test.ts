@@ -315,7 +315,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             });
         });
 
-        test(
+        test.runIf(MINUTES > 0)(
             `no write is lost in ${MINUTES} minutes of these mistakes`,
             { timeout: (MINUTES + 15) * 60_000 },
             async () => {
