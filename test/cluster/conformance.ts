@@ -360,7 +360,7 @@ export function conformance(
                     );
                 const watch = watchReadiness(namespace, runs);
                 await underLoad("restart of all members", async () => {
-                    await namespace.kubectl("rollout", "restart", "statefulset");
+                    await namespace.restartAll();
                     await eventually("every member to have another pod", 400, async () =>
                         [...(await namespace.members())].every(
                             ([name, { metadata }]) =>

@@ -7,6 +7,7 @@ import {
     localDisks,
     nodeNames,
     readyNodes,
+    type Sandbox,
     stateDirectory,
     zoneDown,
 } from "../../sandbox/index.js";
@@ -87,6 +88,8 @@ export class Namespace {
     public constructor(
         public readonly name: string,
         private readonly other?: Kubectl,
+        /** The sandbox that `other` reaches, if it is one. */
+        private readonly sandbox?: Sandbox,
     ) {
         this.anywhere = other ?? ((args) => sandboxKubectl(args));
     }
@@ -130,11 +133,11 @@ export class Namespace {
      * processor time.
      */
     private async pods(selector: string): Promise<{ items: Pod[] }> {
-        if (this.other) {
+        if (this.other && !this.sandbox) {
             const output = await this.kubectl("get", "pods", "-l", selector, "-o", "json");
             return JSON.parse(output) as { items: Pod[] };
         }
-        this.server ??= new ApiServer(kubeconfigPath());
+        this.server ??= new ApiServer(kubeconfigPath(this.sandbox));
         const query = `labelSelector=${encodeURIComponent(selector)}`;
         return this.server.get(`/api/v1/namespaces/${this.name}/pods?${query}`, 10_000);
     }
@@ -171,6 +174,11 @@ export class Namespace {
         await this.kubectl("delete", "pod", `${member}-0`, "--wait=false");
     }
 
+    /** Tells all members at once to restart. */
+    public async restartAll(): Promise<void> {
+        await this.kubectl("rollout", "restart", "statefulset");
+    }
+
     /** Kills every process of a container at once, as a lack of memory would. Resolves to false if none could be killed. */
     public async killContainer(member: string, container: string): Promise<boolean> {
         // If the container ends, kubectl fails together with this shell. That counts as killed.
@@ -182,10 +190,8 @@ export class Namespace {
 
     /** Kills a container from this machine, so only in the sandbox. From inside, its first process cannot be killed. */
     public async killFromOutside(member: string, container: string): Promise<boolean> {
-        const field = `{.status.containerStatuses[?(@.name=="${container}")].containerID}`;
-        const [id] = /\w{64}/.exec(
-            await this.kubectl("get", "pod", `${member}-0`, "-o", `jsonpath=${field}`),
-        )!;
+        const { containerStatuses = [] } = (await this.members()).get(member)!.status;
+        const id = containerStatuses.find(({ name }) => name === container)!.containerID.slice(-64);
         const killed = readdirSync("/proc").filter((pid) => {
             try {
                 return (

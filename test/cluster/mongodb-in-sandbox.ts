@@ -5,8 +5,10 @@ import { authorityOf, clientOf, lookupAt } from "./mongodb-client.js";
 import type { EngineClient } from "./workload.js";
 
 /** Connects as the application's user: to the replica set through a Service, or to one member by its own address. */
-export function mongodbClient(cluster: string): (password: string) => EngineClient {
-    const namespace = new Namespace(cluster);
+export function mongodbClient(
+    cluster: string,
+    namespace = new Namespace(cluster),
+): (password: string) => EngineClient {
     const set = { replicaSet: cluster, lookup: lookupAt(DNS_ADDRESS) };
     const services = [cluster, `${cluster}-read`];
     // Each answer is stored, because a refused client reconnects immediately and would ask again.

@@ -34,12 +34,13 @@ interface Ground {
 
 const DOMAIN = "db.test";
 
-/** The sandboxes as existing Kubernetes clusters. Each has one node, and so one member. Their name servers resolve the members' names. */
+/** The sandboxes as existing Kubernetes clusters. Each has one node. Their name servers resolve the members' names. */
 export const EXISTING: Ground = {
     name: "wide",
     zones: ZONES,
     config: (replicas) => ({
         layout: "cluster-per-zone",
+        names: { domain: DOMAIN },
         clusters: Object.fromEntries(
             ZONES.map((zone, number) => [
                 zone,
@@ -71,7 +72,9 @@ export const EXISTING: Ground = {
 };
 
 const ADDRESSES = Object.fromEntries(
-    ZONES.map((zone, number) => [`wide-${zone}-0`, `172.30.8.${50 + number}`]),
+    [0, 1]
+        .flatMap((index) => ZONES.map((zone) => `wide-${zone}-${index}`))
+        .map((member, number) => [member, `172.30.8.${50 + number}`]),
 );
 
 /** The stand-in for Google Cloud, where the program creates the clusters, the addresses and the names. */
@@ -80,6 +83,7 @@ export const GOOGLE: Ground = {
     zones: ["sandbox-a", "sandbox-b", "sandbox-c"],
     config: () => ({
         layout: "cluster-per-zone",
+        names: { domain: DOMAIN },
         platform: "gke",
         gke: {
             project: PROJECT,
@@ -138,7 +142,6 @@ export class PerZone {
         const result = await this.stack.up({
             name,
             zones: [...zones],
-            names: { domain: DOMAIN },
             replicas,
             ...config(replicas),
             engine,
