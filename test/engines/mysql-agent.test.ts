@@ -196,4 +196,19 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         expect(await restarts(c)).toEqual({ mysql: 0, agent: 0 });
         expect(await processesOf(await podOf(a), "mysqld")).toEqual([server]);
     });
+
+    test("an agent that has missed its signal ends after its server", async () => {
+        const agent = async () =>
+            (await podOf(c)).status.containerStatuses!.find(({ name }) => name === "agent")!;
+        // The kubelet restarts a container at once the first time, and after a pause from then on.
+        for (let round = 0; round < 2; round++) {
+            const before = await processesOf(await podOf(c), "mysqld");
+            await trial.inside(c, "bash", "-c", "kill -TERM 1");
+            await eventually("another server", 120, async () =>
+                (await processesOf(await podOf(c), "mysqld")).some((pid) => !before.includes(pid)),
+            );
+            await allIn();
+        }
+        expect((await agent()).restartCount).toBeGreaterThan(0);
+    });
 });

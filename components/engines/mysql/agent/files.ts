@@ -1,7 +1,7 @@
 // The files by which the agent works with its disk and with the server's container (scripts/serve.sh, scripts/initialise.sh). The disk can
 // hang, so calls for it never block the process.
 
-import { constants, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { constants, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { access, readFile, rename, rm, statfs, unlink, writeFile } from "node:fs/promises";
 import type { Marker, Space } from "./decide/seen";
 import type { Pod } from "./pod";
@@ -81,6 +81,10 @@ export function restartServer({ folders }: Pod, because: string): void {
 
 /** Whether the server's container has ended. A container that was killed leaves no sign. */
 export const hasEnded = ({ folders }: Pod): boolean => existsSync(`${folders.run}/ended`);
+
+/** Whether it has ended because it was told to stop. */
+export const wasStopped = ({ folders }: Pod): boolean =>
+    Boolean(statSync(`${folders.run}/ended`, { throwIfNoEntry: false })?.size);
 
 /** The processor time of a starting server, as text; `undefined` if the server has answered since its start. */
 export function progressOf({ folders }: Pod): string | undefined {

@@ -10,7 +10,7 @@ import { appliedByOthers, boundBinaryLogs, certificateLoader, mirrorAddress } fr
 import { HeldConnection, type Sql, withOther, withOwn } from "./connection";
 import { CHECK_SECONDS } from "./decide/health";
 import { tendEvents } from "./events";
-import { hasEnded, hasOldData, request, spaceOf, withdraw } from "./files";
+import { hasEnded, hasOldData, request, spaceOf, withdraw, wasStopped } from "./files";
 import { RecordClient } from "./kubernetes";
 import { log, messageOf, RoundLog } from "./log";
 import { layOriginAuthority } from "./origin";
@@ -79,6 +79,8 @@ async function run(pod: Pod): Promise<void> {
         process.exit(0);
     };
     for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => void stop());
+    // The first process of a container misses a signal that comes before its handler. The pod would then stay for its whole grace period.
+    void every(CHECK_SECONDS, async () => wasStopped(pod) && stop());
     await answerProbes(pod, held, () => rounds.record).catch((error: unknown) => {
         throw new Error(`an agent seems to run in this pod (${messageOf(error)}); ${COMMANDS}`);
     });

@@ -14,7 +14,7 @@ trap 'stopping=1; [[ -n $child ]] && kill -TERM "$child"' TERM INT
 # The agent ends when it sees this file (agent/main.ts).
 readonly ENDED=/run/mysqld/ended
 rm -f "$ENDED"
-trap 'touch "$ENDED"' EXIT
+trap 'echo -n "$stopping" >"$ENDED"' EXIT
 
 # The directory for temporary files, on the member's disk. It is emptied before each start of the server.
 readonly TEMPORARY=$DISK/tmp
