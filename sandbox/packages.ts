@@ -1,8 +1,7 @@
 // Debian packages that the sandbox needs. They are installed only if something is missing.
 
 import { chmodSync, existsSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { isExecutable, run, succeeds } from "./command.js";
+import { findOnPath, isExecutable, run, succeeds } from "./command.js";
 import { SandboxError } from "./failure.js";
 
 /** A package, and a file that shows whether the package or an equivalent is installed. */
@@ -40,12 +39,10 @@ const POLICY_FILE = "/usr/sbin/policy-rc.d";
 const POLICY = "#!/bin/sh\n# Written by the Quorum sandbox while it installs packages.\nexit 101\n";
 
 /** Daemons are in sbin, which is not in every user's PATH. */
-const PROGRAM_FOLDERS = [...(process.env["PATH"] ?? "").split(":"), "/usr/sbin", "/sbin"];
+const PATH = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
 
-function isThere(provides: string): boolean {
-    if (provides.startsWith("/")) return isExecutable(provides);
-    return PROGRAM_FOLDERS.some((folder) => isExecutable(join(folder, provides)));
-}
+const isThere = (provides: string): boolean =>
+    provides.startsWith("/") ? isExecutable(provides) : findOnPath(provides, PATH) !== undefined;
 
 /** Names of the packages that must be installed. */
 export function missingPackages(): string[] {
