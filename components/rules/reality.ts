@@ -46,6 +46,11 @@ export function startOf(
     const leader = running.record?.["preferred"] ?? running.record?.["primary"];
     const hasGrown = claims.some(({ size }) => same(size, storage.size));
     const pods = members.flatMap(({ name, pod }) => (pod === undefined ? [] : [[name, pod]]));
+    // Members in Kubernetes clusters that were not read may have either release.
+    const unseen =
+        homeOf(reached) === undefined
+            ? []
+            : [attempted, reached].map(({ image, version }) => ({ image, version }));
     const old: Compared = {
         ...attempted,
         ...reached,
@@ -54,7 +59,7 @@ export function startOf(
         namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
-        ...newestOf(releasesOf(running, attempted, reached)),
+        ...newestOf([...releasesOf(running, attempted, reached), ...unseen]),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
@@ -97,6 +102,18 @@ const same = (one: string, other: string): boolean =>
 function membersRead({ plan, ...spec }: Side): readonly Member[] {
     const home = homeOf(spec);
     return plan.chain.filter(({ zone }) => home === undefined || zone === home);
+}
+
+/** Whether a member exists before the update. Of those in a Kubernetes cluster that was not read, only the cluster record tells. */
+export function existsIn(
+    { members, reached, record = {} }: Running,
+    spec: CompleteSpec,
+    { name, zone }: Member,
+): boolean {
+    if ((homeOf(spec) ?? zone) === zone) return members.some((member) => member.name === name);
+    // The record of kept data lists members that must all start together.
+    const isRunning = !record["forming"] && members.some(({ isReady }) => isReady || !spec.adopt);
+    return isRunning && (record["members"]?.split(",").includes(name) ?? reached !== undefined);
 }
 
 const list = (names: Iterable<string>): string => [...names].join(", ");
@@ -246,8 +263,10 @@ export function forgottenBy(
  * Whether members may wait for the membership job, after the loss of a majority. Fewer members that are down run no job: it would wait for
  * them, and block every other change.
  */
-function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): boolean {
-    if (!reached || !engineOf(engine).rejoinsByJob || !members.some(serves)) return false;
+function needsRepair({ members, reached }: Running, spec: CompleteSpec): boolean {
+    if (!reached || !engineOf(spec.engine).rejoinsByJob || !members.some(serves)) return false;
+    // The members of one zone say nothing about the majority.
+    if (homeOf(spec) !== undefined) return false;
     return (
         2 * members.filter(({ replicas, isReady }) => replicas > 0 && !isReady).length >=
         members.length
@@ -441,7 +460,7 @@ export const unadoptedMembers = (
  * member of a new cluster becomes ready before all of them run. So the job and the members wait for one another.
  */
 export function stepsAtOnce(running: Running, { engine, plan, spec }: AcceptedSpec): number {
-    const isThere = ({ name }: Member) => running.members.some((member) => member.name === name);
+    const isThere = (member: Member) => existsIn(running, spec, member);
     if (running.record?.["cluster-id"] !== undefined) {
         return plan.members.every(isThere) && !needsRepair(running, spec) ? 1 : 2;
     }

@@ -8,6 +8,7 @@ import {
     checkOriginJob,
     checkParallel,
     checkPasswords,
+    existsIn,
     recordOf,
     repairsOf,
     startOf,
@@ -625,4 +626,37 @@ test.each([
     ];
     const { image, version } = memberOf(...(objects as Parameters<typeof memberOf>));
     expect({ image, version }).toEqual(expected);
+});
+
+describe("members in Kubernetes clusters that were not read", () => {
+    const perZone: ClusterSpecInput = {
+        ...base,
+        replication: "async",
+        layout: "cluster-per-zone",
+        names: { domain: "db.example.com" },
+        access: {
+            members: { type: "LoadBalancer", sourceRanges: ["192.0.2.0/24"] },
+            peerRanges: ["10.0.0.0/16"],
+        },
+    };
+    const home: Running = { ...healthy, members: [member("orders-a-0")], ...reachedBy(perZone) };
+    const existing = (running: Running, over: Partial<ClusterSpecInput> = {}) => {
+        const { spec, plan } = acceptSpec({ ...perZone, ...over });
+        return plan.members.filter((each) => existsIn(running, spec, each)).map(({ name }) => name);
+    };
+
+    test("exist if the record lists them, so that they restart one at a time", () => {
+        expect(existing(home, { replicas: 5 })).toEqual(NAMES);
+    });
+
+    test("start together in an adoption, also in one that is continued", () => {
+        const waiting = [member("orders-a-0", { isReady: false })];
+        expect(existing({ ...home, members: [] }, { adopt: true })).toEqual([]);
+        expect(existing({ ...home, members: waiting }, { adopt: true })).toEqual(["orders-a-0"]);
+    });
+
+    test("may have run the version of a failed upgrade", () => {
+        const from = { ...perZone, version: "9.7.5" };
+        expect(startOf(specOf(from), true, home).old.version).toBe("9.7.5");
+    });
 });
