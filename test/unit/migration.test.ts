@@ -113,11 +113,16 @@ describe("a cutover", () => {
     ])(
         "lets the follower carry what %s has found, and refuses what stays",
         async (verb, before, after) => {
-            let answer: unknown = before;
+            let [answer, waits]: [unknown, number] = [before, 0];
             expect((await run({ [verb]: before })).calls).not.toContain("closeNew");
+            const stopped = { catchUp: false, follow: () => Promise.reject(new Error("stopped")) };
+            expect((await run({ [verb]: before, ...stopped })).refusal).toMatch(
+                /thing|not replicated/,
+            );
             const { refusal } = await run({
                 [verb]: () => answer,
-                follow: () => void (answer = after),
+                catchUp: () => ++waits > 3,
+                follow: () => void (answer = waits > 3 ? after : before),
             });
             expect(refusal).toBeUndefined();
         },

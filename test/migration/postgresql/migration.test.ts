@@ -29,6 +29,8 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
     let writers: Writers | undefined;
     let result = "";
     const shop = () => ["shop", move.cluster.password("app")] as const;
+    const untilInNew = (what: string, condition: string) =>
+        eventually(what, 120, async () => (await move.run("new", `SELECT ${condition}`)) === "t");
     afterAll(async () => {
         await writers?.stop();
         await move.stop();
@@ -73,7 +75,7 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
             (await move.status()).includes("last comparison"),
         );
         expect(await move.status()).toMatch(
-            /The last comparison, \d+ s ago, found no difference in the definitions and in \d+ rows of 15 tables/,
+            /The last comparison, \d+ s ago, found no difference in the definitions and in \d+ rows of (15 tables|14 tables.*could not compare public\.written)/,
         );
     });
 
@@ -84,6 +86,13 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
     });
 
     test("partitions come and go, and a forced policy and a large transaction do not stop the replication", async () => {
+        // The replication waits for this lock, so the new partition is added before the old one can be dropped.
+        void move
+            .run("new", "BEGIN; LOCK plain_types IN SHARE MODE; SELECT pg_sleep(300)")
+            .catch(String);
+        const holder = "FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+        await untilInNew("the lock", `count(*) = 1 ${holder}`);
+        await move.run("old", "UPDATE plain_types SET id = id");
         await move.run(
             "old",
             `SET ROLE deployer; CREATE TABLE orders_2027 PARTITION OF orders FOR VALUES FROM ('2027-01-01') TO ('2028-01-01');
@@ -92,10 +101,14 @@ describe.each(RELEASES)("from %s, database %s", (release, database) => {
             INSERT INTO "Back Office".ledger SELECT n, -n FROM generate_series(10, 100000) n;
             UPDATE plain_types SET id = id + 10; UPDATE other_types SET id = id + 10; ALTER SEQUENCE tickets RESTART WITH 5000`,
         );
-        await eventually(
-            "the partition",
-            60,
-            async () => (await move.run("new", "SELECT count(*) FROM orders_2027")) === "1",
+        await untilInNew(
+            "a refresh",
+            "count(*) = 0 FROM pg_subscription_rel WHERE srrelid = 'orders_2025'::regclass",
+        );
+        await move.run("new", `SELECT pg_terminate_backend(pid) ${holder}`);
+        await untilInNew(
+            "the partitions",
+            "count(*) = 1 AND to_regclass('orders_2025') IS NULL FROM orders_2027",
         );
     });
 

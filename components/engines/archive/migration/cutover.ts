@@ -22,8 +22,8 @@ import {
 import type { Link } from "./link";
 import { about } from "./source";
 
-/** How long the new cluster may take to catch up, in seconds: while clients write, and while they wait. */
-const PATIENCE = { open: 120, closed: 20 };
+/** How long the new cluster may take to catch up, in seconds: while clients write, while they wait, and before it is looked at again. */
+const PATIENCE = { open: 120, closed: 20, round: 5 };
 /** The seconds without writes until which tables are read again: any table, a doubtful one, and those that must be. */
 const BUDGET = { spare: 1, doubtful: 3, needed: 10 };
 
@@ -60,15 +60,20 @@ async function lastingDifferences(link: Link): Promise<Difference[]> {
         const { differences } = await compareDefinitions(link);
         return [...asObstacles(await link.obstacles()), ...differences];
     };
-    const found = await look();
-    if (found.length === 0) return found;
-    try {
-        await catchUp(link, PATIENCE.open);
-        await link.follow();
-    } catch (error) {
-        return [...found, ...asObstacles([messageOf(error)])];
+    let found = await look();
+    let [isLevel, isFailed] = [false, false];
+    const end = now() + PATIENCE.open * SECOND;
+    while (found.length > 0 && !isLevel && !isFailed && now() < end) {
+        try {
+            isLevel = await link.catchUp(PATIENCE.round);
+            await link.follow();
+        } catch (error) {
+            log(`not followed: ${messageOf(error)}`);
+            isFailed = true;
+        }
+        found = await look();
     }
-    return look();
+    return found;
 }
 
 /** Resolves when the new cluster takes writes. */

@@ -16,7 +16,7 @@ import type { Ends } from "./tables";
 export async function followPartitions(
     ends: Ends,
     old: readonly StoredTable[],
-    replicated: ReadonlySet<string>,
+    followed: ReadonlySet<string>,
 ) {
     const { source, sessions } = ends;
     const current = await storedTables(sessions.new, source.label);
@@ -31,7 +31,7 @@ export async function followPartitions(
             parent !== null &&
             theirs.has(parent) &&
             !theirs.has(name) &&
-            (replicated.has(name) || !hasRows);
+            (followed.has(name) || !hasRows);
         // Without the partition, the replication would stop at an earlier write to it.
         if (isDropped && (await awaitConfirmation(sessions.old, source, 2)))
             await dropPartition(ends, table).catch(failing(name));

@@ -1,4 +1,4 @@
-// What a migration keeps in the new cluster until it has ended: the follower's role and two tables, in the database `postgres`.
+// What a migration keeps in the new cluster until it has ended: the follower's role and three tables, in the database `postgres`.
 
 import { MARK } from "./forced";
 import { GUEST } from "./guest";
@@ -10,6 +10,9 @@ import { named, type Session } from "./session";
 export const PAIRS = `public.${FOLLOWER}_pairs`;
 /** The tables whose rows must be copied (tables.ts). */
 export const PENDING = `public.${FOLLOWER}_pending`;
+/** The OIDs of tables that the subscription has had. A refresh makes it forget those that the old server has dropped (tables.ts). */
+export const FOLLOWED = `public.${FOLLOWER}_followed`;
+const TABLES = [PAIRS, PENDING, FOLLOWED];
 
 /** What the account `quorum` may set until the end: for guests, and to hide a password. */
 const PARAMETERS = ["session_replication_role", ...TRACKING].join();
@@ -48,7 +51,7 @@ const ENDING = `CREATE FUNCTION ${END}(members jsonb, passwords jsonb) RETURNS v
             EXECUTE statement;
         END LOOP;
         REVOKE SET ON PARAMETER ${PARAMETERS} FROM quorum;
-        DROP TABLE ${PAIRS}, ${PENDING};
+        DROP TABLE ${TABLES.join()};
         DROP FUNCTION ${END};
         BEGIN
             DROP ROLE ${FOLLOWER};
@@ -107,9 +110,9 @@ export async function createState(
         ${SETTINGS.map((setting) => `ALTER ROLE ${FOLLOWER} SET ${setting};`).join(" ")}
         GRANT ${owners.map(named).join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum;
         GRANT CONNECT ON DATABASE ${named(database)} TO quorum; GRANT SET ON PARAMETER ${PARAMETERS} TO quorum;
-        CREATE TABLE ${PAIRS} (name text PRIMARY KEY); CREATE TABLE ${PENDING} (name text PRIMARY KEY);
+        ${TABLES.map((table) => `CREATE TABLE ${table} (name text PRIMARY KEY);`).join(" ")}
         ${ENDING}; REVOKE ALL ON FUNCTION ${END} FROM PUBLIC;
-        GRANT ALL ON ${PAIRS}, ${PENDING} TO quorum; GRANT ALL ON FUNCTION ${END} TO quorum`);
+        GRANT ALL ON ${TABLES.join()} TO quorum; GRANT ALL ON FUNCTION ${END} TO quorum`);
 }
 
 export const entriesOf = async (outside: Session, table: string): Promise<Set<string>> =>

@@ -13,7 +13,7 @@ import { awaitConfirmation, awaitRelease, SUBSCRIPTION } from "./replication";
 import { newName } from "./roles";
 import { copyTable, withoutWriters } from "./rows";
 import { type Address, Session } from "./session";
-import { addEntries, entriesOf, PENDING } from "./state";
+import { addEntries, entriesOf, FOLLOWED, PENDING } from "./state";
 
 const REFRESH = `ALTER SUBSCRIPTION ${SUBSCRIPTION} REFRESH PUBLICATION WITH (copy_data = false)`;
 
@@ -40,6 +40,22 @@ export async function replicatedTables({
     return new Set(subscribed.filter((name) => !pending.has(name)));
 }
 
+/** The tables that are or were subscribed to. Others are a person's, who may create them on the old server next. */
+async function followedTables({ sessions, outside }: Ends): Promise<Set<string>> {
+    await addEntries(
+        outside,
+        FOLLOWED,
+        await sessions.new.column("SELECT srrelid::text FROM pg_subscription_rel"),
+    );
+    const oids = [...(await entriesOf(outside, FOLLOWED))];
+    return new Set(
+        await sessions.new.column(
+            `SELECT ${NAME} FROM pg_class c WHERE c.oid = ANY ($1::oid[])`,
+            oids,
+        ),
+    );
+}
+
 /** Resolves to the partitions that could not be created or dropped, each with the reason. */
 export async function followTables(ends: Ends): Promise<string[]> {
     const { source, sessions, outside } = ends;
@@ -52,7 +68,7 @@ export async function followTables(ends: Ends): Promise<string[]> {
     for (const table of old.filter(({ isPublished, isReplicable }) => isPublished && !isReplicable))
         await publish("DROP", table);
     const replicated = await replicatedTables(ends);
-    const { failures, ours } = await followPartitions(ends, old, replicated);
+    const { failures, ours } = await followPartitions(ends, old, await followedTables(ends));
     const lifted = await lifting(sessions.new);
     if (lifted) await sessions.new.run(`SET LOCAL lock_timeout = '2s'; ${lifted}`);
     const owners = new Map(
