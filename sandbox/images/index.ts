@@ -13,6 +13,7 @@ import { olderServers } from "./older-servers.js";
 import { pooler } from "./pooler.js";
 import { postgresql } from "./postgresql.js";
 import type { ImageRecipe } from "./recipe.js";
+import { s3Server } from "./s3-server.js";
 import { tools, TOOLS_IMAGE } from "./tools.js";
 import { yugabytedb } from "./yugabytedb.js";
 
@@ -28,6 +29,7 @@ export const RECIPES: readonly ImageRecipe[] = [
     node,
     olderServers,
     pooler,
+    s3Server,
     yugabytedb,
     backup,
 ];

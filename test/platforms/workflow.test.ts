@@ -5,6 +5,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { hasMicromamba } from "../../sandbox/conda.js";
 import { HELPER_IMAGES } from "../../sandbox/images/index.js";
+import { S3_SERVER_IMAGE } from "../../sandbox/images/s3-server.js";
 import { VENDOR_IMAGES, vendorFacts } from "../../sandbox/images/vendor.js";
 import {
     ensureSandbox,
@@ -26,6 +27,7 @@ const images = {
     ...Object.fromEntries(VENDOR_IMAGES.map((name) => [name, imageFor(name)!])),
     tools: HELPER_IMAGES.toolsImage,
     node: HELPER_IMAGES.agentImage,
+    store: S3_SERVER_IMAGE,
 };
 
 async function openTerminal(): Promise<Terminal> {
@@ -77,8 +79,8 @@ test.runIf(hasMicromamba())(
 test.for(["mysql", "postgresql", "mongodb"] as const)(
     "the README's commands, a failover, a backup and a restore keep the rows of %s",
     async (engine, { skip }) => {
-        skip(engine === "mongodb" && !hasMicromamba(), "its image needs micromamba");
-        await ensureKind(engine);
+        skip(!hasMicromamba(), "the store's image needs micromamba");
+        await ensureKind(engine, images.store);
         await followReadme(engine, await openTerminal());
     },
 );

@@ -75,7 +75,7 @@ export async function followReadme(
         `${scale} --replicas=1 && kubectl --namespace orders rollout status statefulset --timeout=10m`,
     );
 
-    await startStore(type, images["backup"] ?? vendorFacts("backup").image);
+    await startStore(type, images["store"] ?? vendorFacts("backup").image);
     await set({
         "addons[0]": "backup",
         "backup.store.bucket": "backups",

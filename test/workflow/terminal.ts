@@ -5,7 +5,7 @@ export interface Terminal {
     /** A clone of the repository, with its packages. */
     readonly cwd: string;
     readonly env: Readonly<Record<string, string>>;
-    /** The image that runs in place of a default one, by the name of its facts. Default: the vendor's runs. */
+    /** The image that runs in place of a default one, by the name of its facts, or `store`. Default: the vendor's runs. */
     readonly images?: Readonly<Record<string, string>>;
 }
 
