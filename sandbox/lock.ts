@@ -1,7 +1,15 @@
 // A lock between runs of the command line: a file that names its holder. If the holder has died (kill -9, reboot), the next run takes the
 // lock over.
 
-import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+    existsSync,
+    linkSync,
+    mkdirSync,
+    readFileSync,
+    renameSync,
+    rmSync,
+    writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { identify, isAlive, type ProcessIdentity } from "./process-identity.js";
@@ -61,6 +69,8 @@ export async function withLock<T>(
     let waiting = false;
     while (!tryTake(file)) {
         const holder = holderOf(file);
+        // It was just released, and may be another's by now.
+        if (holder === undefined && (!existsSync(file) || holderOf(file))) continue;
         if (holder === undefined || !isAlive(holder)) {
             clearStale(file, holder);
             continue;

@@ -53,7 +53,9 @@ describe.each(CASES)("$title", ({ engine, key }) => {
         early = new Date().toISOString();
         await archived.takeBase();
         await archived.write(2);
-        await archived.receiver!.kill();
+        // A kill could leave a piece that the index does not have yet.
+        archived.receiver!.signal("SIGTERM");
+        await archived.receiver!.ended;
     });
     afterAll(async () => {
         await archived.receiver!.kill();
@@ -193,7 +195,7 @@ describe.each(CASES)("$title", ({ engine, key }) => {
     });
 
     test("a changed byte and a deleted piece raise an alarm, fail the verification and start a base backup", async () => {
-        const [piece, data] = [named("log/")[1]!, named("data.tar").at(-1)!];
+        const [piece, data] = [named("log/").at(-2)!, named("data.tar").at(-1)!];
         const changes = { [piece]: undefined, [data]: withOneByteChanged(archived.read(data)) };
         // In the short list, the first audit of a receiver finds them.
         if (IS_LONG) await archived.startReceiver();

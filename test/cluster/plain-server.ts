@@ -1,5 +1,5 @@
 // A database server without Quorum: one pod with an older release, and a certificate of its own CA. Its database `shop` has the schema of
-// test/servers. The tests bring it along with `origin.server`.
+// test/migration. The tests bring it along with `origin.server`.
 import mysql from "mysql2/promise";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -154,7 +154,7 @@ export class PlainServer {
             this.runIn(this.dialect.system, creation).then(() => true),
         );
         await this.run(
-            readFileSync(`${import.meta.dirname}/../servers/${this.engine}/shop.sql`, "utf8"),
+            readFileSync(`${import.meta.dirname}/../migration/${this.engine}/shop.sql`, "utf8"),
         );
     }
 

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
 import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
+import { pulumiBinary } from "../../sandbox/tools.js";
 import { isReady, Namespace } from "../cluster/kubernetes.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "../cluster/stack.js";
 import { mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
@@ -33,6 +34,10 @@ async function checkout(commit: string): Promise<string> {
 
 let earlier: typeof Stack;
 beforeAll(async () => {
+    // The earlier version would look in the cache for the CLI of its time.
+    process.env["PATH"] = [path.dirname(await pulumiBinary()), process.env["PATH"]].join(
+        path.delimiter,
+    );
     const file = path.join(await checkout(EARLIER), "test/cluster/stack.ts");
     ({ Stack: earlier } = (await import(pathToFileURL(file).href)) as { Stack: typeof Stack });
 });

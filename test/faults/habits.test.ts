@@ -341,7 +341,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             await trial.inside(
                 await leader(),
                 ...["env", `PGPASSWORD=${password}`, "bash", "-ec"],
-                `PATH=$(echo /usr/lib/postgresql/*/bin):$PATH; cd /tmp\n${commands}`,
+                `cd /tmp\n${commands}`,
             );
             expect(
                 (await compare(subject.restored(password), hosts.write, acknowledged)).lost,

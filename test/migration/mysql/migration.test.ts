@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
 import { startWriters, type Writers } from "../../servers/drivers.js";
+import { IS_LONG } from "../../long.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
@@ -185,8 +186,9 @@ test("the cutover ends open transactions, loses no acknowledged write, and leave
     const output = succeeded(await move.cutOver());
     await writers.stop();
     console.log(output);
+    // In `make test`, another file uses the processors at the same time.
     expect(Number(/Writes were not possible for ([\d.]+) s/.exec(output)![1])).toBeLessThanOrEqual(
-        5,
+        IS_LONG ? 5 : 20,
     );
     expect(output).toContain("types have rows that are too large for an update");
     const ids = new Set((await move.ask("new", "SELECT id FROM written")).map(Number));

@@ -11,6 +11,7 @@ import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
 import { layOriginAuthority } from "../../../components/engines/mysql/agent/origin.js";
 import { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
 import { engineOf } from "../../../components/engines/index.js";
+import { eventually } from "../../cluster/kubernetes.js";
 import { type Container, succeeded } from "../../servers/container.js";
 import { type Bench, LocalCluster } from "../../servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../servers/servers.js";
@@ -74,9 +75,15 @@ export class Move {
             "--group-replication-communication-stack=XCOM",
             `--group-replication-local-address=127.0.0.1:${randomInt(20_000, 30_000)}`,
         );
-        await this.member
-            .run(`SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION;
-            SET group_replication_consistency='BEFORE_ON_PRIMARY_FAILOVER'; DO SLEEP(0.5);
+        await this.member.run(
+            `SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION`,
+        );
+        await eventually(
+            "the group to accept writes",
+            60,
+            async () => (await this.member.run("SELECT @@read_only")) === "0",
+        );
+        await this.member.run(`SET group_replication_consistency='BEFORE_ON_PRIMARY_FAILOVER';
             CREATE TABLE quorum.disabled_events (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name))
                 COLLATE utf8mb4_bin`);
         await this.doChores();
