@@ -8,7 +8,7 @@ import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
 import { isProtected, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
-import { existsIn, stepsAtOnce } from "./rules/reality";
+import { stepsAtOnce } from "./rules/reality";
 import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
 import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
@@ -194,7 +194,8 @@ function registerMembers(
     const members = new Map<Member, MemberResource>();
     const storages = new Map(places.map((place) => [place, openStorage(place.cluster)]));
     // If Kubernetes does not say what runs, assume that every member runs.
-    const isThere = (member: Member) => !running || existsIn(running, founded.spec, member);
+    const isThere = (member: Member) =>
+        running?.members.some(({ name }) => name === member.name) ?? true;
     for (const member of facts.chain) {
         const place = placeOf(member, places);
         const needed = [

@@ -10,9 +10,10 @@ import { factsOf } from "./plan/facts";
 import { identifyingNamespace } from "./plan/names";
 import { surroundingsOf } from "./plan/outside";
 import { NO_NAMESPACE } from "./plan/site";
-
-import { lookAt, type Running } from "./running/running";
-import { lookThrough, type Sight } from "./running/sight";
+import { homeOf } from "./plan/topology";
+import { clientOf } from "./running/client";
+import type { Running } from "./running/running";
+import { type Clients, lookThrough, type Sight } from "./running/sight";
 import {
     awaitDependencies,
     knowsHooks,
@@ -54,7 +55,8 @@ export async function requestOf(asked: Asked) {
     const { input, unknown } = await valuesOf(asked);
     const checked = acceptSpec(input, [], wording).spec;
     const { resources, urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
-    const sight = await lookThrough(kubernetes.client, checked, urns.join());
+    const clients = clientsOf(kubernetes, checked);
+    const sight = await lookThrough(clients, checked, urns.join());
     // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
     if (!pulumi.runtime.isDryRun() && (sight.isLater || unknown.length > 0)) {
         throw new Refusal(
@@ -97,7 +99,7 @@ export async function requestOf(asked: Asked) {
         isLater: sight.isLater,
         // Whoever creates a Kubernetes cluster may also create policies in it.
         isPoliced: running ? hasPolicy(running) : sight.isLater || settings !== undefined,
-        look: async () => settings && lookAt(settings, spec).catch(() => undefined),
+        look: async () => (await lookThrough(clients, spec)).running,
         parts: {
             engine,
             facts,
@@ -111,6 +113,15 @@ export async function requestOf(asked: Asked) {
         >,
     };
 }
+
+const clientsOf = ({ client, clusters = {} }: Platform, spec: CompleteSpec): Clients => ({
+    home: client,
+    remotes: Object.fromEntries(
+        Object.entries(clusters)
+            .filter(([zone]) => zone !== (homeOf(spec) ?? zone))
+            .map(([zone, { options }]) => [zone, clientOf(options.provider!)]),
+    ),
+});
 
 /** @throws SpecError if another database of this program creates the same namespace in the same Kubernetes cluster. */
 function claimNamespace(

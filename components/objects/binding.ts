@@ -38,15 +38,19 @@ const portOf = ({ services }: Engine): number => services[0]!.ports[0]!.port;
 /** The URL with which the application's user connects. */
 export function uriOf(
     engine: Engine,
-    { spec, service }: PodFacts,
+    { spec, service, seeds, address, isRemote }: PodFacts,
     password: string,
     given = engine.protocol.parameters(spec),
 ): string {
     const { database } = spec;
     const parameters = new URLSearchParams(given).toString().replaceAll("%2F", "/");
+    // A Service has only the members of its own Kubernetes cluster. While they are down, MongoDB's drivers can ask another member.
+    const others =
+        engine.protocol.name === "mongodb" && seeds.some(isRemote) ? seeds.map(address) : [];
+    const hosts = [service(""), ...others].map((host) => `${host}:${portOf(engine)}`).join(",");
     // Quorum's passwords contain only letters and digits. A password that was taken over (`adopt`) may contain others.
     return (
-        `${engine.protocol.name}://${database}:${encodeURIComponent(password)}@${service("")}:${portOf(engine)}/${database}` +
+        `${engine.protocol.name}://${database}:${encodeURIComponent(password)}@${hosts}/${database}` +
         (parameters && `?${parameters}`)
     );
 }

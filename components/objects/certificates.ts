@@ -20,20 +20,27 @@ const SECONDS = 180;
 /** Schedule on which the job also runs without an update: Sundays at 03:17. */
 export const WEEKLY = "17 3 * * 0";
 
+/** The Secrets in other Kubernetes clusters. A new one is empty, so its UID runs the job again. */
+type Copies = readonly k8s.core.v1.Secret[];
+
 /** The certificates in Pulumi's tree. Members wait for them. */
 export class Certificates extends pulumi.ComponentResource {
     /** Certificate of the CA, PEM. */
     public readonly authority: pulumi.Output<string>;
 
-    public constructor(database: Cluster, part: CertificatesPart) {
+    public constructor(database: Cluster, part: CertificatesPart, copies: Copies) {
         const name = database.named(database.spec.name);
         super("quorum:index:Certificates", name, {}, { parent: database.parent });
-        this.authority = registerCertificates(database.below(this), part);
+        this.authority = registerCertificates(database.below(this), part, copies);
         this.registerOutputs();
     }
 }
 
-function registerCertificates(cluster: Cluster, part: CertificatesPart): pulumi.Output<string> {
+function registerCertificates(
+    cluster: Cluster,
+    part: CertificatesPart,
+    copies: Copies,
+): pulumi.Output<string> {
     const { facts, spec, surroundings, keeper } = cluster;
     const { certificates: name, authority } = objectNames(spec);
     const component = "certificates";
@@ -59,6 +66,7 @@ function registerCertificates(cluster: Cluster, part: CertificatesPart): pulumi.
             // The job copies the certificates to members in other Kubernetes clusters.
             ...(facts.remoteZones.length > 0 && {
                 CARRIED: part.mounted.join(","),
+                COPY_UIDS: pulumi.all(copies.map(uidOf)).apply((uids) => uids.join(",")),
                 TIMEOUT: `${SECONDS}`,
             }),
         },

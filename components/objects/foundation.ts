@@ -47,8 +47,9 @@ export function layFoundation(cluster: Cluster, args: FoundationArgs) {
         record,
         ...remotes.foundation,
     ];
+    const copies = remotes.clusters.flatMap(({ certificates }) => certificates);
     const certificates =
-        engine.certificates && new Certificates(cluster.after(basis), engine.certificates);
+        engine.certificates && new Certificates(cluster.after(basis), engine.certificates, copies);
     const places: Place[] = [{ cluster, access, foundation: [] }, ...remotes.clusters];
     return {
         passwords: passwords.values,

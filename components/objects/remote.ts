@@ -39,6 +39,8 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
     public readonly foundation: readonly pulumi.Resource[];
     /** The account with which the jobs access this Kubernetes cluster. */
     public readonly token: AccountToken;
+    /** The Secrets that the job for certificates fills. */
+    public readonly certificates: readonly k8s.core.v1.Secret[];
 
     public constructor(
         home: Cluster,
@@ -72,7 +74,6 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
             options,
         );
         const certificates = engine.certificates && [
-            // The job for certificates fills this Secret.
             new k8s.core.v1.Secret(
                 named(names.certificates),
                 { metadata: metadata(names.certificates, "certificates"), type: "Opaque" },
@@ -81,13 +82,14 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         ];
         this.cluster = cluster;
         this.access = access;
+        this.certificates = certificates ?? [];
         this.token = registerJobsToken(cluster);
         this.foundation = [
             copyCredentials(cluster, credentials),
             ...registerFiles(cluster),
             ...registerMirror(cluster.below(access)),
             ...access.foundation,
-            ...(certificates ?? []),
+            ...this.certificates,
             recordAccess,
         ];
         this.registerOutputs();

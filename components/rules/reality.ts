@@ -46,11 +46,6 @@ export function startOf(
     const leader = running.record?.["preferred"] ?? running.record?.["primary"];
     const hasGrown = claims.some(({ size }) => same(size, storage.size));
     const pods = members.flatMap(({ name, pod }) => (pod === undefined ? [] : [[name, pod]]));
-    // Members in Kubernetes clusters that were not read may have either release.
-    const unseen =
-        homeOf(reached) === undefined
-            ? []
-            : [attempted, reached].map(({ image, version }) => ({ image, version }));
     const old: Compared = {
         ...attempted,
         ...reached,
@@ -59,7 +54,7 @@ export function startOf(
         namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
-        ...newestOf([...releasesOf(running, attempted, reached), ...unseen]),
+        ...newestOf(releasesOf(running, attempted, reached)),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
@@ -98,24 +93,6 @@ const newestOf = (releases: Release[]): Release | undefined =>
 const same = (one: string, other: string): boolean =>
     one === other || (one !== "" && parseQuantity(one) === parseQuantity(other));
 
-/** The members in the Kubernetes cluster that was read. With one cluster for each zone, only the first one is read. */
-function membersRead({ plan, ...spec }: Side): readonly Member[] {
-    const home = homeOf(spec);
-    return plan.chain.filter(({ zone }) => home === undefined || zone === home);
-}
-
-/** Whether a member exists before the update. Of those in a Kubernetes cluster that was not read, only the cluster record tells. */
-export function existsIn(
-    { members, reached, record = {} }: Running,
-    spec: CompleteSpec,
-    { name, zone }: Member,
-): boolean {
-    if ((homeOf(spec) ?? zone) === zone) return members.some((member) => member.name === name);
-    // The record of kept data lists members that must all start together.
-    const isRunning = !record["forming"] && members.some(({ isReady }) => isReady || !spec.adopt);
-    return isRunning && (record["members"]?.split(",").includes(name) ?? reached !== undefined);
-}
-
 const list = (names: Iterable<string>): string => [...names].join(", ");
 
 /**
@@ -135,7 +112,7 @@ export const awayRule = (
     // Until the cluster is formed, a member that is down is no loss.
     if (running.record["forming"]) return [];
     const found = new Map(running.members.map((member) => [member.name, member]));
-    const members = membersRead(wanted).filter(({ name }) => found.has(name));
+    const members = chain.filter(({ name }) => found.has(name));
     const away = new Set(
         members.map(({ name }) => name).filter((name) => !serves(found.get(name)!)),
     );
@@ -263,10 +240,8 @@ export function forgottenBy(
  * Whether members may wait for the membership job, after the loss of a majority. Fewer members that are down run no job: it would wait for
  * them, and block every other change.
  */
-function needsRepair({ members, reached }: Running, spec: CompleteSpec): boolean {
-    if (!reached || !engineOf(spec.engine).rejoinsByJob || !members.some(serves)) return false;
-    // The members of one zone say nothing about the majority.
-    if (homeOf(spec) !== undefined) return false;
+function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): boolean {
+    if (!reached || !engineOf(engine).rejoinsByJob || !members.some(serves)) return false;
     return (
         2 * members.filter(({ replicas, isReady }) => replicas > 0 && !isReady).length >=
         members.length
@@ -313,7 +288,7 @@ export function driftOf(running: Running, wanted: Side): string[] {
             : [];
     }
     const inCluster = record?.["members"]?.split(",") ?? [];
-    const planned = membersRead(wanted).map(({ name }) => name);
+    const planned = wanted.plan.chain.map(({ name }) => name);
     const sentences = planned.flatMap((name) => {
         const member = members.find((each) => each.name === name);
         const claim = claims.find((each) => each.name === name);
@@ -451,16 +426,21 @@ export const unadoptedMembers = (
     { claims }: Pick<Running, "claims">,
 ): readonly string[] =>
     kept.plan.members
-        .map(({ name }) => name)
-        .filter((name) => !wanted.plan.members.some((member) => member.name === name))
-        .filter((name) => claims.some((claim) => claim.name === name && claim.isBound));
+        .filter(({ name }) => !wanted.plan.members.some((member) => member.name === name))
+        .filter(
+            ({ name, zone }) =>
+                // The Kubernetes cluster of a zone that is left out was not read.
+                (homeOf(kept) !== undefined && !wanted.zones.includes(zone)) ||
+                claims.some((claim) => claim.name === name && claim.isBound),
+        )
+        .map(({ name }) => name);
 
 /**
  * How many steps Pulumi must take in parallel. The membership job ends when all members have joined. With most engines, no
  * member of a new cluster becomes ready before all of them run. So the job and the members wait for one another.
  */
 export function stepsAtOnce(running: Running, { engine, plan, spec }: AcceptedSpec): number {
-    const isThere = (member: Member) => existsIn(running, spec, member);
+    const isThere = ({ name }: Member) => running.members.some((member) => member.name === name);
     if (running.record?.["cluster-id"] !== undefined) {
         return plan.members.every(isThere) && !needsRepair(running, spec) ? 1 : 2;
     }

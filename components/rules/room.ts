@@ -34,8 +34,8 @@ export const roomRule: Rule = (_, wanted, { running }) =>
 /** Everything that is missing, with one finding for each kind. */
 export function shortages(running: Running, wanted: Side): Finding[] {
     const { inventory } = running;
-    // If the platform creates nodes, the existing ones do not matter. If there are several Kubernetes clusters, only one was
-    // read.
+    // If the platform creates nodes, the existing ones do not matter. If there are several Kubernetes clusters, only the nodes of
+    // one are known.
     if (
         inventory === undefined ||
         wanted.platform !== "existing" ||

@@ -33,7 +33,7 @@ import { type Inventory, readInventory } from "./inventory";
 import { missingRights } from "./rights";
 import { sharedInUpdate } from "./update";
 
-/** The objects of a database cluster in Kubernetes. */
+/** The objects of a database cluster in Kubernetes. Of the other clusters of layout `cluster-per-zone`, it has only what belongs to members. */
 export interface Running {
     /** The UID of the namespace that identifies the Kubernetes cluster; left out if it cannot be read. */
     readonly identity?: string;

@@ -1,6 +1,6 @@
 // The look of a component at Kubernetes, and why there may be none.
 
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { CompleteSpec } from "../specification/spec";
 import { type ClientSettings, hasKubeconfig } from "./client";
 import { lookAt, type Running } from "./running";
@@ -16,19 +16,50 @@ export interface Sight {
     readonly isLater: boolean;
 }
 
+/** The Kubernetes clusters of a database. */
+export interface Clients {
+    /** The only one, or the one with the cluster record. */
+    readonly home: pulumi.Output<ClientSettings>;
+    /** Layout `cluster-per-zone`: the others, by zone. */
+    readonly remotes: Readonly<Record<string, pulumi.Output<ClientSettings>>>;
+}
+
 /** Looks at a database cluster. Databases with the same `moment` share the parts that concern all of them. */
 export async function lookThrough(
-    client: pulumi.Output<ClientSettings>,
+    clients: Clients,
     spec: CompleteSpec,
-    moment: string,
+    moment?: string,
 ): Promise<Sight> {
-    const settings = await valueIfKnown(client);
+    const settings = await valueIfKnown(clients.home);
     // Under Pulumi's mocks, no real cluster is read.
     if (!settings || !knowsHooks() || !hasKubeconfig(settings)) {
         return { failure: "this process has no kubeconfig", isLater: !settings };
     }
-    return lookAt(settings, spec, moment).then(
-        (running) => ({ running, settings, isLater: false }),
+    const remotes = await valueIfKnown(pulumi.all(clients.remotes));
+    if (!remotes) return { failure: "a kubeconfig is not known yet", isLater: true };
+    const inZone = ([zone, each]: [string, ClientSettings]) =>
+        lookAt(each, spec, moment).catch((error: unknown) => {
+            throw new Error(`zone ${zone}: ${(error as Error).message}`);
+        });
+    return Promise.all([
+        lookAt(settings, spec, moment),
+        ...Object.entries(remotes).map(inZone),
+    ]).then(
+        ([home, ...others]) => ({
+            running: others.reduce(withMembersOf, home),
+            settings,
+            isLater: false,
+        }),
         (error: unknown) => ({ failure: (error as Error).message, settings, isLater: false }),
     );
 }
+
+/** Adds the members of another Kubernetes cluster, with their claims and Services. */
+const withMembersOf = (all: Running, { members, claims, services = [] }: Running): Running => ({
+    ...all,
+    members: [...all.members, ...members],
+    claims: [...all.claims, ...claims],
+    services: all.services?.concat(
+        services.filter((service) => members.some(({ name }) => name === service)),
+    ),
+});

@@ -42,6 +42,8 @@ export function lookupAt(server: string): LookupFunction {
 interface ReplicaSet {
     readonly replicaSet: string;
     readonly lookup?: LookupFunction;
+    /** Resolves to further hosts at which the driver looks for the set, with their ports. */
+    readonly seeds?: () => Promise<readonly string[]>;
 }
 
 /** Resolves to the certificate of a database cluster's CA. */
@@ -60,14 +62,16 @@ async function open(
     ca: string,
     set?: ReplicaSet,
 ): Promise<MongoClient> {
-    const client = new MongoClient(`mongodb://app:${password}@${host}:${PORT}/app`, {
+    const { seeds, ...options } = set ?? { seeds: undefined, directConnection: true };
+    const hosts = [`${host}:${PORT}`, ...((await seeds?.()) ?? [])].join(",");
+    const client = new MongoClient(`mongodb://app:${password}@${hosts}/app`, {
         authSource: "app",
         tls: true,
         ca,
         // No certificate contains the addresses of Services and pods.
         checkServerIdentity: (name, certificate) =>
             isIP(name) === 0 ? checkServerIdentity(name, certificate) : undefined,
-        ...(set ?? { directConnection: true }),
+        ...options,
         serverSelectionTimeoutMS: TIMEOUT,
         connectTimeoutMS: TIMEOUT,
         socketTimeoutMS: TIMEOUT,

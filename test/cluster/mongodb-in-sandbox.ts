@@ -9,7 +9,14 @@ export function mongodbClient(
     cluster: string,
     namespace = new Namespace(cluster),
 ): (password: string) => EngineClient {
-    const set = { replicaSet: cluster, lookup: lookupAt(DNS_ADDRESS) };
+    let hosts: string[] | undefined;
+    // The hosts of the binding's URL after the Service.
+    const seeds = async () =>
+        (hosts ??= /@([^/]+)/
+            .exec(await namespace.secret(`${cluster}-binding`, "uri"))![1]!
+            .split(",")
+            .slice(1));
+    const set = { replicaSet: cluster, lookup: lookupAt(DNS_ADDRESS), seeds };
     const services = [cluster, `${cluster}-read`];
     // Each answer is stored, because a refused client reconnects immediately and would ask again.
     const isService = new Map<string, Promise<boolean>>();

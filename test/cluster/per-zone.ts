@@ -165,15 +165,14 @@ export class PerZone {
     }
 
     public async outputs(): Promise<WideOutputs> {
-        const { connection, members, binding } = await this.stack.outputs();
+        const { members, binding } = await this.stack.outputs();
         this.addresses = Object.fromEntries(
             (members as { name: string; external: string }[]).map(({ name, external }) => [
                 name,
                 external.split(":")[0]!,
             ]),
         );
-        const { password } = new URL(connection as string);
-        const { ca: authority = "" } = binding as { ca?: string };
+        const { password, ca: authority = "" } = binding as { password: string; ca?: string };
         return { password, authority, addresses: Object.values(this.addresses) };
     }
 

@@ -271,6 +271,13 @@ test("members reach one another by names in the user's DNS", () => {
     expect(valueOf("QUORUM_ADDRESS")).toBe("orders-b-0.db.example.com");
 });
 
+test("the job for certificates follows the Secret of each zone, so that it fills a new one", () => {
+    const job = named(first, "Job", "database-certificates-job");
+    const secrets = objects(first).filter(({ name }) => /^database-[bc]-certificates$/.test(name));
+    expect(secrets).toHaveLength(2);
+    for (const { urn } of secrets) expect(job.propertyDependencies["spec"]).toContain(urn);
+});
+
 test("no password or token is outside of a secret's envelope", () => {
     expect(secretsSweep(first, ["an account's token"])).toEqual([]);
 });

@@ -8,7 +8,6 @@ import {
     checkOriginJob,
     checkParallel,
     checkPasswords,
-    existsIn,
     recordOf,
     repairsOf,
     startOf,
@@ -628,7 +627,7 @@ test.each([
     expect({ image, version }).toEqual(expected);
 });
 
-describe("members in Kubernetes clusters that were not read", () => {
+test("an adoption may not leave out a zone with a Kubernetes cluster of its own", () => {
     const perZone: ClusterSpecInput = {
         ...base,
         replication: "async",
@@ -639,24 +638,12 @@ describe("members in Kubernetes clusters that were not read", () => {
             peerRanges: ["10.0.0.0/16"],
         },
     };
-    const home: Running = { ...healthy, members: [member("orders-a-0")], ...reachedBy(perZone) };
-    const existing = (running: Running, over: Partial<ClusterSpecInput> = {}) => {
-        const { spec, plan } = acceptSpec({ ...perZone, ...over });
-        return plan.members.filter((each) => existsIn(running, spec, each)).map(({ name }) => name);
+    const running = {
+        ...healthy,
+        members: [],
+        claims: NAMES.slice(0, 2).map(claim),
+        ...reachedBy(perZone),
     };
-
-    test("exist if the record lists them, so that they restart one at a time", () => {
-        expect(existing(home, { replicas: 5 })).toEqual(NAMES);
-    });
-
-    test("start together in an adoption, also in one that is continued", () => {
-        const waiting = [member("orders-a-0", { isReady: false })];
-        expect(existing({ ...home, members: [] }, { adopt: true })).toEqual([]);
-        expect(existing({ ...home, members: waiting }, { adopt: true })).toEqual(["orders-a-0"]);
-    });
-
-    test("may have run the version of a failed upgrade", () => {
-        const from = { ...perZone, version: "9.7.5" };
-        expect(startOf(specOf(from), true, home).old.version).toBe("9.7.5");
-    });
+    const to = { ...perZone, adopt: true, zones: ["a", "b"], replicas: 2 };
+    expect(said({ to, running }).join()).toContain("also kept the data of orders-c-0");
 });
