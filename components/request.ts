@@ -114,14 +114,18 @@ export async function requestOf(asked: Asked) {
     };
 }
 
-const clientsOf = ({ client, clusters = {} }: Platform, spec: CompleteSpec): Clients => ({
-    home: client,
-    remotes: Object.fromEntries(
-        Object.entries(clusters)
-            .filter(([zone]) => zone !== (homeOf(spec) ?? zone))
-            .map(([zone, { options }]) => [zone, clientOf(options.provider!)]),
-    ),
-});
+function clientsOf(
+    { client, clusters = {}, foundClusters }: Platform,
+    spec: CompleteSpec,
+): Clients {
+    const remotes = Object.entries(clusters)
+        .filter(([zone]) => spec.zones.includes(zone) && zone !== (homeOf(spec) ?? zone))
+        .flatMap(([zone, { options }]) => {
+            const settings = foundClusters ? foundClusters[zone] : clientOf(options.provider!);
+            return settings ? [[zone, pulumi.output(settings)] as const] : [];
+        });
+    return { home: client, remotes: Object.fromEntries(remotes) };
+}
 
 /** @throws SpecError if another database of this program creates the same namespace in the same Kubernetes cluster. */
 function claimNamespace(

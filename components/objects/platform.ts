@@ -41,6 +41,8 @@ export interface Platform extends OnKubernetes {
     readonly surroundings?: Surroundings;
     /** How the program itself reads from Kubernetes: the running state, and the progress of an update.  */
     readonly client: pulumi.Output<ClientSettings>;
+    /** In a preview that may change {@link clusters}: how the program reads each as it is now; `undefined` for one that is new. */
+    readonly foundClusters?: Readonly<Record<string, ClientSettings | undefined>>;
     /** For kubectl, where the platform creates the cluster. It contains no secret. */
     readonly kubeconfig?: pulumi.Output<string>;
     /** Monthly cost, where it is known before anything is created. */

@@ -6,6 +6,7 @@ import { SpecError } from "../specification/problems";
 import { Refusal } from "../specification/refusal";
 import type { ClusterSpecInput } from "../specification/spec";
 import { inArguments, type Wording } from "../specification/wording";
+import type { ClientSettings } from "../running/client";
 import { lookAt } from "../running/running";
 import { acceptSpec } from "../rules/accept";
 import { acceptPlaced } from "../rules/places";
@@ -48,9 +49,11 @@ export async function openPlatform(
     const running = found && (await lookAt(found, checked.spec).catch(() => undefined));
     const platform = gkePlatform(name, acceptPlaced(input, running, wording));
     // A preview that changes the Kubernetes cluster does not know its new kubeconfig.
-    return found && pulumi.runtime.isDryRun()
-        ? { ...platform, client: pulumi.output(found) }
-        : platform;
+    if (!found || !pulumi.runtime.isDryRun()) return platform;
+    const foundClusters: Record<string, ClientSettings | undefined> = {};
+    for (const zone of Object.keys(platform.clusters ?? {}))
+        foundClusters[zone] = await findKubernetes(checked, zone);
+    return { ...platform, client: pulumi.output(found), foundClusters };
 }
 
 /**

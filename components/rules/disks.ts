@@ -17,8 +17,8 @@ const GROWS =
 const TAKES_BACK = "1.32";
 
 /**
- * Whether all disks are still smaller than a size. With several Kubernetes clusters this is unknown, because only the first one
- * is read.
+ * Whether all disks are still smaller than a size, and can go back to it. With several Kubernetes clusters this is unknown, because only the release
+ * of the first one is known.
  */
 const hasNotGrown = (running: Running | undefined, size: number, layout: string): boolean =>
     running !== undefined &&

@@ -39,13 +39,16 @@ export const kubeconfigOf = (cluster: Cluster, endpoint: Endpoint): pulumi.Outpu
         );
 
 /**
- * Finds the Kubernetes cluster that an earlier update has created: the one with the cluster record. If it does not exist,
+ * Finds the Kubernetes cluster that an earlier update has created: that of `zone`, or else the one with the cluster record. If it does not exist,
  * Google's provider returns an error (terraform-provider-google-beta, data_source_google_container_cluster.go).
  */
-export async function findKubernetes(accepted: AcceptedSpec): Promise<ClientSettings | undefined> {
+export async function findKubernetes(
+    accepted: AcceptedSpec,
+    zone?: string,
+): Promise<ClientSettings | undefined> {
     requirePlugin();
     const { project, clusters } = gkePlanOf(accepted.spec, accepted.plan);
-    const { name, location } = clusters[0]!;
+    const { name, location } = clusters.find((each) => each.location === zone) ?? clusters[0]!;
     const found = await getCluster({ project, location, name }).catch(() => undefined);
     const endpoint = accepted.spec.gke!.endpoint;
     return (
