@@ -64,3 +64,15 @@ test("the code names pages that are there", () => {
         );
     expect(missing).toEqual([]);
 });
+
+test("the pages name packages in the versions of the lockfile", () => {
+    const { packages } = JSON.parse(read("package-lock.json")) as {
+        packages: Record<string, { version: string }>;
+    };
+    const stale = pages.flatMap((page) =>
+        [...read(page).matchAll(/(@pulumi\/[\w-]+)@(\d+\.\d+\.\d+)/g)]
+            .filter(([, name, version]) => packages[`node_modules/${name}`]?.version !== version)
+            .map(([named]) => `${page}: ${named}`),
+    );
+    expect(stale).toEqual([]);
+});
