@@ -94,14 +94,18 @@ function present(): Form[] {
     return startedSandboxes().map((sandbox) => runningForm(sandbox)!);
 }
 
-async function requireStack(): Promise<Toolbox> {
-    if (!hasStack()) {
-        throw new SandboxError('There is no stack yet; "make up" creates it.');
-    }
+async function requireSandbox(): Promise<Toolbox> {
     if (!(await sandboxAnswers())) {
         throw new SandboxError('The sandbox is not running; "make up" starts it.');
     }
     return openToolbox();
+}
+
+async function requireStack(): Promise<Toolbox> {
+    if (!hasStack()) {
+        throw new SandboxError('There is no stack yet; "make up" creates it.');
+    }
+    return requireSandbox();
 }
 
 function zoneNamed(name: string): string {
@@ -285,11 +289,13 @@ program
     .command("shell")
     .description("open a shell in which pulumi and kubectl reach the sandbox")
     .action(async () => {
-        const tools = await requireStack();
-        console.log(
-            'Here "pulumi" and "kubectl" reach the sandbox. "exit" leaves this shell. A further stack like that of "make up":\n' +
-                "  pulumi stack init NAME --copy-config-from sandbox",
-        );
+        const tools = await requireSandbox();
+        console.log('Here "pulumi" and "kubectl" reach the sandbox. "exit" leaves this shell.');
+        if (hasStack()) {
+            console.log(
+                'A further stack like that of "make up":\n  pulumi stack init NAME --copy-config-from sandbox',
+            );
+        }
         await runShell(tools);
     });
 

@@ -588,6 +588,12 @@ const allowChangesRule: Rule = (old, wanted, { completed }) => {
     );
 };
 
+/** A namespace that only follows a new name is not listed: the name is refused, and its old value corrects both. */
+const namespaceRule: Rule = (old, wanted, circumstances) =>
+    old.namespace === old.name && wanted.namespace === wanted.name
+        ? []
+        : identity("namespace")(old, wanted, circumstances);
+
 /** The text for keys whose change restarts members. Each member must catch up before the next one restarts. */
 const RESTARTS = "restarts members one by one";
 
@@ -605,7 +611,7 @@ export const RULES: RulesOf<Key> = {
     ],
     engine: ["refused", identity("engine")],
     layout: ["refused", identity("layout")],
-    namespace: ["refused", identity("namespace")],
+    namespace: ["refused", namespaceRule],
     createNamespace: ["refused", identity("createNamespace")],
     platform: ["refused", identity("platform")],
     clusterDomain: ["refused", immutable("clusterDomain")],

@@ -39,6 +39,12 @@ describe("an update that would harm the data is refused", () => {
             'quorum:namespace "orders" -> "other": cannot change in a running cluster: make a second cluster in a stack of its own and move the data.',
         );
     });
+    test("another name, without a second remedy for the namespace that follows it", () => {
+        expect(refused({}, { name: "other" })).toMatch(
+            /^quorum:name "orders" -> "other".*old name\.$/,
+        );
+        expect(refused({}, { name: "other", namespace: "third" })).toContain("quorum:namespace");
+    });
     test("another storage driver", () => {
         const local = { driver: "local" as const, nodes: { a: ["1"], b: ["2"], c: ["3"] } };
         expect(refused({}, { storage: local })).toContain(
