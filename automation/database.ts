@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { StackNotFoundError, type PreviewOptions, type Stack } from "@pulumi/pulumi/automation";
 import { hasKubeconfig } from "../components/running/client";
 import { at } from "../components/specification/input";
+import { Refusal } from "../components/specification/refusal";
 import { objectNames } from "../components/plan/names";
 import { settingsProblems, type ExistingSettings } from "../components/platforms/existing-settings";
 import { type AcceptedSpec, acceptSpec, membersOf, reviveSpec } from "../components/rules/accept";
@@ -194,6 +195,7 @@ function run<T>(
     command: (stack: Stack, how: PreviewOptions) => Promise<T>,
 ): Promise<T> {
     const work = async (opened: Stack) => {
+        checkProgram(stack, (await opened.exportStack()).deployment as Checkpoint);
         await opened.setAllConfig(configOf(spec));
         // Not in parallel: each command rewrites the stack's file.
         for (const [key, { value }] of Object.entries(configOf(kubernetes))) {
@@ -205,6 +207,19 @@ function run<T>(
     };
     return withStack(workspace, stack, work, missing);
 }
+
+/** @throws Refusal if another program has made a database in the stack. Quorum's own program would delete it. */
+function checkProgram(stack: string, { resources = [] }: Checkpoint): void {
+    const other = resources.find(
+        ({ type, urn }) => type === DATABASE && !urn.endsWith(`::${DATABASE}::database`),
+    );
+    if (other === undefined) return;
+    throw new Refusal(
+        `Stack ${stack} belongs to another program, and this call would delete ${other.urn}. Update the stack with that program.`,
+    );
+}
+
+const DATABASE = "quorum:index:DatabaseCluster";
 
 const quietly = ({ hear }: Listener, signal: AbortSignal | undefined): PreviewOptions => ({
     color: "never",
@@ -251,7 +266,7 @@ interface Checkpoint {
 
 function statusOf({ resources = [] }: Checkpoint): Status | undefined {
     const find = (type: string) => resources.find((resource) => resource.type === type);
-    const database = find("quorum:index:DatabaseCluster");
+    const database = find(DATABASE);
     if (database === undefined) {
         return undefined;
     }

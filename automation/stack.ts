@@ -11,7 +11,8 @@ import { execFile } from "child_process";
 import { existsSync } from "fs";
 import { mkdtemp, rm } from "fs/promises";
 import { tmpdir } from "os";
-import { dirname, join } from "path";
+import { join } from "path";
+import { installedFolder } from "../components/installed";
 
 /** Where stacks are stored, and how Pulumi runs. It is plain data, and several workspaces can be used at the same time. */
 export interface Workspace {
@@ -27,7 +28,7 @@ export interface Workspace {
 
 /** The same program that `pulumi up` runs in a checkout. The package has it compiled. In a checkout it is TypeScript and needs a loader. */
 function project(): ProjectSettings {
-    const folder = dirname(__dirname);
+    const folder = installedFolder();
     const isCompiled = existsSync(join(folder, "index.js"));
     const loader = { nodeargs: `--require "${join(folder, "load-typescript.cjs")}"` };
     return {

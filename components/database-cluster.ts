@@ -6,10 +6,10 @@ import type { Problem } from "./specification/problems";
 import { Refusal } from "./specification/refusal";
 import { type CompleteSpec, SPEC_KEYS } from "./specification/spec";
 import { inArguments, type Wording } from "./specification/wording";
-import { objectNames } from "./plan/names";
 import { skipUnreadStacks } from "./running/stack-traces";
 import { beforeDeletions } from "./running/update";
 import { acceptSpec } from "./rules/accept";
+import { checkClusters, checkComponentName } from "./rules/component";
 import { Guard } from "./rules/guard";
 import { checkOptions } from "./rules/options";
 import type { Binding } from "./objects/binding";
@@ -20,6 +20,7 @@ import type { MemberOutput } from "./objects/outputs";
 import type { Platform } from "./objects/platform";
 import { ADDON_OUTPUTS, type AddonOutputs } from "./addons/outputs";
 import { inheritedPlatform, isOfKubernetes, providersIn } from "./platforms/inherited";
+import { installedFolder } from "./installed";
 import { type Registered, registerDatabase } from "./register";
 import { requestOf } from "./request";
 
@@ -56,6 +57,8 @@ export type BindingOutputs = {
  * the change. The component looks at the running cluster for that, after the resources of `dependsOn` are there. {@link ClusterSpecInput}
  * documents each argument, and the effect of changing it. docs/library.md says what each of Pulumi's options does.
  *
+ * A resource that uses `binding`, `connection`, `credentials` or `endpoints` is created after the database answers, and deleted before it.
+ *
  * @throws SpecError when the arguments are refused; the message lists every problem.
  * @example
  * new DatabaseCluster("orders", { engine: "mysql", zones: ["a", "b", "c"] }, { provider, protect: true });
@@ -63,6 +66,7 @@ export type BindingOutputs = {
 export class DatabaseCluster extends pulumi.ComponentResource {
     /** The complete specification, with the defaults that the cluster was created with. */
     public readonly spec: pulumi.Output<CompleteSpec>;
+    /** The database's namespace. A resource that uses this output waits until the namespace exists, and not for the database. */
     public readonly namespace: pulumi.Output<string>;
     /** The members with their resources: `members.apply(([first]) => first.statefulSet.metadata.name)`. */
     public readonly members: pulumi.Output<MemberResource[]>;
@@ -160,11 +164,11 @@ export class DatabaseCluster extends pulumi.ComponentResource {
             );
 
         this.spec = output((all) => all.spec);
-        this.namespace = pulumi.output(spec.namespace);
+        this.namespace = output((all) => all.namespace);
         this.members = output((all) => all.members);
         this.memberDetails = output((all) => all.memberDetails);
         this.endpoints = output((all) => all.endpoints);
-        this.credentials = pulumi.output(objectNames(spec).credentials);
+        this.credentials = output((all) => all.credentials);
         this.binding = parts(
             [...BINDING, ...(engine.certificates ? ["ca"] : [])],
             ({ binding }) => binding,
@@ -222,6 +226,7 @@ function checkArguments(
     args: DatabaseClusterArgs,
     opts: pulumi.ComponentResourceOptions,
 ) {
+    installedFolder();
     checkOptions(component, opts);
     const { name = component, kubernetes, wording: given, ...others } = args;
     const wording =
@@ -237,11 +242,14 @@ function checkArguments(
                   },
               ]
             : [];
-    const { spec, engine } = acceptSpec(
+    const accepted = acceptSpec(
         replaceOutputs(keys, ({ placeholder }) => placeholder),
         problems,
         wording,
     );
+    const { spec, engine } = accepted;
+    checkComponentName(component, accepted);
+    checkClusters(kubernetes?.clusters && Object.keys(kubernetes.clusters), accepted);
     const named = providersIn(opts).findLast(isOfKubernetes);
     if (kubernetes && named && named !== kubernetes.options.provider) {
         throw new Refusal(

@@ -1,6 +1,7 @@
 // Registers the resources of a database cluster, in the order of their dependencies.
 
 import * as pulumi from "@pulumi/pulumi";
+import { objectNames } from "./plan/names";
 import type { Member } from "./plan/topology";
 import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
@@ -94,6 +95,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
     };
     return {
         ...outputs,
+        namespace: after(locked.options.dependsOn).apply(() => spec.namespace),
         completed: checkResult().finally(stopTelling),
     };
 }
@@ -134,9 +136,7 @@ function registerResources(
     const passwords = rotation?.values ?? foundation.passwords;
     kubernetes.vault?.keep(passwords, cluster);
     const binding = bindingOf(cluster, passwords, foundation.authority);
-    for (const place of places) {
-        registerBinding(place.cluster.after(database), binding);
-    }
+    const bindings = places.map((place) => registerBinding(place.cluster.after(database), binding));
     const client = new ClientPod(founded.after(database));
     const listed = facts.members.map((member) => members.get(member)!);
     registerReached(
@@ -155,33 +155,43 @@ function registerResources(
     );
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
-    const ready = pulumi.all(
-        [membership.job, ...loaded, ...listed.map(({ statefulSet }) => statefulSet)].map(
-            ({ id }) => id,
-        ),
-    );
+    const parts = [membership.job, ...loaded, ...listed.map(({ statefulSet }) => statefulSet)];
+    const ready = pulumi.all(parts.map(({ id }) => id));
     const memberDetails = ready.apply(() => memberOutputs(listed, places));
-    const endpoints = ready.apply(() => endpointsOf(cluster, foundation.access));
+    const addresses = () => endpointsOf(cluster, foundation.access);
+    // A new job does not change the addresses. If a preview did not know them, it would plan to replace what uses them.
+    const endpoints =
+        pulumi.runtime.isDryRun() && running?.reached
+            ? after(parts).apply(addresses)
+            : ready.apply(addresses);
     const commands = client.template.id.apply(() =>
         withBackupCommands(cluster, withFollowerCommand(cluster, commandsOf(engine, facts))),
     );
     const readme = pulumi
         .output({ members: memberDetails, endpoints, commands, archive: addons.backup?.url })
         .apply((parts) => readmeOf(cluster, { ...parts, cost: kubernetes.cost }));
-    const uri = connectionOf(cluster, binding);
+    const bound = after(bindings);
+    const whenBound = (value: pulumi.Input<string | number>) => bound.apply(() => value);
     const outputs = {
         spec,
         members: listed,
         memberDetails,
         endpoints,
-        binding,
-        connection: uri,
+        credentials: bound.apply(() => objectNames(spec).credentials),
+        binding: Object.fromEntries(
+            Object.entries(binding).map(([part, value]) => [part, whenBound(value)]),
+        ),
+        connection: bound.apply(() => connectionOf(cluster, binding)),
         commands,
         addons,
         readme,
     };
     return { outputs, job, ready };
 }
+
+/** Waits for resources and depends on them. Unlike their IDs, it is known in a preview that creates or replaces them. */
+const after = (resources: readonly pulumi.Resource[]) =>
+    pulumi.all(resources.map(({ urn }) => urn));
 
 /** Registers the members in the order in which an update changes them. */
 function registerMembers(

@@ -1,8 +1,8 @@
 // Everything that a database cluster must know before it registers a resource: the values of its arguments, and what runs already.
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Late, outputsIn, replaceOutputs, withUnknown } from "./specification/late";
-import { SpecError } from "./specification/problems";
+import { outputsIn, replaceOutputs, withUnknown } from "./specification/late";
+import { type Problem, SpecError } from "./specification/problems";
 import { Refusal } from "./specification/refusal";
 import type { ClusterSpecInput, CompleteSpec } from "./specification/spec";
 import type { Wording } from "./specification/wording";
@@ -144,25 +144,25 @@ function claimNamespace(
     throw new SpecError([{ path: "namespace", value: spec.namespace, reason }], wording);
 }
 
+const SECRET =
+    "is a secret, and Kubernetes would store it in clear. If it is not confidential, pass it through pulumi.unsecret";
+const UNKNOWN_KEYS =
+    "is one output that is not known yet, so its entries cannot be planned. Write a plain map or list, with outputs as its values";
+
 /** Waits for the outputs in a specification. Those that a preview does not know keep their placeholders. */
 async function valuesOf({ keys, wording }: Asked) {
     const values = new Map<string, unknown>();
-    const [unknown, secrets]: [Late[], Late[]] = [[], []];
-    for (const late of outputsIn(keys)) {
+    const unknown: { path: string; placeholder: string }[] = [];
+    const problems: Problem[] = [];
+    for (const { path, output, placeholder } of outputsIn(keys)) {
         // In a list, `undefined` differs from a value that is not known.
-        const known = await valueIfKnown(late.output.apply((value) => [value]));
-        if (await pulumi.isSecret(late.output)) secrets.push(late);
-        if (!known) unknown.push(late);
-        values.set(late.path, known ? known[0] : late.placeholder);
+        const known = await valueIfKnown(output.apply((value) => [value]));
+        if (await pulumi.isSecret(output)) problems.push({ path, value: "...", reason: SECRET });
+        else if (!known && typeof placeholder === "string") unknown.push({ path, placeholder });
+        else if (!known) problems.push({ path, value: "...", reason: UNKNOWN_KEYS });
+        values.set(path, known ? known[0] : placeholder);
     }
-    if (secrets.length > 0) {
-        const reason =
-            "is a secret, and Kubernetes would store it in clear. If it is not confidential, pass it through pulumi.unsecret";
-        throw new SpecError(
-            secrets.map(({ path }) => ({ path, value: "...", reason })),
-            wording,
-        );
-    }
+    if (problems.length > 0) throw new SpecError(problems, wording);
     return {
         input: replaceOutputs(keys, ({ path }) => values.get(path)) as ClusterSpecInput,
         unknown,

@@ -91,9 +91,9 @@ export function connectionOf({ engine, facts, spec }: Cluster, { password }: Bin
 export function registerBinding(
     { spec, named, metadata, options }: Cluster,
     { type, port, ca, ...binding }: Binding,
-): void {
+): pulumi.Resource {
     const name = objectNames(spec).binding;
-    new k8s.core.v1.Secret(
+    return new k8s.core.v1.Secret(
         named(name),
         {
             metadata: metadata(name, "client"),

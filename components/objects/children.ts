@@ -14,6 +14,9 @@ import { Retention } from "./retention";
 import { strangersHook } from "./strangers";
 
 const JOB = "kubernetes:batch/v1:Job";
+const SECRET = "kubernetes:core/v1:Secret";
+/** `kubectl apply` copies a Secret's content into an annotation, which a refresh reads. */
+const SECRET_OUTPUTS = ["data", "stringData", "metadata"];
 
 type HookOf = (guard: Guard, provider: pulumi.ProviderResource) => pulumi.ResourceHook;
 
@@ -70,6 +73,7 @@ export class Children {
                 ...(!isPermanent && { protect: false }),
                 // `false` would cancel the option of a component above.
                 retainOnDelete: opts.retainOnDelete === true || undefined,
+                ...(type === SECRET && { additionalSecretOutputs: SECRET_OUTPUTS }),
                 hooks: this.prerequisites.checking(child, this.hooksOf(child), this.current),
                 ...(/^(kubernetes|gcp):/.test(type) && { dependsOn: this.withFirst(opts) }),
             },

@@ -9,7 +9,9 @@ import type { Platform } from "./platform";
 /** The UID of an object. For a new object, a preview has that of a dry run, which the update would not repeat. So it is unknown there. */
 export const uidOf = (
     object: pulumi.CustomResource & { readonly metadata: pulumi.Output<{ uid: string }> },
-): pulumi.Output<string> => pulumi.all([object.id, object.metadata]).apply(([, { uid }]) => uid);
+): pulumi.Output<string> =>
+    // All metadata of a Secret is secret (children.ts).
+    pulumi.unsecret(pulumi.all([object.id, object.metadata]).apply(([, { uid }]) => uid));
 
 /**
  * The ID by which Pulumi reads an object after a job has written it. It fails if the update has not created the job. Pulumi would store the

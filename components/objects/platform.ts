@@ -7,10 +7,16 @@ import type { ClientSettings } from "../running/client";
 import type { CostOutput } from "../rules/gke/cost-table";
 
 /**
- * Settings of every provider, which the SDK would otherwise take from environment variables. With either of them, two stacks could both
- * create one namespace, and the `destroy` of each would delete it. Other objects ask for force by an annotation (children.ts).
+ * Settings of every provider, which the SDK would otherwise take from environment variables.
  */
-export const OVERWRITES_NOTHING = { enablePatchForce: false, upsertExistingObjects: false };
+export const FIXED_SETTINGS = {
+    // With either of these, two stacks could both create one namespace, and the `destroy` of each would delete it. Other objects ask for
+    // force by an annotation (children.ts).
+    enablePatchForce: false,
+    upsertExistingObjects: false,
+    // With this, an update would succeed without reaching Kubernetes.
+    skipUpdateUnreachable: false,
+};
 
 /** The providers with which Pulumi creates objects in a Kubernetes cluster. */
 export interface OnKubernetes {

@@ -30,7 +30,12 @@ export async function checkProgramNamespace(
     dependencies: readonly pulumi.Resource[],
 ): Promise<string[]> {
     const { name, namespace, createNamespace } = spec;
-    if (createNamespace) return [];
+    // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
+    const state = await sharedInUpdate(storedResources, storedResources);
+    if (createNamespace) {
+        await judge(doublesIn(state, namespace), { spec, wording }, DOUBLE);
+        return [];
+    }
     const present = new Map<string, pulumi.Resource>();
     for (const each of dependencies) {
         const urn = shortened((await valueIfKnown(each.urn))!);
@@ -43,30 +48,46 @@ export async function checkProgramNamespace(
             `${name}: if Pulumi deletes or replaces namespace ${namespace}, ALL DATA IS DELETED, also with storage.onDelete keep. If this stack creates it, that resource needs retainOnDelete or protect.`,
         );
     }
-    // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
-    const stored = watchedIn(await sharedInUpdate(storedResources, storedResources), spec);
+    const stored = watchedIn(state, spec);
     const leaving: string[] = [];
     for (const urn of hasData || isLater ? stored : []) {
         if (!(await stays(present.get(shortened(urn)), namespace))) leaving.push(urn);
     }
-    await judge(leaving, { spec, wording });
+    await judge(leaving, { spec, wording }, LEAVING);
     // A resource is watched until it has left the state, because an update can fail before its deletions.
     return [...new Set([...present.keys(), ...stored.map(shortened)])].sort();
 }
 
+interface Danger {
+    readonly what: string;
+    readonly remedy: (urn: string, allowing: string) => string;
+}
+
+const LEAVING: Danger = {
+    what: "leaves the database's dependsOn, is renamed or replaced, or is a second resource for its namespace",
+    remedy: (_, allowing) =>
+        "If the program still has it, put it into dependsOn. If a refused update has created it as a second resource for that namespace, remove it with pulumi state delete. " +
+        `Otherwise take the change back, give that resource retainOnDelete, and run pulumi up. Only then, or if it is a Namespace.get, repeat the change with ${allowing}.`,
+};
+
+const DOUBLE: Danger = {
+    what: "is a second resource for the namespace that the database creates itself",
+    remedy: (urn, allowing) =>
+        `Take it out of the program, and out of the state, before any destroy: pulumi state delete '${urn}' . If it is only a Namespace.get, keep it with ${allowing}.`,
+};
+
 async function judge(
     leaving: readonly string[],
     { spec, wording }: Pick<AcceptedSpec, "spec" | "wording">,
+    { what, remedy }: Danger,
 ): Promise<void> {
     const { name, namespace, allowChanges } = spec;
     const entryOf = (urn: string) => allowance("namespace", urn.split("::").at(-1)!);
     for (const urn of leaving) {
-        const danger = `${name}: resource ${urn} leaves the database's dependsOn, is renamed or replaced, or is a second resource for its namespace. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
+        const danger = `${name}: resource ${urn} ${what}. If Pulumi deletes namespace ${namespace}, ALL DATA IS DELETED.`;
         if (!allowChanges.includes(entryOf(urn))) {
-            const remedy =
-                "If the program still has it, put it into dependsOn. If a refused update has created it as a second resource for that namespace, remove it with pulumi state delete. " +
-                `Otherwise take the change back, give that resource retainOnDelete, and run pulumi up. Only then, or if it is a Namespace.get, repeat the change with quorum:allowChanges ["${entryOf(urn)}"].`;
-            throw new Refusal(`${danger} ${wording.say(remedy)}`);
+            const allowing = wording.say(`quorum:allowChanges ["${entryOf(urn)}"]`);
+            throw new Refusal(`${danger} ${remedy(urn, allowing)}`);
         }
         await pulumi.log.warn(`${danger} Its deletion must be marked [retain] in the preview.`);
     }
@@ -88,12 +109,27 @@ function watchedIn(
     const before = locationsIn(state)
         .filter((each) => each.name === name && each.namespace === namespace)
         .flatMap(({ namespaces = [] }) => namespaces);
+    return sameAs(state, namespace, (urn) => before.includes(shortened(urn)));
+}
+
+/** The URNs of the program's resources for a namespace that is Quorum's own. A provider that takes objects over creates them without an error. */
+function doublesIn(state: readonly StoredResource[], namespace: string): string[] {
+    const isOwn = (urn: string) => urn.includes(":DatabaseCluster$") && urn.endsWith("-namespace");
+    return sameAs(state, namespace, isOwn).filter((urn) => !isOwn(urn));
+}
+
+/** The URNs of all resources that are the same namespace as a chosen one. */
+function sameAs(
+    state: readonly StoredResource[],
+    namespace: string,
+    isChosen: (urn: string) => boolean,
+): string[] {
     const uidOf = ({ outputs }: StoredResource) => at(outputs, ["metadata", "uid"]);
     const named = state.filter(
         ({ type, urn, outputs }) =>
             type === TYPE && !isIdentity(urn) && at(outputs, ["metadata", "name"]) === namespace,
     );
-    const uids = named.filter(({ urn }) => before.includes(shortened(urn))).map(uidOf);
+    const uids = named.filter(({ urn }) => isChosen(urn)).map(uidOf);
     return named.filter((each) => uids.includes(uidOf(each))).map(({ urn }) => urn);
 }
 

@@ -3,7 +3,6 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { SpecError } from "../specification/problems";
 import { objectNames } from "../plan/names";
 import { homeOf, type Member } from "../plan/topology";
 import { Access } from "./access";
@@ -114,20 +113,13 @@ export function registerRemoteClusters(
     credentials: Passwords,
     { kubernetes, holder }: { readonly kubernetes: Platform; readonly holder: Holder },
 ): { clusters: RemoteCluster[]; foundation: pulumi.Resource[] } {
-    const { facts, spec } = home;
+    const { facts } = home;
     // These include zones without members, where the membership job removes what retired members have left.
     const zones = facts.remoteZones;
     if (zones.length === 0) {
         return { clusters: [], foundation: [] };
     }
-    const clusters = kubernetes.clusters ?? {};
-    const missing = spec.zones.filter((zone) => !Object.hasOwn(clusters, zone));
-    if (missing.length > 0) {
-        const reason =
-            `needs a Kubernetes cluster for each zone, and there is none for ${missing.join(", ")}: ` +
-            "set `kubernetes` to the result of existingPlatforms";
-        throw new SpecError([{ path: "layout", value: spec.layout, reason }]);
-    }
+    const clusters = kubernetes.clusters!;
     const remotes = zones.map(
         (zone) => new RemoteCluster(home, zone, clusters, credentials, holder),
     );

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClientSettings } from "../running/client";
 import { sharesProviderEnvironment } from "../running/update";
 import { providerHooks } from "../objects/location";
-import { type OnKubernetes, OVERWRITES_NOTHING, type Platform } from "../objects/platform";
+import { type OnKubernetes, FIXED_SETTINGS, type Platform } from "../objects/platform";
 import { contextOf } from "./existing-settings";
 
 /** An existing Kubernetes cluster. */
@@ -96,7 +96,7 @@ export function openCluster(
         // ConfigMaps and Secrets change in place. Pods that must restart after a change have a checksum of the content.
         enableConfigMapMutable: true,
         enableSecretMutable: true,
-        ...OVERWRITES_NOTHING,
+        ...FIXED_SETTINGS,
         // A changed kubeconfig may still lead to the same Kubernetes cluster. Without a fixed identifier, it would replace every resource.
         // The change rules recognise another Kubernetes cluster by its identity.
         clusterIdentifier: "existing",

@@ -6,7 +6,7 @@ import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries } from "../specification/series";
 import { durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
-import { ANY_ZONE, MAIN_ROLE, planOf, type Role } from "../plan/topology";
+import { ANY_ZONE, homeOf, MAIN_ROLE, planOf, type Role } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
 import { ACCESS_RULES } from "./access";
@@ -117,16 +117,19 @@ export function planned(spec: Compared): Side {
  * Refuses another Kubernetes cluster. The stack's state does not know the objects there, and those with the same names would be
  * overwritten or deleted.
  */
-const kubernetesRule: Rule = ({ kubernetes: before }, { kubernetes: after }) => {
-    if (typeof before === "string" && typeof after === "string") {
-        return otherKubernetes(before, after);
-    }
-    // Each zone has its own Kubernetes cluster. Only zones that stay are compared.
-    return Object.entries(typeof before === "object" ? before : {}).flatMap(([zone, old]) => {
-        const wanted = typeof after === "object" ? after[zone] : undefined;
-        return wanted === undefined ? [] : otherKubernetes(old, wanted, zone);
-    });
+const kubernetesRule: Rule = (old, wanted) => {
+    const [before, after] = [identitiesOf(old), identitiesOf(wanted)];
+    // Only zones that stay are compared.
+    return Object.entries(before).flatMap(([zone, uid]) =>
+        after[zone] === undefined ? [] : otherKubernetes(uid, after[zone], zone),
+    );
 };
+
+/** Zone -> the identity of its Kubernetes cluster. The zone is empty unless the layout is `cluster-per-zone`. */
+const identitiesOf = (side: Side): Readonly<Record<string, string>> =>
+    typeof side.kubernetes === "string"
+        ? { [homeOf(side) ?? ""]: side.kubernetes }
+        : (side.kubernetes ?? {});
 
 /** The refusal if two identities differ. `zone` is empty if the database has one Kubernetes cluster. */
 export function otherKubernetes(old: string, wanted: string, zone = ""): Finding[] {
@@ -590,9 +593,13 @@ const allowChangesRule: Rule = (old, wanted, { completed }) => {
 
 /** A namespace that only follows a new name is not listed: the name is refused, and its old value corrects both. */
 const namespaceRule: Rule = (old, wanted, circumstances) =>
-    old.namespace === old.name && wanted.namespace === wanted.name
+    old.createNamespace && old.namespace === old.name && wanted.namespace === wanted.name
         ? []
-        : identity("namespace")(old, wanted, circumstances);
+        : identity("namespace", old.createNamespace ? "" : PENDING)(old, wanted, circumstances);
+
+/** A program does not see the deletions that are pending in its state. */
+const PENDING =
+    ' If an update without a preview has replaced the resource of the old namespace, the next update DELETES THAT NAMESPACE WITH ALL DATA, unless it had retainOnDelete. So first remove its entry with "delete": true from the state (pulumi stack export, and import).';
 
 /** The text for keys whose change restarts members. Each member must catch up before the next one restarts. */
 const RESTARTS = "restarts members one by one";

@@ -52,8 +52,14 @@ export function describe({ path, old, new: wanted, reason, override }: Finding):
 const UNFINISHED =
     "The last update did not complete, so its changes may never have been applied. Nothing that holds data is replaced.";
 
-/** Overrides that are checked by jobs in Kubernetes. The change rules cannot know whether they are needed. */
-const READ_ELSEWHERE: readonly Override[] = ["failover", "image", "majorityLeaves", "membersAway"];
+/** Overrides that are checked by jobs in Kubernetes, or before the change rules. These cannot know whether they are needed. */
+const READ_ELSEWHERE: readonly Override[] = [
+    "failover",
+    "image",
+    "majorityLeaves",
+    "membersAway",
+    "passwords",
+];
 
 /**
  * Entries without which an image or a setting is refused. They are needed as long as the image or the setting stays, and not

@@ -386,14 +386,29 @@ export function checkPasswords(
     spec: CompleteSpec,
     { say }: Wording,
 ): void {
-    const member = running?.members.find(({ isReady }) => isReady);
-    if (member !== undefined && running?.hasPasswords === false) {
-        const kubectl = `kubectl --namespace ${spec.namespace}`;
+    if (running?.hasPasswords !== false) return;
+    const { name, namespace, engine, adopt, allowChanges } = spec;
+    const gone = `${name}: Secret ${objectNames(spec).credentials} is gone, and no member can start again without it.`;
+    const member = running.members.find(({ isReady }) => isReady);
+    if (member !== undefined) {
+        const kubectl = `kubectl --namespace ${namespace}`;
         throw new Refusal(
-            `${spec.name}: Secret ${objectNames(spec).credentials} is gone, and no member can start again without it. This command ` +
-                `restores it from a running member: ${kubectl} exec ${member.name}-0 -- bash /quorum/scripts/show-passwords.sh ` +
-                `${spec.engine} | ${kubectl} apply --filename - . Then run the update again${spec.adopt ? say(", without quorum:adopt") : ""}.`,
+            `${gone} This command restores it from a running member: ${kubectl} exec ${member.name}-0 -- bash /quorum/scripts/show-passwords.sh ` +
+                `${engine} | ${kubectl} create --filename - . Then run the update again${adopt ? say(", without quorum:adopt") : ""}.`,
         );
+    }
+    // A first update may have created claims before the Secret.
+    const hasStarted = running.members.length > 0 || running.reached !== undefined;
+    const entry = allowance("passwords", name);
+    if (
+        hasStarted &&
+        running.claims.some(({ isBound }) => isBound) &&
+        !allowChanges.includes(entry)
+    ) {
+        const remedy =
+            "No member is ready that could print it. Restore it from your copy, or from the state: docs/day-2.md. Only if the database " +
+            `was never adopted and no password was ever changed, let pulumi up --refresh write the first ones again, with quorum:allowChanges ["${entry}"].`;
+        throw new Refusal(`${gone} ${say(remedy)}`);
     }
 }
 

@@ -15,6 +15,7 @@ import { nearest } from "./nearest";
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
  * - `namespace`: the named resource, which is the namespace, leaves the dependencies of the component
+ * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
  * - `unfinished`: a change that an incomplete update began is taken back
@@ -30,6 +31,7 @@ export const OVERRIDES = [
     "majorityLeaves",
     "membersAway",
     "namespace",
+    "passwords",
     "room",
     "setting",
     "unfinished",

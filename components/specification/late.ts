@@ -14,7 +14,7 @@ export type SpecWithOutputs = With<
         pod: With<
             Part<"pod">,
             Record<"labels" | "annotations" | "serviceAccountAnnotations", Texts> & {
-                imagePullSecrets: readonly Text[];
+                imagePullSecrets: pulumi.Input<readonly Text[]>;
             }
         >;
         licence: With<Part<"licence">, { secret: Text }>;
@@ -31,17 +31,17 @@ export type SpecWithOutputs = With<
 type Part<K extends keyof ClusterSpecInput> = NonNullable<ClusterSpecInput[K]>;
 type Door<K extends "members" | "clients"> = With<
     NonNullable<Part<"access">[K]>,
-    { addresses: Record<string, Text>; annotations: Texts }
+    { addresses: pulumi.Input<Record<string, Text>>; annotations: Texts }
 >;
 type Store = With<Part<"backup">["store"], { bucket: Text; secret: Text }>;
 type Text = pulumi.Input<string>;
-type Texts = Readonly<Record<string, Text | number | boolean>>;
+type Texts = pulumi.Input<Readonly<Record<string, Text | number | boolean>>>;
 /**
  * The same keys, with other types for some of them. A mapped type keeps the comment of each key; `Omit` and `&` would lose it.
  */
 type With<T, Others> = { readonly [K in keyof T]: K extends keyof Others ? Others[K] : T[K] };
 
-/** Matches the keys that take outputs. Of lists and maps, the values may be outputs. */
+/** Matches the keys that take outputs. A list or a map may be one output, or have outputs as its values. */
 export const LATE_KEYS = new RegExp(
     `^(${[
         "storage.className",
@@ -57,12 +57,16 @@ export const LATE_KEYS = new RegExp(
 export interface Late {
     readonly path: string;
     readonly output: pulumi.Output<unknown>;
-    readonly placeholder: string;
+    /** A text, or an empty list or map if the output is a whole one. */
+    readonly placeholder: string | object;
 }
 
 /** Addresses are in the network of RFC 2544, where no load balancer has one. */
-const placeholderOf = (path: string, number: number): string =>
-    /^access\.\w+\.addresses\./.test(path) ? `198.18.0.${number}` : `known-later-${number}`;
+function placeholderOf(path: string, number: number): Late["placeholder"] {
+    if (path === "pod.imagePullSecrets") return [];
+    if (/^(pod\.\w+|access\.\w+\.\w+)$/.test(path)) return {};
+    return /^access\.\w+\.addresses\./.test(path) ? `198.18.0.${number}` : `known-later-${number}`;
+}
 
 /** Whether a text is the placeholder of an output that is no address. */
 export const isPlaceholder = (text: string): boolean => /^known-later-\d+$/.test(text);

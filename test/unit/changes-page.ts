@@ -13,7 +13,9 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
     namespace:
-        "this resource, the database's namespace, leaves the component's `dependsOn`; Pulumi may delete it with all data",
+        "this resource, the database's namespace, leaves the component's `dependsOn` or is a second one; Pulumi may delete it with all data",
+    passwords:
+        "the Secret with the passwords is gone and no member is ready: it gets the passwords that Pulumi once generated",
     room: "these members are created although Kubernetes has no room for them now",
     setting:
         "MySQL gets a setting that may do harm. The entry is needed as long as the setting stays",

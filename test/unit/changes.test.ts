@@ -45,6 +45,10 @@ describe("an update that would harm the data is refused", () => {
         );
         expect(refused({}, { name: "other", namespace: "third" })).toContain("quorum:namespace");
     });
+    test("another namespace of the program, with a warning about its pending deletion", () => {
+        const own = { createNamespace: false };
+        expect(refused(own, { ...own, namespace: "other" })).toContain("DELETES THAT NAMESPACE");
+    });
     test("another storage driver", () => {
         const local = { driver: "local" as const, nodes: { a: ["1"], b: ["2"], c: ["3"] } };
         expect(refused({}, { storage: local })).toContain(

@@ -402,12 +402,20 @@ test("an update stops if the Secret with the passwords is gone, and names the co
         checkPasswords({ ...healthy, ...over }, spec, inConfiguration());
     expect(check({ hasPasswords: false })).toThrow(
         "orders: Secret orders-credentials is gone, and no member can start again without it. This command restores it from a running member: " +
-            "kubectl --namespace orders exec orders-a-0-0 -- bash /quorum/scripts/show-passwords.sh mysql | kubectl --namespace orders apply --filename -",
+            "kubectl --namespace orders exec orders-a-0-0 -- bash /quorum/scripts/show-passwords.sh mysql | kubectl --namespace orders create --filename -",
     );
     expect(check({ hasPasswords: true })).not.toThrow();
     // The login may not read Secrets.
     expect(check({})).not.toThrow();
-    expect(check({ hasPasswords: false, members: [] })).not.toThrow();
+    const down = NAMES.map((name) => member(name, { isReady: false }));
+    for (const members of [down, []])
+        expect(check({ hasPasswords: false, members })).toThrow('["passwords:orders"]');
+    // No data, and a first update that has failed before the Secret.
+    expect(check({ hasPasswords: false, members: down, claims: [] })).not.toThrow();
+    expect(check({ hasPasswords: false, members: [], reached: undefined })).not.toThrow();
+    const allowed = acceptSpec({ ...base, allowChanges: ["passwords:orders"] }).spec;
+    const stopped = { ...healthy, hasPasswords: false, members: down };
+    expect(() => checkPasswords(stopped, allowed, inConfiguration())).not.toThrow();
 });
 
 describe("a manual change is reported with its consequence", () => {

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesPlan } from "../../plan/gke";
 import { recurring } from "../../plan/gke-maintenance";
 import { cloudLabels } from "../../plan/names";
-import { OVERWRITES_NOTHING } from "../../objects/platform";
+import { FIXED_SETTINGS } from "../../objects/platform";
 import { kubeconfigOf } from "./kubeconfig";
 import type { GkeParts, Placed } from "./network";
 import { NODE_SCOPES, type NodeAccount } from "./node-account";
@@ -70,7 +70,7 @@ export class GkeCluster extends pulumi.ComponentResource {
                 kubeconfig: this.kubeconfig,
                 enableConfigMapMutable: true,
                 enableSecretMutable: true,
-                ...OVERWRITES_NOTHING,
+                ...FIXED_SETTINGS,
                 // Plain text: otherwise a preview that does not know the kubeconfig yet would replace every object.
                 clusterIdentifier: `projects/${plan.project}/locations/${kubernetes.location}/clusters/${kubernetes.name}`,
             },
