@@ -171,7 +171,6 @@ function registerResources(
         .output({ members: memberDetails, endpoints, commands, archive: addons.backup?.url })
         .apply((parts) => readmeOf(cluster, { ...parts, cost: kubernetes.cost }));
     const bound = after(bindings);
-    const whenBound = (value: pulumi.Input<string | number>) => bound.apply(() => value);
     const outputs = {
         spec,
         members: listed,
@@ -179,7 +178,10 @@ function registerResources(
         endpoints,
         credentials: bound.apply(() => objectNames(spec).credentials),
         binding: Object.fromEntries(
-            Object.entries(binding).map(([part, value]) => [part, whenBound(value)]),
+            Object.entries(binding).map(([part, value]) => [
+                part,
+                bound.apply((): unknown => value),
+            ]),
         ),
         connection: bound.apply(() => connectionOf(cluster, binding)),
         commands,
