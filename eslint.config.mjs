@@ -11,7 +11,7 @@ const ORDER = [
     "storage",
     "addons",
     "platforms",
-    "(request|register|database-cluster|index|plugin)",
+    "(installed|request|register|database-cluster|index|plugin)",
 ];
 
 /** What a file of a folder may not import, at each depth that folders have. */
