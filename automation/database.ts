@@ -6,6 +6,7 @@ import { StackNotFoundError, type PreviewOptions, type Stack } from "@pulumi/pul
 import { hasKubeconfig } from "../components/running/client";
 import { at } from "../components/specification/input";
 import { Refusal } from "../components/specification/refusal";
+import { isIdentity } from "../components/objects/identity";
 import { objectNames } from "../components/plan/names";
 import { settingsProblems, type ExistingSettings } from "../components/platforms/existing-settings";
 import { type AcceptedSpec, acceptSpec, membersOf, reviveSpec } from "../components/rules/accept";
@@ -208,11 +209,9 @@ function run<T>(
     return withStack(workspace, stack, work, missing);
 }
 
-/** @throws Refusal if another program has made a database in the stack. Quorum's own program would delete it. */
+/** @throws Refusal if the stack has a resource of another program. Quorum's own program would delete it. */
 function checkProgram(stack: string, { resources = [] }: Checkpoint): void {
-    const other = resources.find(
-        ({ type, urn }) => type === DATABASE && !urn.endsWith(`::${DATABASE}::database`),
-    );
+    const other = resources.find((resource) => !isOfProgram(resource));
     if (other === undefined) return;
     throw new Refusal(
         `Stack ${stack} belongs to another program, and this call would delete ${other.urn}. Update the stack with that program.`,
@@ -220,6 +219,14 @@ function checkProgram(stack: string, { resources = [] }: Checkpoint): void {
 }
 
 const DATABASE = "quorum:index:DatabaseCluster";
+
+/** Whether index.ts registers such a resource. */
+function isOfProgram({ type, urn }: { readonly type: string; readonly urn: string }): boolean {
+    const [, , types, name] = urn.split("::") as [string, string, string, string];
+    if (type === DATABASE) return types === DATABASE && name === "database";
+    if (types.startsWith(`${DATABASE}$`)) return /^database(-|$)/.test(name);
+    return /^(pulumi:|quorum:index:GkePlatform)/.test(types) || isIdentity(urn);
+}
 
 const quietly = ({ hear }: Listener, signal: AbortSignal | undefined): PreviewOptions => ({
     color: "never",

@@ -9,7 +9,7 @@ import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
 import { isProtected, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
-import { stepsAtOnce } from "./rules/reality";
+import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
 import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
 import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
@@ -91,6 +91,8 @@ export async function registerDatabase(request: Request, { parent, children, gua
         await Promise.all([job.started, job.ended]);
         await valueIfKnown(protection.urn);
         guard.checkAccepted();
+        if (running?.hasPasswords === false && !pulumi.runtime.isDryRun())
+            checkPasswordsAfter(await request.look(), spec);
         await children.retention.check(spec.name);
     };
     return {
@@ -131,7 +133,7 @@ function registerResources(
     // Everything that uses a password is registered after the job that changes passwords.
     const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
     const formed = [membership, ...members.values(), ...loaded];
-    const rotation = registerRotation(founded.after(formed));
+    const rotation = registerRotation(founded.after(formed), running?.hasPasswords === false);
     const database = [...formed, ...(rotation ? [rotation] : [])];
     const passwords = rotation?.values ?? foundation.passwords;
     kubernetes.vault?.keep(passwords, cluster);

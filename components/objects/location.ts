@@ -26,7 +26,7 @@ import { otherKubernetes, refusals } from "../rules/changes";
 import { ChangeRefusedError, describe } from "../rules/guard";
 import type { Platform } from "./platform";
 
-const TYPE = "quorum:index:Location";
+export const LOCATION = "quorum:index:Location";
 
 interface Stored {
     readonly name: string;
@@ -41,7 +41,9 @@ interface Stored {
 }
 
 export const locationsIn = (state: readonly StoredResource[]): Stored[] =>
-    state.filter(({ type }) => type === TYPE).map(({ outputs }) => outputs as unknown as Stored);
+    state
+        .filter(({ type }) => type === LOCATION)
+        .map(({ outputs }) => outputs as unknown as Stored);
 
 export interface LocationArgs extends Pick<Stored, "namespaces"> {
     readonly spec: ClusterSpec;
@@ -58,7 +60,7 @@ export class Location extends pulumi.ComponentResource {
     public readonly checked: Promise<unknown>;
 
     public constructor(name: string, args: LocationArgs, parent: pulumi.Resource) {
-        super(TYPE, name, {}, { parent });
+        super(LOCATION, name, {}, { parent });
         this.checked = this.checkAndStore(name, args);
     }
 

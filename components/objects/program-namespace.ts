@@ -11,7 +11,7 @@ import { type StoredResource, storedResources } from "../running/state";
 import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
 import { isIdentity } from "./identity";
-import { locationsIn } from "./location";
+import { LOCATION, locationsIn } from "./location";
 
 const TYPE = "kubernetes:core/v1:Namespace";
 
@@ -114,7 +114,18 @@ function watchedIn(
 
 /** The URNs of the program's resources for a namespace that is Quorum's own. A provider that takes objects over creates them without an error. */
 function doublesIn(state: readonly StoredResource[], namespace: string): string[] {
-    const isOwn = (urn: string) => urn.includes(":DatabaseCluster$") && urn.endsWith("-namespace");
+    const nameOf = (urn: string) => urn.split("::").at(-1)!;
+    const names = state
+        .filter(({ type }) => type === LOCATION)
+        .flatMap(({ urn, outputs }) => {
+            const { providers = "" } = outputs as { providers?: string | object };
+            const zones = typeof providers === "string" ? [] : Object.keys(providers);
+            return ["", ...zones.map((zone) => `-${zone}`)].map(
+                (zone) => `${nameOf(urn)}${zone}-namespace`,
+            );
+        });
+    const isOwn = (urn: string) =>
+        urn.includes("quorum:index:DatabaseCluster$") && names.includes(nameOf(urn));
     return sameAs(state, namespace, isOwn).filter((urn) => !isOwn(urn));
 }
 

@@ -6,17 +6,22 @@ import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import type { RotationPart } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
+import { unknownText } from "../running/update";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
 import { idAfter } from "./identity";
 import { registerJob } from "./job";
 
-/** Registers the rotation if the specification asks for one. */
-export function registerRotation(database: Cluster): Rotation | undefined {
+/** Registers the rotation if the specification asks for one. With `isSecretNew`, this update creates the Secret, so a preview cannot read it. */
+export function registerRotation(database: Cluster, isSecretNew: boolean): Rotation | undefined {
     const { engine, spec } = database;
     const part = engine.choices.credentials;
-    return part && spec.credentials && new Rotation(database, part, spec.credentials.rotate);
+    return (
+        part &&
+        spec.credentials &&
+        new Rotation(database, part, spec.credentials.rotate, isSecretNew)
+    );
 }
 
 /** The rotation in Pulumi's tree. It runs after all members are ready. */
@@ -24,7 +29,12 @@ class Rotation extends pulumi.ComponentResource {
     /** The content of the Secret after the job; a secret. */
     public readonly values: pulumi.Output<Record<string, string>>;
 
-    public constructor(database: Cluster, part: RotationPart, number: number) {
+    public constructor(
+        database: Cluster,
+        part: RotationPart,
+        number: number,
+        isSecretNew: boolean,
+    ) {
         const { engine, facts, spec, named } = database;
         const { rotation: name, credentials } = objectNames(spec);
         super("quorum:index:Rotation", named(name), {}, { parent: database.parent });
@@ -60,9 +70,10 @@ class Rotation extends pulumi.ComponentResource {
                 { ...recordAccess(facts), verbs: ["get"] },
             ]),
         });
+        const id = idAfter(job, { namespace: spec.namespace, name: credentials });
         const secret = k8s.core.v1.Secret.get(
             named(`${credentials}-rotated`),
-            idAfter(job, { namespace: spec.namespace, name: credentials }),
+            isSecretNew && pulumi.runtime.isDryRun() ? id.apply(unknownText) : id,
             { parent: this },
         );
         this.values = contentOf(secret);

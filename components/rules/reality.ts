@@ -387,7 +387,7 @@ export function checkPasswords(
     { say }: Wording,
 ): void {
     if (running?.hasPasswords !== false) return;
-    const { name, namespace, engine, adopt, allowChanges } = spec;
+    const { name, namespace, engine, adopt, allowChanges, storage } = spec;
     const gone = `${name}: Secret ${objectNames(spec).credentials} is gone, and no member can start again without it.`;
     const member = running.members.find(({ isReady }) => isReady);
     if (member !== undefined) {
@@ -399,17 +399,24 @@ export function checkPasswords(
     }
     // A first update may have created claims before the Secret.
     const hasStarted = running.members.length > 0 || running.reached !== undefined;
+    const hasDisks =
+        STORAGE_DRIVERS[storage.driver].bindsAtOnce ||
+        running.claims.some(({ isBound }) => isBound);
     const entry = allowance("passwords", name);
-    if (
-        hasStarted &&
-        running.claims.some(({ isBound }) => isBound) &&
-        !allowChanges.includes(entry)
-    ) {
+    if (hasStarted && hasDisks && !allowChanges.includes(entry)) {
         const remedy =
             "No member is ready that could print it. Restore it from your copy, or from the state: docs/day-2.md. Only if the database " +
             `was never adopted and no password was ever changed, let pulumi up --refresh write the first ones again, with quorum:allowChanges ["${entry}"].`;
         throw new Refusal(`${gone} ${say(remedy)}`);
     }
+}
+
+/** @throws Refusal if an update that began without the Secret with the passwords has not created it. Only a refresh shows Pulumi that it is gone. */
+export function checkPasswordsAfter(after: Running | undefined, spec: CompleteSpec): void {
+    if (after?.hasPasswords !== false) return;
+    throw new Refusal(
+        `${spec.name}: Secret ${objectNames(spec).credentials} is still gone. Only pulumi up --refresh creates it again.`,
+    );
 }
 
 /**

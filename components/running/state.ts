@@ -29,15 +29,23 @@ export async function storedResources(): Promise<StoredResource[]> {
     // Pulumi's mocks have no state.
     if (!knowsHooks()) return [];
     const monitor = pulumi.runtime.getMonitor()!;
-    const stackName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+    const fullName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
     const requireOfSdk = createRequire(require.resolve("@pulumi/pulumi"));
     const { Struct } = requireOfSdk("google-protobuf/google/protobuf/struct_pb") as typeof protobuf;
-    // The SDK's `invoke` would construct every resource that an output refers to, and fail for those that are not registered yet.
-    const request = new ResourceInvokeRequest()
-        .setTok("pulumi:pulumi:readStackResourceOutputs")
-        .setArgs(Struct.fromJavaScript({ stackName }));
     const invoke = promisify<ResourceInvokeRequest, InvokeResponse>(monitor.invoke.bind(monitor));
-    const { outputs } = (await invoke(request)).getReturn()!.toJavaScript();
+    // The SDK's `invoke` would construct every resource that an output refers to, and fail for those that are not registered yet.
+    const read = (stackName: string) =>
+        invoke(
+            new ResourceInvokeRequest()
+                .setTok("pulumi:pulumi:readStackResourceOutputs")
+                .setArgs(Struct.fromJavaScript({ stackName })),
+        );
+    const response = await read(fullName).catch((error: unknown) => {
+        // The deprecated layout of a self-managed backend has no projects.
+        if (String(error).includes("invalid character '/'")) return read(pulumi.getStack());
+        throw error;
+    });
+    const { outputs } = response.getReturn()!.toJavaScript();
     return Object.entries(outputs as unknown as Record<string, StoredResource>).map(
         ([urn, resource]) => ({ ...resource, urn, outputs: opened(resource.outputs) as Outputs }),
     );

@@ -85,7 +85,7 @@ for (const [name, value] of Object.entries({ ...binding, connection, credentials
     test("cannot delete the database's namespace by a resource of its own", async ({ skip }) => {
         write(
             stack,
-            `${PROGRAM}\nnew k8s.core.v1.Namespace("second", { metadata: { name: namespace } });`,
+            `${PROGRAM}\nnew k8s.core.v1.Namespace("app-namespace", { metadata: { name: namespace } }, { parent: shop });`,
         );
         const second = await stack.up();
         skip(second.text.includes("already exists"), "this provider takes no object over");
@@ -135,7 +135,41 @@ describe("the Secret with the passwords is deleted", () => {
     });
 });
 
-describe("a service with quorum/automation deletes no database", () => {
+test.each([
+    ["again", {}, "is still gone"],
+    ["rotating", { credentials: { rotate: 1 } }, "does not exist"],
+])(
+    "%s: allowChanges writes the first passwords again, and only with a refresh",
+    async (name, args, failure) => {
+        const stack = await create(name, args);
+        succeeded(await stack.up());
+        const { data } = (await credentialsOf(name))!;
+        await cluster.delete("secrets", name, `${name}-credentials`);
+        await cluster.setDown(name, `${name}-a-0`, true);
+        const allowed = { args: { allowChanges: [`passwords:${name}`] } };
+        expect(refused(await stack.up(allowed))).toContain(failure);
+        succeeded(await stack.preview(allowed, "--refresh"));
+        const update = stack.up(allowed, "--refresh");
+        await expect.poll(() => credentialsOf(name), { timeout: 200_000 }).toBeDefined();
+        await cluster.setDown(name, `${name}-a-0`, false);
+        succeeded(await update);
+        expect((await credentialsOf(name))!.data).toEqual(data);
+    },
+);
+
+test("a backend with the deprecated layout has a preview", async () => {
+    const stack = await create("unused");
+    mkdirSync(join(stack.folder, "legacy"));
+    const environment = {
+        PULUMI_BACKEND_URL: `file://${stack.folder}/legacy`,
+        PULUMI_DIY_BACKEND_LEGACY_LAYOUT: "1",
+        PULUMI_DIY_BACKEND_IGNORE_DEPRECATION_ERROR: "1",
+    };
+    succeeded(await stack.pulumi({ environment }, "stack", "init", "old"));
+    succeeded(await stack.preview({ environment }));
+});
+
+describe("a service with quorum/automation deletes nothing of another program", () => {
     let stack: Stack;
     const deploy = async (file: string) => {
         const { exitCode, all } = await execa("node", [file], {
@@ -149,7 +183,10 @@ describe("a service with quorum/automation deletes no database", () => {
     };
     beforeAll(async () => {
         stack = await create("tenant");
-        write(stack, `new DatabaseCluster("shop", args);`);
+        write(
+            stack,
+            `new DatabaseCluster("database", args); new k8s.core.v1.ConfigMap("application");`,
+        );
         succeeded(await stack.up());
         mkdirSync(join(stack.folder, "service"));
         writeFileSync(
@@ -173,6 +210,8 @@ describe("a service with quorum/automation deletes no database", () => {
     });
 
     test("in the stack of another program", async () => {
-        expect(await deploy("run-index.js")).toContain("belongs to another program");
+        expect(await deploy("run-index.js")).toMatch(
+            /belongs to another program.*ConfigMap::application/,
+        );
     });
 });

@@ -413,6 +413,12 @@ test("an update stops if the Secret with the passwords is gone, and names the co
     // No data, and a first update that has failed before the Secret.
     expect(check({ hasPasswords: false, members: down, claims: [] })).not.toThrow();
     expect(check({ hasPasswords: false, members: [], reached: undefined })).not.toThrow();
+    // These disks outlive their claims.
+    const storage = { driver: "local", nodes: { a: ["1"], b: ["2"], c: ["3"] } };
+    const unclaimed = { ...healthy, hasPasswords: false, members: [], claims: [] };
+    expect(() =>
+        checkPasswords(unclaimed, acceptSpec({ ...base, storage }).spec, inConfiguration()),
+    ).toThrow("is gone");
     const allowed = acceptSpec({ ...base, allowChanges: ["passwords:orders"] }).spec;
     const stopped = { ...healthy, hasPasswords: false, members: down };
     expect(() => checkPasswords(stopped, allowed, inConfiguration())).not.toThrow();
