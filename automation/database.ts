@@ -211,10 +211,10 @@ function run<T>(
 
 /** @throws Refusal if the stack has a resource of another program. Quorum's own program would delete it. */
 function checkProgram(stack: string, { resources = [] }: Checkpoint): void {
-    const other = resources.find((resource) => !isOfProgram(resource));
+    const other = resources.find((resource) => resource.protect === true || !isOfProgram(resource));
     if (other === undefined) return;
     throw new Refusal(
-        `Stack ${stack} belongs to another program, and this call would delete ${other.urn}. Update the stack with that program.`,
+        `Stack ${stack} belongs to another program, and this call would ${other.protect ? "unprotect" : "delete"} ${other.urn}. Update the stack with that program.`,
     );
 }
 
@@ -266,6 +266,7 @@ interface Checkpoint {
         readonly urn: string;
         readonly dependencies?: readonly string[];
         readonly delete?: boolean;
+        readonly protect?: boolean;
         readonly inputs?: unknown;
         readonly outputs?: Readonly<Record<string, unknown>>;
     }[];

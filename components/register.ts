@@ -91,8 +91,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         await Promise.all([job.started, job.ended]);
         await valueIfKnown(protection.urn);
         guard.checkAccepted();
-        if (running?.hasPasswords === false && !pulumi.runtime.isDryRun())
-            checkPasswordsAfter(await request.look(), spec);
+        if (!pulumi.runtime.isDryRun()) await checkPasswordsAfter(request.look, spec);
         await children.retention.check(spec.name);
     };
     return {

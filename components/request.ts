@@ -14,6 +14,7 @@ import { homeOf } from "./plan/topology";
 import { clientOf } from "./running/client";
 import type { Running } from "./running/running";
 import { type Clients, lookThrough, type Sight } from "./running/sight";
+import { storedResources } from "./running/state";
 import {
     awaitDependencies,
     knowsHooks,
@@ -25,6 +26,7 @@ import { acceptSpec } from "./rules/accept";
 import { acceptPlaced } from "./rules/places";
 import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
 import { hasPolicy } from "./objects/admission-policy";
+import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
 import { checkProgramNamespace } from "./objects/program-namespace";
@@ -70,8 +72,10 @@ export async function requestOf(asked: Asked) {
     const accepted = acceptPlaced(input, sight.running, wording);
     const { spec, engine, plan } = accepted;
     claimNamespace(name, spec, running, wording);
-    const namespaces = await checkProgramNamespace(accepted, sight, resources);
-    checkPasswords(running, spec, wording);
+    // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
+    const state = await sharedInUpdate(storedResources, storedResources);
+    const namespaces = await checkProgramNamespace(accepted, sight, resources, state);
+    checkPasswords(running, spec, wording, hasChangedPasswords(state, spec, engine));
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
 

@@ -8,9 +8,11 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
+import { at } from "../specification/input";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
 import type { Engine } from "../engines/engine";
+import type { StoredResource } from "../running/state";
 import type { Cluster } from "./cluster";
 import { isKept } from "./namespace";
 import type { Vault } from "./platform";
@@ -89,21 +91,38 @@ export function copyCredentials(
     );
 }
 
+/** Whether the stack's state has the Secret with other passwords than Pulumi has generated: after a rotation, an adoption or a change by hand. */
+export function hasChangedPasswords(
+    state: readonly StoredResource[],
+    spec: ClusterSpec,
+    engine: Engine,
+): boolean {
+    const generated = state.map(({ outputs }) => outputs["result"]);
+    return state
+        .filter(
+            ({ type, outputs }) =>
+                type === "kubernetes:core/v1:Secret" &&
+                at(outputs, ["metadata", "name"]) === objectNames(spec).credentials &&
+                at(outputs, ["metadata", "namespace"]) === spec.namespace,
+        )
+        .map(({ outputs }) => passwordsIn(decoded(outputs["data"] as Encoded)))
+        .some((passwords) => keysOf(engine).some((key) => !generated.includes(passwords[key])));
+}
+
+/** Pulumi's mocks return the inputs, which have no `data`. */
+type Encoded = Record<string, string> | undefined;
+
+const decoded = (data: Encoded): Record<string, string> =>
+    Object.fromEntries(
+        Object.entries(data ?? {}).map(([key, value]) => [
+            key,
+            Buffer.from(value, "base64").toString(),
+        ]),
+    );
+
 /** Reads the servers' passwords from the cluster's Secret. The output is a secret. */
 export const contentOf = ({ data }: k8s.core.v1.Secret): pulumi.Output<Record<string, string>> =>
-    pulumi.secret(
-        data.apply((encoded: Record<string, string> | undefined) =>
-            passwordsIn(
-                Object.fromEntries(
-                    // Pulumi's mocks return the inputs, which have no `data`.
-                    Object.entries(encoded ?? {}).map(([key, value]) => [
-                        key,
-                        Buffer.from(value, "base64").toString(),
-                    ]),
-                ),
-            ),
-        ),
-    );
+    pulumi.secret(data.apply((encoded: Encoded) => passwordsIn(decoded(encoded))));
 
 /** The content of a new Secret with these passwords. */
 export const secretOf = <T>(

@@ -7,8 +7,8 @@ import { allowance, allowedBy, notNeeded } from "../specification/allowances";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
 import type { Sight } from "../running/sight";
-import { type StoredResource, storedResources } from "../running/state";
-import { isProtected, sharedInUpdate, valueIfKnown } from "../running/update";
+import type { StoredResource } from "../running/state";
+import { isProtected, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
 import { isIdentity } from "./identity";
 import { LOCATION, locationsIn } from "./location";
@@ -28,10 +28,9 @@ export async function checkProgramNamespace(
     { spec, wording }: AcceptedSpec,
     { running, isLater }: Sight,
     dependencies: readonly pulumi.Resource[],
+    state: readonly StoredResource[],
 ): Promise<string[]> {
     const { name, namespace, createNamespace } = spec;
-    // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
-    const state = await sharedInUpdate(storedResources, storedResources);
     if (createNamespace) {
         await judge(doublesIn(state, namespace), { spec, wording }, DOUBLE);
         return [];

@@ -379,14 +379,17 @@ export function checkRights(
  * Stops a program whose cluster has lost the Secret with its passwords. Pulumi would create one with the passwords in its state. Those are
  * not the servers' after an adoption or a rotation, and then every member would become unusable.
  *
+ * @param wereChanged - Whether the state has other passwords than Pulumi has generated.
  * @throws Refusal with the command that restores the Secret.
  */
 export function checkPasswords(
     running: Running | undefined,
     spec: CompleteSpec,
     { say }: Wording,
+    wereChanged = false,
 ): void {
-    if (running?.hasPasswords !== false) return;
+    const isEmpty = running?.namespace === undefined && running?.claims.length === 0;
+    if (!running || !(running.hasPasswords === false || isEmpty)) return;
     const { name, namespace, engine, adopt, allowChanges, storage } = spec;
     const gone = `${name}: Secret ${objectNames(spec).credentials} is gone, and no member can start again without it.`;
     const member = running.members.find(({ isReady }) => isReady);
@@ -397,13 +400,15 @@ export function checkPasswords(
                 `${engine} | ${kubectl} create --filename - . Then run the update again${adopt ? say(", without quorum:adopt") : ""}.`,
         );
     }
-    // A first update may have created claims before the Secret.
-    const hasStarted = running.members.length > 0 || running.reached !== undefined;
+    // A first update may have created claims before the Secret. After a clean-up by hand, only the state may know of the database.
+    const { members, reached, record, claims } = running;
+    const hasRun =
+        members.length > 0 || Boolean(reached ?? record?.["cluster-id"]) || (wereChanged && !adopt);
+    // Quorum's own disks outlive their claims and the namespace.
     const hasDisks =
-        STORAGE_DRIVERS[storage.driver].bindsAtOnce ||
-        running.claims.some(({ isBound }) => isBound);
+        STORAGE_DRIVERS[storage.driver].bindsAtOnce || claims.some(({ isBound }) => isBound);
     const entry = allowance("passwords", name);
-    if (hasStarted && hasDisks && !allowChanges.includes(entry)) {
+    if (hasRun && hasDisks && !allowChanges.includes(entry)) {
         const remedy =
             "No member is ready that could print it. Restore it from your copy, or from the state: docs/day-2.md. Only if the database " +
             `was never adopted and no password was ever changed, let pulumi up --refresh write the first ones again, with quorum:allowChanges ["${entry}"].`;
@@ -411,9 +416,13 @@ export function checkPasswords(
     }
 }
 
-/** @throws Refusal if an update that began without the Secret with the passwords has not created it. Only a refresh shows Pulumi that it is gone. */
-export function checkPasswordsAfter(after: Running | undefined, spec: CompleteSpec): void {
-    if (after?.hasPasswords !== false) return;
+/** @throws Refusal if an update was allowed to write the passwords again, and has not. Only a refresh shows Pulumi that their Secret is gone. */
+export async function checkPasswordsAfter(
+    look: () => Promise<Running | undefined>,
+    spec: CompleteSpec,
+): Promise<void> {
+    if (!spec.allowChanges.includes(allowance("passwords", spec.name))) return;
+    if ((await look())?.hasPasswords !== false) return;
     throw new Refusal(
         `${spec.name}: Secret ${objectNames(spec).credentials} is still gone. Only pulumi up --refresh creates it again.`,
     );

@@ -157,6 +157,18 @@ test.each([
     },
 );
 
+test("changed passwords are not overwritten if only the claims and the state are left", async () => {
+    const stack = await create("wiped");
+    succeeded(await stack.up());
+    const kubectl = (line: string) => stack.shell(`kubectl --namespace wiped ${line}`);
+    await kubectl(
+        `patch secret wiped-credentials --patch '{"stringData":{"servers.app-password":"changed"}}'`,
+    );
+    succeeded(await stack.pulumi({}, "refresh", "--yes", "--skip-preview"));
+    await kubectl("delete all,configmaps,secrets,endpointslices --all --wait=false");
+    expect(refused(await stack.preview({}, "--refresh"))).toContain("wiped-credentials is gone");
+});
+
 test("a backend with the deprecated layout has a preview", async () => {
     const stack = await create("unused");
     mkdirSync(join(stack.folder, "legacy"));
@@ -213,5 +225,11 @@ describe("a service with quorum/automation deletes nothing of another program", 
         expect(await deploy("run-index.js")).toMatch(
             /belongs to another program.*ConfigMap::application/,
         );
+    });
+
+    test("or with protect, which it would remove", async () => {
+        write(stack, `new DatabaseCluster("database", args, { protect: true });`);
+        succeeded(await stack.up());
+        expect(await deploy("run-index.js")).toContain("would unprotect");
     });
 });

@@ -410,15 +410,30 @@ test("an update stops if the Secret with the passwords is gone, and names the co
     const down = NAMES.map((name) => member(name, { isReady: false }));
     for (const members of [down, []])
         expect(check({ hasPasswords: false, members })).toThrow('["passwords:orders"]');
-    // No data, and a first update that has failed before the Secret.
+    expect(check({ hasPasswords: false, members: [], reached: undefined })).toThrow("is gone");
+    // A first update that has failed before the Secret, and one without disks.
+    expect(
+        check({ hasPasswords: false, members: [], reached: undefined, record: {} }),
+    ).not.toThrow();
     expect(check({ hasPasswords: false, members: down, claims: [] })).not.toThrow();
-    expect(check({ hasPasswords: false, members: [], reached: undefined })).not.toThrow();
     // These disks outlive their claims.
     const storage = { driver: "local", nodes: { a: ["1"], b: ["2"], c: ["3"] } };
     const unclaimed = { ...healthy, hasPasswords: false, members: [], claims: [] };
     expect(() =>
         checkPasswords(unclaimed, acceptSpec({ ...base, storage }).spec, inConfiguration()),
     ).toThrow("is gone");
+    const withoutNamespace =
+        (wereChanged: boolean, over = {}) =>
+        () =>
+            checkPasswords(
+                { members: [], claims: [], jobs: [] },
+                acceptSpec({ ...base, ...over }).spec,
+                inConfiguration(),
+                wereChanged,
+            );
+    expect(withoutNamespace(true, { storage })).toThrow("is gone");
+    expect(withoutNamespace(false, { storage })).not.toThrow();
+    expect(withoutNamespace(true)).not.toThrow();
     const allowed = acceptSpec({ ...base, allowChanges: ["passwords:orders"] }).spec;
     const stopped = { ...healthy, hasPasswords: false, members: down };
     expect(() => checkPasswords(stopped, allowed, inConfiguration())).not.toThrow();
