@@ -1,6 +1,7 @@
 // The add-on backup and `origin` in the whole program, on a fake engine: what they create, and in which order. The tests do not prove that
 // anything can be restored: test/backup/backup.test.ts does.
 import { beforeAll, expect, test } from "vitest";
+import { parseQuantity } from "../../components/specification/quantity.js";
 import { runProgram, type PropertyMap, type RunResult } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
 import { inputOf } from "./registered.js";
@@ -16,6 +17,7 @@ interface Container {
     readonly image: string;
     readonly env: readonly { name: string; value?: string }[];
     readonly volumeMounts: readonly { name: string }[];
+    readonly resources: { readonly limits: { readonly memory: string } };
 }
 const containersOf = (result: RunResult, resource: string, pod: string) => {
     const spec = inputOf(result, resource, pod) as PropertyMap;
@@ -58,6 +60,16 @@ test("only the program's container has the token with which the store's Secret i
     expect(inputOf(added, "Role database-backup-guest-role", "rules")).toEqual([
         { apiGroups: [""], resources: ["secrets"], resourceNames: ["store"], verbs: ["get"] },
     ]);
+});
+
+test("the container that copies rclone has memory for the program and for its unwritten copy", () => {
+    const [copying] = containersOf(
+        added,
+        "Deployment database-backup-receiver",
+        "spec.template.spec",
+    );
+    const rcloneBytes = 76e6;
+    expect(parseQuantity(copying!.resources.limits.memory)).toBeGreaterThan(2 * rcloneBytes);
 });
 
 test("the verification's account reads no password of the cluster", () => {
