@@ -74,7 +74,7 @@ export const SHORT = {
     withoutPods: [
         ...some(
             "scripts",
-            "static-checks procedure mysql mongodb-jobs postgresql-election superseded turns",
+            "static-checks procedure mongodb-jobs postgresql-election superseded turns",
         ),
         ...some("program", "manifests refusals admission-policy"),
         ...some("library", "entries"),

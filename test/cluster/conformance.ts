@@ -75,14 +75,15 @@ const PASSWORD_KEY = "app-password";
 
 /**
  * Registers the tests of one subject. Each test needs the result of the previous one, so they run in order. `core` runs only
- * forming, scaling, a new image, a killed primary and adoption.
+ * forming, scaling by one member, a new image, a killed primary and adoption.
  */
 export function conformance(
     subject: Subject,
     extent: "whole" | "core" = IS_LONG ? "whole" : "core",
     place: Place = SANDBOX,
 ): void {
-    const { engine, image, scale } = subject;
+    const { engine, image } = subject;
+    const scale = extent === "core" ? { ...subject.scale, out: 4 } : subject.scale;
     const { power, room = Infinity } = place;
     const most = Math.max(scale.out, scale.again);
     const noRoom =

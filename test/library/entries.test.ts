@@ -109,20 +109,23 @@ async function automationOf(name: string) {
     return { deploy, status, environment };
 }
 
-test("quorum/automation reports no refusal for an update that has waited for a member, and has failed later", async () => {
-    const { deploy, environment } = await automationOf("unused-too");
-    const request = { stack: "waited", spec: { engine: "postgresql", zones: ZONES } } as const;
-    await deploy({ environment }, request);
-    await cluster.setDown("waited", "waited-a-0", true);
-    cluster.failing.add("waited/membership");
+test.runIf(IS_LONG)(
+    "quorum/automation reports no refusal for an update that has waited for a member, and has failed later",
+    async () => {
+        const { deploy, environment } = await automationOf("unused-too");
+        const request = { stack: "waited", spec: { engine: "postgresql", zones: ZONES } } as const;
+        await deploy({ environment }, request);
+        await cluster.setDown("waited", "waited-a-0", true);
+        cluster.failing.add("waited/membership");
 
-    const back = setTimeout(12_000).then(() => cluster.setDown("waited", "waited-a-0", false));
-    const spec = { ...request.spec, resources: { memory: "2Gi" }, membershipTimeout: 700 };
-    await expect(deploy({ environment }, { ...request, spec })).rejects.toMatchObject({
-        name: "UpdateFailedError",
-    });
-    await back;
-});
+        const back = setTimeout(12_000).then(() => cluster.setDown("waited", "waited-a-0", false));
+        const spec = { ...request.spec, resources: { memory: "2Gi" }, membershipTimeout: 700 };
+        await expect(deploy({ environment }, { ...request, spec })).rejects.toMatchObject({
+            name: "UpdateFailedError",
+        });
+        await back;
+    },
+);
 
 test.runIf(IS_LONG)(
     "quorum/automation calls an update complete only after all of its steps",
@@ -175,7 +178,7 @@ test.runIf(IS_LONG)(
     },
 );
 
-test("quorum/automation refreshes, and so recreates a deleted Service", async () => {
+test.runIf(IS_LONG)("quorum/automation refreshes, and so recreates a deleted Service", async () => {
     const { deploy, environment } = await automationOf("unused");
     const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
     await deploy({ environment }, request);
