@@ -39,8 +39,10 @@ export const busy: Section = {
         for (let round = 1; round <= run.rounds; round++) {
             await Promise.all(pair.map((each) => each.healthy()));
             const ended = sleep(2000).then(() => keepBusy(run));
-            const lines = await Promise.all(pair.map((each) => outcome(each, ended)));
-            for (const line of lines) run.print(`round ${round}: ${line}`);
+            const outcomes = await Promise.all(pair.map((each) => outcome(each, ended)));
+            for (const { line, isFailure } of outcomes) {
+                (isFailure ? run.fail : run.print)(`round ${round}: ${line}`);
+            }
         }
     },
 };
@@ -54,7 +56,10 @@ async function keepBusy({ signal }: Run): Promise<void> {
     await Promise.all(Array.from({ length: PROCESSES }, start));
 }
 
-async function outcome(group: Group, ended: Promise<void>): Promise<string> {
+async function outcome(
+    group: Group,
+    ended: Promise<void>,
+): Promise<{ line: string; isFailure: boolean }> {
     const [client, hosts] = [await group.client(), await group.hosts()];
     const load = Workload.start(client, hosts);
     let after = 0;
@@ -72,7 +77,14 @@ async function outcome(group: Group, ended: Promise<void>): Promise<string> {
     }
     const { ids, longestGap } = await load.stop();
     const gap = `longest gap ${seconds(longestGap)}`;
-    if (!isWhole) return `${group.name}: NOT WHOLE ${seconds(after)} after the end, ${gap}`;
+    const isPromised = group.isQuorum === true;
+    if (!isWhole) {
+        return {
+            line: `${group.name}: NOT WHOLE ${seconds(after)} after the end, ${gap}`,
+            isFailure: isPromised,
+        };
+    }
     const { lost } = await rowsOf(client, hosts.write, ids);
-    return `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${lost.length} of ${ids.length} writes lost`;
+    const line = `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${lost.length} of ${ids.length} writes lost`;
+    return { line, isFailure: isPromised && lost.length > 0 };
 }

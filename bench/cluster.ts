@@ -144,6 +144,7 @@ export class BenchCluster {
     public asContender(): Contender {
         return {
             name: "Quorum",
+            isQuorum: true,
             client: () => this.client(),
             hosts: () => this.hosts(),
             leadersPod: async () => (await this.namespace.members()).get(await this.leader())!,

@@ -121,7 +121,8 @@ async function gap(run: Run, contender: Contender, { name, happen }: Disturbance
     await contender.healthy();
     const { lost } = await rowsOf(await contender.client(), hosts.write, report.ids);
     if (lost.length > 0) {
-        run.print(`${contender.name} LOST ${lost.length} acknowledged writes: ${name}`);
+        const say = contender.isQuorum ? run.fail : run.print;
+        say(`${contender.name} LOST ${lost.length} acknowledged writes: ${name}`);
     }
     return report.longestGap;
 }

@@ -95,6 +95,10 @@ async function runSection(section: Section, wish: Wish): Promise<void> {
         engines: wish.engines,
         busy: wish.busy,
         print: (line) => print(`  ${line}`),
+        fail: (line) => {
+            print(`  FAILED: ${line}`);
+            process.exitCode = 1;
+        },
         signal: interruption.signal,
     };
     const work = section.run(run, (step) => undo.push(step));

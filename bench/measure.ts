@@ -36,6 +36,8 @@ export interface Run {
     /** Whether to accept a busy machine: no round waits for other work, and none is repeated. */
     readonly busy: boolean;
     readonly print: (line: string) => void;
+    /** Reports a promise that Quorum has broken. The measurements go on, and the command fails at its end. */
+    readonly fail: (line: string) => void;
     /** Aborted when the user wants to stop. */
     readonly signal: AbortSignal;
 }

@@ -58,9 +58,7 @@ export const rest: Section = {
                     ? ` (${others.map(({ metadata }) => metadata.name).join(", ")})`
                     : ""),
         );
-        if (others.length > 0) {
-            process.exitCode = 1;
-        }
+        if (others.length > 0) run.fail("only members may stay running");
         const samples: Sample[][] = [];
         // The first measurement must be from after the start.
         await sleep(2 * INTERVAL_MILLISECONDS, undefined, { signal: run.signal });

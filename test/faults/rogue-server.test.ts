@@ -88,7 +88,8 @@ const trialOf = (
         config: { engine, image, replicas: 3, ...config },
     });
 
-describe.each(SUBJECTS.filter(({ isMissing }) => !isMissing))("$title", (subject) => {
+describe.each(SUBJECTS)("$title", (subject) => {
+    if (subject.isMissing) return test.skip("its image needs micromamba");
     const { cluster, ports } = subject;
     const name = `${cluster}-rogue`;
     const trial = trialOf(subject, name);

@@ -16,6 +16,9 @@ export interface Outcome {
     readonly failures: readonly string[];
 }
 
+/** Writes the report that {@link outcomesOf} reads. */
+export const REPORTER = path.join(import.meta.dirname, "reporter.ts");
+
 const secondsOf = (milliseconds: number) => Math.round(milliseconds / 1000);
 
 /** Runs a step, and prints how long it took. */
@@ -71,7 +74,7 @@ export async function vitest(
         "npx",
         [
             ...["vitest", "run", `--maxWorkers=${workers}`],
-            ...["--reporter=verbose", "--reporter=json", `--outputFile.json=${report}`],
+            ...["--reporter=verbose", `--reporter=${REPORTER}`, `--outputFile.json=${report}`],
             ...files.map((name) => path.join(ROOT, name)),
         ],
         // With a terminal as its input, vitest would report the tests after Ctrl-C as skipped.

@@ -2,6 +2,7 @@
 import { execa } from "execa";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { hasMicromamba } from "../../sandbox/conda.js";
 import { BENCHMARKS, filesOf, LISTS, ROOT } from "../lists.js";
 
 export interface Counts {
@@ -34,9 +35,17 @@ const FILE = path.join(ROOT, "docs/conformance.json");
 export const readResults = (): Results =>
     existsSync(FILE) ? (JSON.parse(readFileSync(FILE, "utf8")) as Results) : {};
 
-/** The result that the record keeps. A file whose tests were all skipped proves nothing, and a second try does not erase a failure. */
-export function laterResult(old: Result | undefined, next: Result): Result | undefined {
-    if (next.passed + next.failed === 0) return old;
+/**
+ * The result that the record keeps. A file proves nothing if its tests were all skipped, or some on a machine that lacks a tool. And a
+ * second try does not erase a failure.
+ */
+export function laterResult(
+    old: Result | undefined,
+    next: Result,
+    hasAllTools = hasMicromamba(),
+): Result | undefined {
+    const isIncomplete = next.passed === 0 || (next.skipped > 0 && !hasAllTools);
+    if (next.failed === 0 && isIncomplete) return old;
     const hasFailed = old?.commit === next.commit && !next.commit.endsWith("+") && !isGreen(old);
     return hasFailed && next.failed === 0 ? { ...next, isFlaky: true } : next;
 }
@@ -56,13 +65,14 @@ export function addResult(name: string, result: Result): void {
     renameSync(`${FILE}.part`, FILE);
 }
 
-const git = async (...args: string[]): Promise<string> =>
-    (await execa("git", args, { cwd: ROOT, reject: false })).stdout;
+const git = async (args: readonly string[], cwd = ROOT): Promise<string> =>
+    (await execa("git", args, { cwd, reject: false })).stdout;
 
-/** The commit of this checkout, followed by `+` if anything but the record has changed. */
-export async function commit(): Promise<string> {
-    const changed = await git("status", "--porcelain", "--", ".", ":!docs/conformance*");
-    return `${await git("rev-parse", "--short", "HEAD")}${changed === "" ? "" : "+"}`;
+/** The last commit that has changed more than the record, followed by `+` if the checkout has further such changes. */
+export async function commit(checkout = ROOT): Promise<string> {
+    const tested = ["--", ".", ":!docs/conformance*"];
+    const last = await git(["log", "-1", "--format=%h", ...tested], checkout);
+    return (await git(["status", "--porcelain", ...tested], checkout)) === "" ? last : `${last}+`;
 }
 
 /** The results of some files, the oldest first. */
@@ -78,6 +88,6 @@ export async function ageOfRecord(): Promise<string> {
     const green = `${found.filter(isGreen).length} of ${files.length} files are green in docs/conformance.md.`;
     const [oldest] = found;
     if (!oldest) return green;
-    const behind = await git("rev-list", "--count", `${oldest.commit.replace("+", "")}..HEAD`);
+    const behind = await git(["rev-list", "--count", `${oldest.commit.replace("+", "")}..HEAD`]);
     return `${green} Its oldest result is of ${oldest.time.slice(0, 10)}${behind && `, ${behind} commits ago`}.`;
 }

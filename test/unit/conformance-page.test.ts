@@ -123,3 +123,10 @@ test("neither a skipped file nor a second try on the same commit erases a failur
     expect(laterResult(failed, GREEN)).toEqual({ ...GREEN, isFlaky: true });
     expect(laterResult({ ...failed, commit: "older" }, GREEN)).toBe(GREEN);
 });
+
+test("a machine that lacks a tool records the failures of a file with skipped tests, and not its success", () => {
+    const partly = { ...GREEN, skipped: 1 };
+    expect(laterResult(undefined, partly, false)).toBeUndefined();
+    expect(laterResult(undefined, { ...partly, failed: 1 }, false)).toMatchObject({ failed: 1 });
+    expect(laterResult(undefined, partly, true)).toBe(partly);
+});

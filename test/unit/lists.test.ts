@@ -1,9 +1,13 @@
 // No test and no benchmark is forgotten by test/lists.ts.
 import { execa } from "execa";
-import { readFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { JsonTestResults } from "vitest/node";
 import { BENCHMARKS, filesOf, LISTS, ROOT, SHORT } from "../lists.js";
-import { hasFailed, outcomesOf } from "../runner/outcome.js";
+import { hasFailed, outcomesOf, REPORTER } from "../runner/outcome.js";
+import { commit } from "../runner/record.js";
 
 const LISTED = LISTS.flatMap(filesOf);
 
@@ -39,4 +43,53 @@ test("a file fails if it has no result, or if vitest fails without a reason", ()
     };
     expect(outcomesOf(["one", "two"], [result], true).map(hasFailed)).toEqual([false, true]);
     expect(outcomesOf(["one"], [result], true).map(hasFailed)).toEqual([true]);
+});
+
+function folderWith(files: Readonly<Record<string, string>>): string {
+    const folder = mkdtempSync(path.join(tmpdir(), "quorum-lists-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    for (const [name, text] of Object.entries(files)) {
+        mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
+        writeFileSync(path.join(folder, name), text);
+    }
+    return folder;
+}
+
+test("an unhandled rejection fails its file, also beside a file that fails by itself", async () => {
+    const wait = "await new Promise((done) => setTimeout(done, 50))";
+    const root = folderWith({
+        "fails.test.js": 'test("a", () => expect(1).toBe(2));',
+        "passes.test.js": 'test("b", () => {});',
+        "rejects.test.js": `test("c", async () => { Promise.reject(new Error("stray")); ${wait}; });`,
+    });
+    const { stdout } = await execa(
+        path.join(ROOT, "node_modules/.bin/vitest"),
+        ["run", "--globals", `--reporter=${REPORTER}`],
+        { cwd: root, reject: false },
+    );
+    const { testResults } = JSON.parse(stdout) as JsonTestResults;
+    expect(
+        Object.fromEntries(testResults.map(({ name, status }) => [path.basename(name), status])),
+    ).toEqual({
+        "fails.test.js": "failed",
+        "passes.test.js": "passed",
+        "rejects.test.js": "failed",
+    });
+});
+
+test("a commit of the record is not another version of the code", async () => {
+    const cwd = folderWith({ "index.ts": "", "docs/conformance.json": "" });
+    const git = execa({ cwd });
+    const commitFile = async (file: string) => {
+        await git`git add ${file}`;
+        await git`git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -m ${file}`;
+        return commit(cwd);
+    };
+    await git`git init`;
+    const code = await commitFile("index.ts");
+    expect(code).toMatch(/^[0-9a-f]+$/);
+    expect(await commitFile("docs/conformance.json")).toBe(code);
+    writeFileSync(path.join(cwd, "index.ts"), "changed");
+    expect(await commit(cwd)).toBe(`${code}+`);
+    expect(await commitFile("index.ts")).not.toContain(code);
 });

@@ -5,6 +5,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { programDirectory } from "../../sandbox/places.js";
 import { sleep } from "../cluster/workload.js";
+import { REPORTER } from "../runner/outcome.js";
 import { TRIAL_VARIABLE, type List, type Trial } from "./list.js";
 import { CONFIG } from "./promises.js";
 import { listResult, type ListResult, type Report } from "./result.js";
@@ -68,7 +69,7 @@ export async function runList(
         process.execPath,
         [
             ...[path.join(programDirectory, "node_modules/vitest/vitest.mjs"), "run", list.file],
-            ...["--config", CONFIG, "--reporter=verbose", "--reporter=json"],
+            ...["--config", CONFIG, "--reporter=verbose", `--reporter=${REPORTER}`],
             `--outputFile.json=${report}`,
         ],
         {
