@@ -641,6 +641,18 @@ describe.concurrent("the check before members are restarted", () => {
         expect(exitCode).toBe(0);
     });
 
+    test.each([
+        ["4.0.4", "REFUSED: the image has patroni 4.0.4, which reports a lagging replica as ready"],
+        ["3.3.8", "REFUSED: the image has patroni 3.3.8"],
+        [null, "REFUSED: the image has no Patroni"],
+    ])("refuses an image with Patroni %s, also for a new cluster", async (patroni, refusal) => {
+        const { exitCode, output } = await upgradeCheck(
+            world({ annotations: {}, members: {}, patroni }),
+        );
+        expect(output).toContain(refusal);
+        expect(exitCode).toBe(1);
+    });
+
     test("has nothing to check before the cluster is formed", async () => {
         const { exitCode, output } = await upgradeCheck(world({ annotations: {}, members: {} }));
         expect(output).toContain("nothing was formed yet");

@@ -16,6 +16,8 @@ export interface World {
     annotations: Record<string, string>;
     address?: string;
     version?: number;
+    /** The version of the image's Patroni; `null` for none. */
+    patroni?: string | null;
     /** By name; `null` for a member that does not answer. */
     members?: Record<string, PatroniMember | null>;
     /** The existing roles and databases: "role app", "database app". */
@@ -99,6 +101,11 @@ export function answer(
                 code: 0,
                 out: `  Avail 1B-blocks\n${(world.disk ?? [9e9, 1e10]).join(" ")}\n`,
             };
+        case "patroni":
+            // As Patroni answers --version.
+            return world.patroni === null
+                ? { code: 127, error: "patroni: command not found" }
+                : { code: 0, out: `patroni ${world.patroni ?? "4.1.0"}\n` };
         case "patronictl":
         case "initdb":
             return { code: 0 };

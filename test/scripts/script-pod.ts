@@ -11,7 +11,7 @@ import { answer, type World } from "./script-pod-programs.js";
 const ENGINES = path.resolve(import.meta.dirname, "../../components/engines");
 const STUBS = [
     ...["curl", "psql", "ysqlsh", "mysql", "getent", "df"],
-    ...["patronictl", "postgres", "initdb", "pg_ctl"],
+    ...["patroni", "patronictl", "postgres", "initdb", "pg_ctl"],
 ];
 
 /** Path of the Python interpreter. The command `python3` may be a script that searches for it, with a thousand processes at each start. */

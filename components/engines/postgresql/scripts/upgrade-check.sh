@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The check before members are restarted. Every member must lead or follow closely, so that one at a time can be away. Only the one that is
-# restarted first may be away already, because the restart may be its repair. And the next image must have every library that the databases
-# use. This script changes no member.
+# restarted first may be away already, because the restart may be its repair. And the next image must have Patroni 4.1, and every library
+# that the databases use. This script changes no member.
 set -euo pipefail
 source "${BASH_SOURCE%/*}/record.sh"
 source "${BASH_SOURCE%/*}/job.sh"
@@ -23,6 +23,10 @@ follows_closely() { # MEMBER
 
 read_record
 end_if_checked
+# Preview refuses the tags that it knows. A digest, or an image of one's own, shows its Patroni only here.
+patroni=$(patroni --version) || refuse "the image has no Patroni that starts. Name an image with PostgreSQL and Patroni (quorum:image)."
+[[ ! $patroni =~ ^patroni\ ([0-3]\.|4\.0\.) ]] ||
+  refuse "the image has $patroni, which reports a lagging replica as ready. Name an image with Patroni 4.1 or newer (quorum:image)."
 : "${FIRST:=$(annotation first)}"
 if [[ -z $record_cluster_id ]]; then
   note_checked
