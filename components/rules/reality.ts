@@ -238,14 +238,13 @@ export function forgottenBy(
 
 /**
  * Whether members may wait for the membership job, after the loss of a majority. Fewer members that are down run no job: it would wait for
- * them, and block every other change.
+ * them, and block every other change. A member also counts as down if its StatefulSet was deleted or scaled to 0.
  */
 function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): boolean {
     if (!reached || !engineOf(engine).rejoinsByJob || !members.some(serves)) return false;
-    return (
-        2 * members.filter(({ replicas, isReady }) => replicas > 0 && !isReady).length >=
-        members.length
-    );
+    const planned = planOf(reviveSpec(reached.specification), engineOf(engine).roles).members;
+    const serving = members.filter(serves).map(({ name }) => name);
+    return 2 * planned.filter(({ name }) => !serving.includes(name)).length >= planned.length;
 }
 
 /**

@@ -65,6 +65,20 @@ test("7.0 is upgraded to 8.0 and to 8.3 without a lost write", async () => {
     expect(await asAdmin("a", "db.version()")).toBe("8.3.7");
 });
 
+test("a member that lost its disk gets its vote back, and no other trace stays in the configuration", async () => {
+    const members = () => asAdmin("a", "JSON.stringify(rs.conf().members)");
+    const version = async () => Number(await asAdmin("a", "rs.conf().version"));
+    const [before, earlier] = [await members(), await version()];
+    await namespace.loseDisk(trial.member("c"));
+    await eventually(
+        "the vote to be given up and taken back",
+        300,
+        async () => (await version()) >= earlier + 2,
+    );
+    expect(await members()).toBe(before);
+    await namespace.ready(3);
+});
+
 test("after the loss of two disks, the page's recipe and an unchanged update bring all members back", async () => {
     await Promise.all(["a", "b"].map((zone) => namespace.loseDisk(trial.member(zone))));
     const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");

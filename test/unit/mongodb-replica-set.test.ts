@@ -175,6 +175,20 @@ describe("a member that lost its disk", () => {
         runScript(set, { ...abstain, VERB: "vote" }, { files });
         expect(set.members[2]).toMatchObject({ votes: 1, priority: 2 });
     });
+    test("gets its vote back also if it loses the next disk while it copies", () => {
+        const set = lost(new FakeSet(names));
+        const before = { ...set.members[2]!, priority: 2 };
+        set.members[2] = before;
+        runScript(set, abstain);
+        const { files } = runScript(set, abstain);
+        expect(set.votes()["orders-c-0"]).toBe(0);
+        runScript(set, { ...abstain, VERB: "vote" }, { files });
+        expect(set.members[2]).toEqual(before);
+    });
+    test("takes no vote that it never had", () => {
+        const set = lost(new FakeSet(names, [1, 1, 0]));
+        expect(runScript(set, abstain)).toMatchObject({ end: undefined, files: {} });
+    });
     test("waits while the others have no primary: with its vote, a member that is behind could lead", () => {
         const { end, output } = runScript(lost(new FakeSet(names), false), abstain);
         expect(end).toBe(1);

@@ -586,19 +586,26 @@ test("after two incomplete upgrades, an update starts from the newest release th
 });
 
 test.each([
-    ["mongodb", 1, "4"],
-    ["mongodb", 2, "5"],
-    ["mongodb", 3, "4"],
+    ["mongodb", "down ready ready", "4"],
+    ["mongodb", "down down ready", "5"],
+    ["mongodb", "stopped stopped ready", "5"],
+    ["mongodb", "deleted down ready", "5"],
+    ["mongodb", "deleted deleted ready", "5"],
+    ["mongodb", "down down down", "4"],
     // Its job would act on an old `failover:` entry.
-    ["postgresql", 2, undefined],
-])("%s with %i members down has repair number %s after 4", (engine, down, number) => {
+    ["postgresql", "down down ready", undefined],
+])("%s with the members %s has repair number %s after 4", (engine, states, number) => {
     const { spec } = acceptSpec({ name: "orders", zones: base.zones, engine });
-    const members = [0, 1, 2].map((at) => ({
-        name: `${at}`,
-        image: "",
-        replicas: 1,
-        isReady: at >= down,
-    }));
+    const members = states.split(" ").flatMap((state, at) =>
+        state === "deleted"
+            ? []
+            : {
+                  name: `orders-${spec.zones[at]!}-0`,
+                  image: "",
+                  replicas: state === "stopped" ? 0 : 1,
+                  isReady: state === "ready",
+              },
+    );
     const reached = { stack: "", asked: {}, specification: spec };
     expect(
         repairsOf({ members, reached, record: { repairs: "4" }, claims: [], jobs: [] }, spec),

@@ -331,8 +331,24 @@ function change(what, next, problem = `the change "${what}" cannot be made`, giv
     );
 }
 
-const withMember = (members, host, change) =>
-    members.map((each) => (each.host === host ? { ...each, ...change } : each));
+/**
+ * Changes a member's vote. `owed` is the priority that it gets back with its vote. The tag `owedPriority` keeps it until the next change,
+ * because the member may lose its disk again.
+ */
+const withVote = (members, host, { votes, priority, owed }) =>
+    members.map((each) => {
+        if (each.host !== host) {
+            return each;
+        }
+        const tags = { ...each.tags };
+        delete tags.owedPriority;
+        return {
+            ...each,
+            votes,
+            priority,
+            tags: owed === undefined ? tags : { ...tags, owedPriority: `${owed}` },
+        };
+    });
 
 const TOO_STALE =
     "was away for longer than the oplog reaches and cannot catch up by itself: delete its claim and its pod. " +
@@ -396,7 +412,7 @@ function form() {
  */
 function abstain() {
     const own = hostOf(QUORUM_MEMBER);
-    const before = awaitAnswer(
+    const owed = awaitAnswer(
         "the others have no primary",
         () => {
             const primary = findPrimary();
@@ -404,26 +420,25 @@ function abstain() {
             if (host === undefined) {
                 return undefined;
             }
-            const voters = configOf(adminAt(host)).members.filter(({ votes }) => votes > 0);
-            const self = voters.find((each) => each.host === own);
+            const { members } = configOf(adminAt(host));
+            const voters = members.filter(({ votes }) => votes > 0);
+            const self = members.find((each) => each.host === own) || {};
             // Of two voters the other one has every acknowledged write, and needs this vote to become primary.
-            if (self && voters.length === 2) {
+            if (self.votes > 0 && voters.length === 2) {
                 return null;
             }
-            return primary && (self || null);
+            const priority = self.votes > 0 ? self.priority : (self.tags || {}).owedPriority;
+            return primary && (priority === undefined ? null : Number(priority));
         },
         refuse,
     );
-    if (before !== null) {
-        fs.writeFileSync(
-            OUTPUT,
-            JSON.stringify({ votes: before.votes, priority: before.priority }),
-        );
+    if (owed !== null) {
+        fs.writeFileSync(OUTPUT, JSON.stringify({ votes: 1, priority: owed }));
         change(
             `${QUORUM_MEMBER} has lost its disk, and has no vote until it has copied the data`,
             (members) =>
                 members.some((each) => each.host === own && each.votes > 0)
-                    ? withMember(members, own, { votes: 0, priority: 0 })
+                    ? withVote(members, own, { votes: 0, priority: 0, owed })
                     : undefined,
         );
     }
@@ -495,15 +510,12 @@ function nextStep(members, primary, isLast) {
     const loses = losing.find(({ host }) => host !== primary) || losing[0];
     if (gains && voters.length < MAX_VOTERS) {
         const { votes, priority } = planned(gains.host);
-        return [
-            `${nameOf(gains.host)} votes`,
-            withMember(members, gains.host, { votes, priority }),
-        ];
+        return [`${nameOf(gains.host)} votes`, withVote(members, gains.host, { votes, priority })];
     }
     if (loses && (gains || isLast)) {
         return [
             `${nameOf(loses.host)} no longer votes`,
-            withMember(members, loses.host, { votes: 0, priority: 0 }),
+            withVote(members, loses.host, { votes: 0, priority: 0 }),
         ];
     }
     return undefined;
@@ -710,7 +722,7 @@ function giveVote(host, { votes, priority }) {
         (members) =>
             members.some((each) => each.host === host && each.votes < votes) &&
             members.filter((each) => each.votes > 0).length < MAX_VOTERS
-                ? withMember(members, host, { votes, priority })
+                ? withVote(members, host, { votes, priority })
                 : undefined,
         "the replica set takes no change",
         refuse,
@@ -745,7 +757,7 @@ function moveAway(leaving, staying) {
     for (const { host } of leaving) {
         change(`${nameOf(host)} no longer votes`, (members) =>
             members.some((each) => each.host === host && each.votes > 0)
-                ? withMember(members, host, { votes: 0, priority: 0 })
+                ? withVote(members, host, { votes: 0, priority: 0 })
                 : undefined,
         );
     }
