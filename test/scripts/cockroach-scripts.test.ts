@@ -87,6 +87,7 @@ afterEach(() => {
 /** The stand-ins for one database cluster, in a folder of their own. */
 class World {
     public readonly folder = mkdtempSync(path.join(tmpdir(), "quorum-family-"));
+    private printed = "";
 
     public constructor(
         private readonly engine: Name,
@@ -183,7 +184,7 @@ class World {
     }
 
     private async bash(args: readonly string[], env: Record<string, string>) {
-        const { all, exitCode } = await execa("bash", args, {
+        const running = execa("bash", args, {
             all: true,
             reject: false,
             env: {
@@ -211,7 +212,14 @@ class World {
                 ...env,
             },
         });
+        running.all.on("data", (data) => (this.printed += String(data)));
+        const { all, exitCode } = await running;
         return { exitCode, log: all };
+    }
+
+    /** Waits until a script has printed this text. */
+    public async hasSaid(text: string): Promise<void> {
+        await expect.poll(() => this.printed, { timeout: 60_000 }).toContain(text);
     }
 
     /** Runs a script to its end. */
@@ -1146,7 +1154,7 @@ describe("a member is started", () => {
         const closed = world("cockroachdb");
         closed.annotate({ [list]: "orders-a" });
         const starting = closed.start();
-        await new Promise((resolve) => setTimeout(resolve, 1500));
+        await closed.hasSaid("it stays closed");
         closed.annotate({ [list]: "" });
         expect((await starting).log).toMatch(
             /orders-a was retired: its data is out of date, and it stays closed\n[^]*start --certs-dir=/,
@@ -1174,16 +1182,15 @@ test("a member that is told to stop waits for missing replicas, and for a count 
         files: { serves: "", vars: "ranges_underreplicated 7.0\n" },
     });
     const family = readFileSync(path.join(world.folder, "scripts/family.sh"), "utf8");
-    world.put("scripts/family.sh", family.replace("COUNT_SECONDS=20", "COUNT_SECONDS=2"));
+    world.put("scripts/family.sh", family.replace("COUNT_SECONDS=20", "COUNT_SECONDS=5"));
+    const started = performance.now();
     const stopping = world.run("before-stop.sh", { QUORUM_MEMBER: "orders-a" });
-    const pause = () => new Promise((resolve) => setTimeout(resolve, 1000));
-    await pause();
-    world.put("vars", "ranges_underreplicated 0.0\n");
-    await pause();
+    await world.hasSaid("orders-a goes on until the others have copies of what it holds");
     expect(world.record["turn"]).toBeUndefined();
-    const { exitCode, log } = await stopping;
-    expect(log).toContain("orders-a goes on until the others have copies of what it holds");
-    expect(exitCode).toBe(0);
+    world.put("vars", "ranges_underreplicated 0.0\n");
+    expect((await stopping).exitCode).toBe(0);
+    // Bash counts whole seconds.
+    expect(performance.now() - started).toBeGreaterThan(4000);
     expect(world.record["turn"]).toBe("orders-a");
     // No member serves, so there is nothing to wait for.
     rmSync(path.join(world.folder, "serves"));

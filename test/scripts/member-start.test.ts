@@ -14,7 +14,8 @@ async function check(disk: string, meanwhile: () => void): Promise<string> {
     const script = `log() { echo "$*"; }; OWNER=${disk}/quorum-member QUORUM_CLUSTER=orders QUORUM_MEMBER=orders-a-0
         set -euo pipefail; source ${MEMBER}; check_owner; echo started`;
     const running = execa("timeout", ["10", "bash", "-c", script], { reject: false });
-    setTimeout(meanwhile, 1500);
+    // After the report, and late enough for a second one.
+    running.stdout.once("data", () => setTimeout(meanwhile, 1500));
     return (await running).stdout;
 }
 
