@@ -22,6 +22,8 @@ export interface FaultSubject extends Subject {
     readonly leader: NonNullable<Subject["leader"]>;
     /** Name of the database's processes, which the tests freeze. */
     readonly process: string;
+    /** The longest failover that the engine's timers allow, in seconds, if it can outlast a fault. It goes on after the fault has ended. */
+    readonly failoverSeconds?: number;
     /** Whether the database reports that every member has joined. */
     readonly allIn: (namespace: Namespace, members: number) => Promise<boolean>;
 }
@@ -137,7 +139,9 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
             `longest gap ${(report.longestGap / 1000).toFixed(1)} s, writes again ${back.toFixed(1)} s after the end`,
     );
     expect(lost).toBe(0);
-    expect(back).toBeLessThan(BACK_SECONDS);
+    expect(back).toBeLessThan(
+        Math.max(BACK_SECONDS, (subject.failoverSeconds ?? 0) - FAULT_SECONDS),
+    );
     return acknowledged;
 }
 

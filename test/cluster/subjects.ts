@@ -73,6 +73,8 @@ export const postgresql: FaultSubject = {
     leadsAlone,
     forgets: ["config", "leader", "sync", "failover"],
     process: "postgres",
+    // Patroni's lock lasts 20 s. A replica notices its last renewal and its end up to 3 s late each, and needs some seconds to be promoted.
+    failoverSeconds: 30,
     /** The leader runs, and all others stream from it. */
     allIn: async (namespace, members) => {
         const text = await status(namespace, await primaryByLabel(namespace), "postgresql");
