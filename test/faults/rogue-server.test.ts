@@ -89,7 +89,10 @@ const trialOf = (
     });
 
 describe.each(SUBJECTS)("$title", (subject) => {
-    if (subject.isMissing) return test.skip("its image needs micromamba");
+    if (subject.isMissing) {
+        test.skip("its image needs micromamba");
+        return;
+    }
     const { cluster, ports } = subject;
     const name = `${cluster}-rogue`;
     const trial = trialOf(subject, name);
