@@ -12,6 +12,7 @@ interface Container {
     name: string;
     env: { name: string; value?: string; valueFrom?: unknown }[];
     readinessProbe?: unknown;
+    lifecycle?: unknown;
     volumeMounts: { name: string }[];
 }
 
@@ -19,6 +20,7 @@ interface Volume {
     name: string;
     configMap?: { name: string };
     secret?: { secretName: string };
+    projected?: { sources: { configMap?: { name: string }; secret?: { name: string } }[] };
 }
 
 interface PodSpec {
@@ -51,14 +53,14 @@ export async function manifestFrom(cluster: BenchCluster): Promise<Manifest> {
     const [member] = await namespace.names("statefulsets");
     const { spec } = (await namespace.get<StatefulSet>("statefulset", member!)).spec.template;
     const pod = plainPod(spec);
-    const kept = await Promise.all(pod.volumes.flatMap((volume) => copyOf(namespace, volume)));
+    const kept = await copiesFor(namespace, pod.volumes);
     return {
         password: await cluster.password("admin-password"),
         objects: manifestOf(NAME, kept, { spec: pod }),
     };
 }
 
-/** A member's pod reduced to the server: without the agent, the service account, and the readiness probe that needs a cluster. */
+/** A member's pod reduced to the server: without the agent, the service account, and the probe and the hook that need a cluster. */
 function plainPod(spec: PodSpec): PodSpec {
     const server = spec.containers.filter(({ name }) => name === "mysql").map(plainContainer);
     const init = spec.initContainers.map(plainContainer);
@@ -82,20 +84,35 @@ function plainContainer(container: Container): Container {
     return {
         ...container,
         readinessProbe: undefined,
+        lifecycle: undefined,
         env: [...container.env.filter(({ name }) => name !== own.name), own],
     };
 }
 
-/** A copy of the ConfigMap or Secret behind a volume, for the other namespace. */
-function copyOf(namespace: Namespace, volume: Volume): Promise<object>[] {
-    const copy = async (kind: string, name: string): Promise<object> => {
-        const { data } = await namespace.get<Keyed>(kind, name);
-        return { apiVersion: "v1", kind, metadata: { name, namespace: NAME }, data };
-    };
-    return [
-        ...(volume.configMap ? [copy("ConfigMap", volume.configMap.name)] : []),
-        ...(volume.secret ? [copy("Secret", volume.secret.secretName)] : []),
-    ];
+/** Copies of the ConfigMaps and Secrets behind these volumes, for the other namespace. */
+function copiesFor(namespace: Namespace, volumes: readonly Volume[]): Promise<object[]> {
+    const sources = volumes.flatMap(
+        ({ configMap, secret, projected }) =>
+            projected?.sources ?? [{ configMap, secret: secret && { name: secret.secretName } }],
+    );
+    const copies = (kind: string, names: readonly (string | undefined)[]) =>
+        [...new Set(names)]
+            // Kubernetes puts its own CA into every namespace.
+            .filter((name): name is string => name !== undefined && name !== "kube-root-ca.crt")
+            .map(async (name) => {
+                const { data } = await namespace.get<Keyed>(kind, name);
+                return { apiVersion: "v1", kind, metadata: { name, namespace: NAME }, data };
+            });
+    return Promise.all([
+        ...copies(
+            "ConfigMap",
+            sources.map(({ configMap }) => configMap?.name),
+        ),
+        ...copies(
+            "Secret",
+            sources.map(({ secret }) => secret?.name),
+        ),
+    ]);
 }
 
 /** Creates the servers. Resolves when all of them run and accept the administrator's login. */
