@@ -150,9 +150,12 @@ describe("a copy with named operators, and with rights on the system's objects",
         expect(await move.ask("new", reader, "SELECT min(rolname) FROM pg_authid")).toBe(
             "migrated_postgres",
         );
-        expect(await move.status()).toMatch(
-            /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
-        );
+        // The notes come with the end of the follower's first comparison.
+        await expect
+            .poll(() => move.status(), { timeout: 120_000, interval: 1000 })
+            .toMatch(
+                /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
+            );
     });
 
     test("another option of a column, and another start of a moving aggregate, refuse the cutover", async () => {
