@@ -51,6 +51,8 @@ export interface Subject {
     readonly client: (appPassword: string) => EngineClient;
     /** Whether another member takes over by itself when the primary is lost. */
     readonly failsOver: boolean;
+    /** Whether an even number of members is refused. The core tests then add two members, and otherwise one. Default: false. */
+    readonly isOdd?: boolean;
     /** Numbers of members for scaling out, in, and out again. */
     readonly scale: { readonly out: number; readonly back: number; readonly again: number };
     /**
@@ -75,7 +77,7 @@ const PASSWORD_KEY = "app-password";
 
 /**
  * Registers the tests of one subject. Each test needs the result of the previous one, so they run in order. `core` runs only
- * forming, scaling by one member, a new image, a killed primary and adoption.
+ * forming, scaling, a new image, a killed primary and adoption.
  */
 export function conformance(
     subject: Subject,
@@ -83,7 +85,8 @@ export function conformance(
     place: Place = SANDBOX,
 ): void {
     const { engine, image } = subject;
-    const scale = extent === "core" ? { ...subject.scale, out: 4 } : subject.scale;
+    const scale =
+        extent === "core" ? { ...subject.scale, out: subject.isOdd ? 5 : 4 } : subject.scale;
     const { power, room = Infinity } = place;
     const most = Math.max(scale.out, scale.again);
     const noRoom =

@@ -44,6 +44,7 @@ export const mysqlAsync: FaultSubject = {
 export const mysqlGroup: FaultSubject = {
     ...mysql,
     title: "MySQL, group replication",
+    isOdd: true,
     cluster: "my-group",
     config: {
         replication: "group",
