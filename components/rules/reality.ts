@@ -39,8 +39,7 @@ export function startOf(
         return { old, isReached: completed, isFormed };
     }
     const reached = reviveSpec(running.reached.specification);
-    const { roles } = engineOf(reached.engine);
-    const known = planOf(reached, roles).members.map(({ name }) => name);
+    const known = memberNames(reached);
     const { members, claims } = running;
     const { allowChanges, finalizeUpgrade, primary, replicas, storage, zones } = attempted;
     const leader = running.record?.["preferred"] ?? running.record?.["primary"];
@@ -65,6 +64,9 @@ export function startOf(
     };
     return { old, isReached: true, isFormed: true };
 }
+
+const memberNames = (spec: CompleteSpec): string[] =>
+    planOf(spec, engineOf(spec.engine).roles).members.map(({ name }) => name);
 
 type Release = Pick<CompleteSpec, "image" | "version">;
 
@@ -230,9 +232,7 @@ export function forgottenBy(
     wanted: CompleteSpec,
 ): readonly string[] {
     const specs = reached ? [wanted, reviveSpec(reached.specification)] : [wanted];
-    const known = specs.flatMap((spec) =>
-        planOf(spec, engineOf(spec.engine).roles).members.map(({ name }) => name),
-    );
+    const known = specs.flatMap(memberNames);
     return members.map(({ name }) => name).filter((name) => !known.includes(name));
 }
 
@@ -242,9 +242,9 @@ export function forgottenBy(
  */
 function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): boolean {
     if (!reached || !engineOf(engine).rejoinsByJob || !members.some(serves)) return false;
-    const planned = planOf(reviveSpec(reached.specification), engineOf(engine).roles).members;
+    const planned = memberNames(reviveSpec(reached.specification));
     const serving = members.filter(serves).map(({ name }) => name);
-    return 2 * planned.filter(({ name }) => !serving.includes(name)).length >= planned.length;
+    return 2 * planned.filter((name) => !serving.includes(name)).length >= planned.length;
 }
 
 /**
