@@ -22,7 +22,7 @@ export interface FaultSubject extends Subject {
     readonly leader: NonNullable<Subject["leader"]>;
     /** Name of the database's processes, which the tests freeze. */
     readonly process: string;
-    /** The longest failover that the engine's timers allow, in seconds, if it can outlast a fault. It goes on after the fault has ended. */
+    /** The longest failover that the engine's timers allow, in seconds, if it can outlast a fault. It counts only if the leader has changed. */
     readonly failoverSeconds?: number;
     /** Whether the database reports that every member has joined. */
     readonly allIn: (namespace: Namespace, members: number) => Promise<boolean>;
@@ -100,6 +100,7 @@ const IN_SECONDS = 120;
  */
 export async function survives(target: Target, fault: FaultName): Promise<readonly number[]> {
     const { subject, namespace, client, hosts } = target;
+    const leader = await subject.leader(namespace);
     const load = Workload.start(client, hosts);
     let end: () => Promise<unknown> = () => Promise.resolve();
     const acknowledged: number[] = [];
@@ -139,9 +140,8 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
             `longest gap ${(report.longestGap / 1000).toFixed(1)} s, writes again ${back.toFixed(1)} s after the end`,
     );
     expect(lost).toBe(0);
-    expect(back).toBeLessThan(
-        Math.max(BACK_SECONDS, (subject.failoverSeconds ?? 0) - FAULT_SECONDS),
-    );
+    const failover = (await subject.leader(namespace)) === leader ? 0 : subject.failoverSeconds;
+    expect(back).toBeLessThan(Math.max(BACK_SECONDS, (failover ?? 0) - FAULT_SECONDS));
     return acknowledged;
 }
 
