@@ -1,6 +1,7 @@
 // `npm test` and `make test`: runs tests in one of three sizes (CONTRIBUTING.md), and ends with a line that has the counts.
 import { Command } from "commander";
 import { stripVTControlCharacters } from "node:util";
+import { isLack } from "./lacks.js";
 import { SHORT } from "./lists.js";
 import { checks, hasFailed, type Outcome, prepare, step, vitest } from "./runner/outcome.js";
 import { ageOfRecord, isGreen, readResults, RECORDED } from "./runner/record.js";
@@ -66,8 +67,13 @@ function summarize(outcomes: readonly Outcome[]): void {
     const skipped = sum("skipped") > 0 ? `, ${sum("skipped")} skipped` : "";
     if (skipped) {
         console.log(
-            "\nSkipped tests follow a failed one, run only in their whole list, or need micromamba, a sample database or another engine.",
+            "\nSkipped tests follow a failed one, run only in their whole list, or are for another engine.",
         );
+        const lacks = outcomes.flatMap(({ reasons = [] }) => reasons.filter(isLack));
+        for (const lack of new Set(lacks))
+            console.log(
+                `${lacks.filter((each) => each === lack).length} were skipped because ${lack}.`,
+            );
     }
     console.log(`\n${sum("passed")} passed, ${failures.length} failed${skipped}`);
     process.exitCode = failures.length === 0 ? 0 : 1;

@@ -9,13 +9,14 @@ import { sealed, unsealed } from "../../components/engines/archive/checksums.js"
 import { ensureSandbox, storeKeys } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { succeeded } from "../cluster/stack.js";
 import { mongodb } from "../cluster/subjects.js";
 import { countingHere, Workload } from "../cluster/workload.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 
-const test = testUnless(NO_MONGODB);
+const test = testUnless(NO_MICROMAMBA);
 
 /** The scratch disks come from a StorageClass. The other tests of backups use the nodes' own disks. */
 const scratch = { className: "sandbox-disk", size: "1Gi" };

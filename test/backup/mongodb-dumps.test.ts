@@ -12,9 +12,10 @@ import { mongodb, mongodbPrograms } from "../../sandbox/images/mongodb.js";
 import { programDirectory } from "../../sandbox/places.js";
 import { ensureRoot } from "../../sandbox/roots.js";
 import { eventually } from "../cluster/kubernetes.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 
-testUnless(NO_MONGODB)(
+testUnless(NO_MICROMAMBA)(
     "a dump loads with a document that is older than its validator, and with a first view in its oplog",
     async () => {
         const root = await ensureRoot(mongodb);

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubectl, kubeconfigPath, zoneDown, zoneUp } from "../../sandbox/index.js";
 import type { Subject } from "./conformance.js";
 import { apply, eventually, Namespace } from "./kubernetes.js";
+import { unless } from "./skipped.js";
 import { missingRows } from "./missing-rows.js";
 import {
     clear,
@@ -85,7 +86,7 @@ export function adoption(
     subject: Subject,
     { adoptions, lostStates, powerCuts }: AdoptionRounds,
 ): void {
-    describe.skipIf(subject.isMissing)(`${subject.title}: all members stop`, () => {
+    describe(`${subject.title}: all members stop`, unless(subject.lack), () => {
         const cluster = `${subject.cluster}-kept`;
         // Several engines may be tested at the same time, and a node has memory for three members.
         const storage = subject.failsOver ? LOCAL_STORAGE : OTHER_STORAGE;

@@ -16,7 +16,7 @@ import {
 } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";
 import { memberOf, SANDBOX, type Place } from "./place.js";
-import { skip, testUnless } from "./skipped.js";
+import { skip, testUnless, unless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
 import {
     differenceOf,
@@ -32,8 +32,8 @@ export interface Subject {
     readonly title: string;
     /** Whether the database is a simulator. Its record then shows no gaps. Default: false. */
     readonly simulator?: boolean;
-    /** Whether this machine cannot build its image. Its tests are skipped then. */
-    readonly isMissing?: boolean;
+    /** Why this machine cannot build its image. Its tests are skipped then. */
+    readonly lack?: string | undefined;
     /** Name of the cluster and of its namespace. */
     readonly cluster: string;
     /** Name of the engine, and of its images in the sandbox. */
@@ -102,7 +102,7 @@ export function conformance(
     const testWithPowerSwitch = testUnless(notCore ?? noPower);
     /** Number of members after the tests of scaling. */
     const count = (notCore ?? noRoom) === undefined ? scale.again : 3;
-    describe.skipIf(subject.isMissing)(subject.title, () => {
+    describe(subject.title, unless(subject.lack), () => {
         const guest = { cluster: subject.cluster, images: [engine] };
         const namespace = place.namespaceOf(subject.cluster);
         const member = (letter: string) => memberOf(place, subject.cluster, letter);

@@ -1,6 +1,5 @@
 // Tests that cannot run everywhere. The results show why a test was skipped.
-import { test, type TestContext } from "vitest";
-import { hasMicromamba } from "../../sandbox/conda.js";
+import { test, type TestContext, type TestOptions } from "vitest";
 
 declare module "vitest" {
     interface TaskMeta {
@@ -9,19 +8,18 @@ declare module "vitest" {
     }
 }
 
+/** The options of a test or suite that is skipped if there is a reason against it. */
+export const unless = (reason: string | undefined): TestOptions =>
+    reason === undefined ? {} : { skip: true, meta: { reason } };
+
 /** Registers a test. If there is a reason against it, the test is skipped. */
 export const testUnless =
     (reason: string | undefined) =>
-    (name: string, work: (context: TestContext) => Promise<void>): void => {
-        if (reason === undefined) test(name, work);
-        else test.skip(name, { meta: { reason } }, work);
-    };
+    (name: string, work: (context: TestContext) => Promise<void>): void =>
+        test(name, unless(reason), work);
 
 /** Skips a running test that has found a reason against it. */
 export function skip(context: TestContext, reason: string): never {
     context.task.meta.reason = reason;
     context.skip(reason);
 }
-
-/** Why the sandbox cannot run MongoDB on this machine; `undefined` if it can. */
-export const NO_MONGODB = hasMicromamba() ? undefined : "MongoDB's image needs micromamba";

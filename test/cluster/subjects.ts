@@ -8,7 +8,7 @@ import { mysqlClient, primaryOfRecord } from "./mysql-client.js";
 import { leadsAlone, primaryByLabel } from "./patroni.js";
 import { postgresqlClient } from "./postgresql-client.js";
 import { simulatorSqlClient } from "./simulator-client.js";
-import { NO_MONGODB } from "./skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { yugabytedbClient } from "./yugabytedb-client.js";
 
 /** Output of the status script, run in a container of a member. */
@@ -113,7 +113,7 @@ export const kaiwudb: Subject = {
 
 export const mongodb: Subject = {
     title: "MongoDB",
-    isMissing: NO_MONGODB !== undefined,
+    lack: NO_MICROMAMBA,
     cluster: "mongo",
     engine: "mongodb",
     container: "mongodb",

@@ -6,10 +6,11 @@ import { mongodbImage } from "../../sandbox/images/mongodb.js";
 import { localDisks, nodeNames } from "../../sandbox/index.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { onlyInSandbox, releaseOf, usedPlace } from "../cluster/place.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { inOrder, openTrial, refusesOldDisks, restartRefused } from "../cluster/trial.js";
 
-const missing = usedPlace().isReal ? undefined : NO_MONGODB;
+const missing = usedPlace().isReal ? undefined : NO_MICROMAMBA;
 const test = testUnless(missing);
 
 const CLUSTER = "mongo-no";

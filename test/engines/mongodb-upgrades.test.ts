@@ -6,12 +6,13 @@ import { programDirectory } from "../../sandbox/places.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { missingRows } from "../cluster/missing-rows.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { mongodb } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 import { countingHere, differenceOf } from "../cluster/workload.js";
 
-const test = testUnless(NO_MONGODB);
+const test = testUnless(NO_MICROMAMBA);
 const at = (version: string) => ({ version, image: mongodbImage(version) });
 const { engine, container, config } = mongodb;
 const trial = openTrial({

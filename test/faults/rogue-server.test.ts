@@ -11,6 +11,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { kubeconfigPath } from "../../sandbox/index.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { PROTOCOLS, RogueServer } from "../cluster/rogue-server.js";
+import { unless } from "../cluster/skipped.js";
 import * as subjects from "../cluster/subjects.js";
 import { openTrial, type Trial } from "../cluster/trial.js";
 
@@ -88,11 +89,10 @@ const trialOf = (
         config: { engine, image, replicas: 3, ...config },
     });
 
-describe.each(SUBJECTS)("$title", (subject) => {
-    if (subject.isMissing) {
-        test.skip("its image needs micromamba");
-        return;
-    }
+for (const subject of SUBJECTS)
+    describe(subject.title, unless(subject.lack), () => testRogue(subject));
+
+function testRogue(subject: (typeof SUBJECTS)[number]): void {
     const { cluster, ports } = subject;
     const name = `${cluster}-rogue`;
     const trial = trialOf(subject, name);
@@ -124,7 +124,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         expect(rogue.attempts).toBeGreaterThan(0);
         expect(rogue.heard).toEqual([]);
     });
-});
+}
 
 // MongoDB is left out, because its clients never send a password, but only a proof that they know it.
 describe.each(SUBJECTS.slice(0, 2))(

@@ -7,6 +7,8 @@ import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { programDirectory } from "../../sandbox/places.js";
 import { preparePulumi } from "../../sandbox/pulumi/home.js";
+import { unless } from "../cluster/skipped.js";
+import { lackOf } from "../lacks.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { generateSdk, installRequirements, pythonVersion } from "./python.js";
 import { refused, type Result, succeeded } from "./stack.js";
@@ -16,9 +18,8 @@ const FIXTURES = join(import.meta.dirname, "fixtures");
 const MINUTES = 60_000;
 
 const python = await pythonVersion();
-if (!python) console.warn("The tests of examples/python are skipped: there is no python3 on PATH.");
 
-describe.skipIf(!python)("a program in Python", () => {
+describe("a program in Python", unless(lackOf("python3", Boolean(python))), () => {
     let cluster: ScriptedCluster;
     let cli: string;
     let place: { cwd: string; env: Record<string, string> };

@@ -5,11 +5,12 @@ import { expect } from "vitest";
 import { SANDBOXES, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { wideMongodbClient } from "../cluster/mongodb-client.js";
 import { GOOGLE, openPerZone } from "../cluster/per-zone.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { mongodb } from "../cluster/subjects.js";
 import { sleep, type EngineClient } from "../cluster/workload.js";
 
-const test = testUnless(NO_MONGODB);
+const test = testUnless(NO_MICROMAMBA);
 const far = openPerZone(GOOGLE, mongodb);
 const MEMBERS = far.members;
 const [HOME, OTHER] = GOOGLE.zones as readonly [string, string, string];

@@ -1,13 +1,14 @@
 // MongoDB on platform gke, destroyed with its data kept, and adopted by a new stack. Google Cloud is a stand-in (sandbox/cloud).
 import { expect } from "vitest";
 import { formsDatabase, MEMBERS, MONGODB, openGoogleStack } from "../cluster/gke.js";
-import { NO_MONGODB, testUnless } from "../cluster/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 
-const test = testUnless(NO_MONGODB);
+const test = testUnless(NO_MICROMAMBA);
 const google = openGoogleStack(MONGODB);
 const inOrder = (ids: readonly number[]) => [...ids].sort((a, b) => a - b);
 
-if (!NO_MONGODB) formsDatabase(google);
+if (!NO_MICROMAMBA) formsDatabase(google);
 
 test("a new stack adopts the data of a destroyed one, with every row", async () => {
     const before = await google.ids();

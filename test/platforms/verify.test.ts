@@ -4,10 +4,15 @@ import { execa } from "execa";
 import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
+import type { EngineName } from "../../components/specification/spec.js";
 import { ensureSandbox, kubectl } from "../../sandbox/index.js";
 import { programDirectory } from "../../sandbox/places.js";
 import { IN_SANDBOX } from "../verify/subjects.js";
 import { eventually } from "../cluster/kubernetes.js";
+import { unless } from "../cluster/skipped.js";
+
+/** One engine by default: the command runs the files of the list `engines`, which has every engine. */
+const ENGINES = (process.env["QUORUM_VERIFIED"] ?? "postgresql").split(",") as EngineName[];
 
 const GONE = "Everything that was created is removed.";
 
@@ -34,9 +39,10 @@ async function everything(): Promise<string> {
 
 beforeAll(() => ensureSandbox());
 
-describe.each(Object.entries(IN_SANDBOX))("%s", (engine, { isMissing }) => {
-    test.skipIf(isMissing)(
+describe.each(ENGINES)("%s", (engine) => {
+    test(
         "every promise and refusal is kept, the page reports it, and the cluster is unchanged afterwards",
+        unless(IN_SANDBOX[engine].lack),
         async () => {
             const page = path.join(programDirectory, `verify-${engine}.md`);
             rmSync(page, { force: true });

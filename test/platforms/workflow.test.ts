@@ -3,7 +3,8 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { hasMicromamba } from "../../sandbox/conda.js";
+import { unless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { HELPER_IMAGES } from "../../sandbox/images/index.js";
 import { S3_SERVER_IMAGE } from "../../sandbox/images/s3-server.js";
 import { VENDOR_IMAGES, vendorFacts } from "../../sandbox/images/vendor.js";
@@ -61,8 +62,9 @@ test("the comparison finds each kind of difference", async () => {
     );
 });
 
-test.runIf(hasMicromamba())(
+test(
     "the sandbox's images have the facts of the vendors' images",
+    unless(NO_MICROMAMBA),
     async () => {
         await ensureKind(...Object.values(images));
         const terminal = await openTerminal();
@@ -78,8 +80,8 @@ test.runIf(hasMicromamba())(
 
 test.for(["mysql", "postgresql", "mongodb"] as const)(
     "the README's commands, a failover, a backup and a restore keep the rows of %s",
-    async (engine, { skip }) => {
-        skip(!hasMicromamba(), "the store's image needs micromamba");
+    unless(NO_MICROMAMBA),
+    async (engine) => {
         await ensureKind(engine, images.store);
         await followReadme(engine, await openTerminal());
     },

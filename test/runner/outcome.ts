@@ -12,6 +12,8 @@ export interface Outcome {
     readonly seconds: number;
     readonly passed: number;
     readonly skipped: number;
+    /** Why tests were skipped, as far as they say it. */
+    readonly reasons?: readonly string[];
     /** One text for each failure. */
     readonly failures: readonly string[];
 }
@@ -115,6 +117,7 @@ export function outcomesOf(
             seconds,
             passed: tests("passed").length,
             skipped: tests("skipped", "todo").length,
+            reasons: tests("skipped").flatMap(({ meta }) => meta.reason ?? []),
             failures,
         };
     });

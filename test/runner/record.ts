@@ -2,7 +2,6 @@
 import { execa } from "execa";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { hasMicromamba } from "../../sandbox/conda.js";
 import { BENCHMARKS, filesOf, LISTS, ROOT } from "../lists.js";
 
 export interface Counts {
@@ -36,16 +35,15 @@ export const readResults = (): Results =>
     existsSync(FILE) ? (JSON.parse(readFileSync(FILE, "utf8")) as Results) : {};
 
 /**
- * The result that the record keeps. A file proves nothing if its tests were all skipped, or some on a machine that lacks a tool. And a
+ * The result that the record keeps. A success counts only if the run was whole: some test ran, and the machine lacked nothing. And a
  * second try does not erase a failure.
  */
 export function laterResult(
     old: Result | undefined,
     next: Result,
-    hasAllTools = hasMicromamba(),
+    isWhole: boolean,
 ): Result | undefined {
-    const isIncomplete = next.passed === 0 || (next.skipped > 0 && !hasAllTools);
-    if (next.failed === 0 && isIncomplete) return old;
+    if (next.failed === 0 && !isWhole) return old;
     const hasFailed = old?.commit === next.commit && !next.commit.endsWith("+") && !isGreen(old);
     return hasFailed && next.failed === 0 ? { ...next, isFlaky: true } : next;
 }
@@ -54,9 +52,9 @@ export const isGreen = (result: Result | undefined): boolean =>
     result?.failed === 0 && !result.isFlaky;
 
 /** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
-export function addResult(name: string, result: Result): void {
+export function addResult(name: string, result: Result, isWhole: boolean): void {
     const old = readResults();
-    const all = { ...old, [name]: laterResult(old[name], result) };
+    const all = { ...old, [name]: laterResult(old[name], result, isWhole) };
     const lines = Object.values(RECORDED)
         .flat()
         .filter((file) => all[file])

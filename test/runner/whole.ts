@@ -1,6 +1,7 @@
 // Runs files with their long tests, and records each result. A failure does not end the run, and an interrupted run can be continued.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { isLack } from "../lacks.js";
 import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
 import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
 import { writePage } from "./page.js";
@@ -59,14 +60,19 @@ export async function runWhole(
         const before = await commit();
         const outcomes = await step(name, run);
         const tested = before === (await commit()) ? before : before.replace(/\+?$/, "+");
-        for (const { name, failures, ...counts } of outcomes) {
-            addResult(name, {
-                commit: tested,
-                time: new Date().toISOString(),
-                ...counts,
-                failed: failures.length,
-            });
-            if (failures.length === 0 && counts.passed > 0) done.push(name);
+        for (const { name, failures, reasons = [], ...counts } of outcomes) {
+            const isWhole = counts.passed > 0 && !reasons.some(isLack);
+            addResult(
+                name,
+                {
+                    commit: tested,
+                    time: new Date().toISOString(),
+                    ...counts,
+                    failed: failures.length,
+                },
+                isWhole,
+            );
+            if (failures.length === 0 && isWhole) done.push(name);
         }
         keepProgress();
         await writePage();

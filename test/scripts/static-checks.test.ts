@@ -4,6 +4,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 import { binary, ensureTools } from "../../sandbox/tools.js";
+import { unless } from "../cluster/skipped.js";
+import { lackOf } from "../lacks.js";
 
 const root = path.resolve(import.meta.dirname, "../../components");
 const folders = readdirSync(root, { recursive: true, encoding: "utf8" })
@@ -19,8 +21,9 @@ test("there are scripts to check", () => expect(scripts.length).toBeGreaterThan(
 
 const hasShellcheck = !(await execa("shellcheck", ["--version"], { reject: false })).failed;
 
-test.runIf(hasShellcheck).each(scripts.map((file) => [path.relative(root, file), file]))(
+test.each(scripts.map((file) => [path.relative(root, file), file]))(
     "%s passes shellcheck",
+    unless(lackOf("shellcheck", hasShellcheck)),
     async (_, file) => {
         const folder = path.dirname(file);
         const shared = path.join(root, "engines/shared");

@@ -1,7 +1,5 @@
 // The older servers come from conda-forge, so their tests cannot run on every machine.
-import { hasMicromamba } from "../../sandbox/conda.js";
 import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 
-export const testWithOlderServers = testUnless(
-    hasMicromamba() ? undefined : "the older servers need micromamba",
-);
+export const testWithOlderServers = testUnless(NO_MICROMAMBA);

@@ -119,9 +119,9 @@ test("a list is green only if all its files have passed, and it names every comm
 
 test("neither a skipped file nor a second try on the same commit erases a failure", () => {
     const failed = { ...GREEN, failed: 1 };
-    expect(laterResult(failed, { ...GREEN, passed: 0, skipped: 1 })).toBe(failed);
-    expect(laterResult(failed, GREEN)).toEqual({ ...GREEN, isFlaky: true });
-    expect(laterResult({ ...failed, commit: "older" }, GREEN)).toBe(GREEN);
+    expect(laterResult(failed, { ...GREEN, skipped: 1 }, false)).toBe(failed);
+    expect(laterResult(failed, GREEN, true)).toEqual({ ...GREEN, isFlaky: true });
+    expect(laterResult({ ...failed, commit: "older" }, GREEN, true)).toBe(GREEN);
 });
 
 test("a machine that lacks a tool records the failures of a file with skipped tests, and not its success", () => {

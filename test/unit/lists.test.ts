@@ -6,6 +6,8 @@ import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { JsonTestResults } from "vitest/node";
 import { BENCHMARKS, filesOf, LISTS, ROOT, SHORT } from "../lists.js";
+import { unless } from "../cluster/skipped.js";
+import { isLack, lackOf } from "../lacks.js";
 import { hasFailed, outcomesOf, REPORTER } from "../runner/outcome.js";
 import { commit } from "../runner/record.js";
 
@@ -75,6 +77,22 @@ test("an unhandled rejection fails its file, also beside a file that fails by it
         "passes.test.js": "passed",
         "rejects.test.js": "failed",
     });
+});
+
+test("a test that is skipped for a lack gives its reason, also in a skipped suite", async () => {
+    const options = JSON.stringify(unless(lackOf("x", false)));
+    const root = folderWith({
+        "skips.test.js": `test("a", ${options}, () => {}); describe("b", ${options}, () => test("c", () => {})); test.skip("d", () => {});`,
+    });
+    const { stdout } = await execa(
+        path.join(ROOT, "node_modules/.bin/vitest"),
+        ["run", "--globals", `--reporter=${REPORTER}`],
+        { cwd: root },
+    );
+    const { testResults } = JSON.parse(stdout) as JsonTestResults;
+    const [outcome] = outcomesOf(["one"], [{ ...testResults[0]!, name: `${ROOT}/one` }], false);
+    expect(outcome!.skipped).toBe(3);
+    expect(outcome!.reasons!.map(isLack)).toEqual([true, true]);
 });
 
 test("a commit of the record is not another version of the code", async () => {

@@ -31,7 +31,7 @@ export function realSubject(engine: EngineName, image?: string): Subject {
         ...IN_SANDBOX[engine],
         title,
         simulator: false,
-        isMissing: false,
+        lack: undefined,
         image: image ?? definition.image(defaultVersion),
         config: { version: given ?? defaultVersion },
         ...(engine === "mongodb" && { leader: leaderByStatus }),

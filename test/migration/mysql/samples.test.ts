@@ -8,6 +8,8 @@ import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../servers/servers.js";
 import { IS_LONG } from "../../long.js";
+import { unless } from "../../cluster/skipped.js";
+import { lackOf } from "../../lacks.js";
 import { Move } from "./move.js";
 
 const SAKILA = process.env["QUORUM_SAKILA"];
@@ -16,8 +18,9 @@ const MEGABYTES = Number(process.env["QUORUM_ORIGIN_MEGABYTES"] ?? 1000);
 const bench = new Bench();
 afterAll(() => bench.close());
 
-test.runIf(SAKILA)(
+test(
     "sakila arrives equal, and its views and routines give the same answers",
+    unless(lackOf("sakila (QUORUM_SAKILA)", Boolean(SAKILA))),
     async () => {
         const old = await Server.old(bench, "mysql-8.0");
         for (const part of ["schema", "data"])

@@ -4,6 +4,8 @@ import { afterAll, expect, test } from "vitest";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
+import { unless } from "../../cluster/skipped.js";
+import { lackOf } from "../../lacks.js";
 import { Move } from "./move.js";
 
 const PAGILA = process.env["QUORUM_PAGILA"];
@@ -11,8 +13,9 @@ const PAGILA = process.env["QUORUM_PAGILA"];
 const bench = new Bench();
 afterAll(() => bench.close());
 
-test.runIf(PAGILA).each(["postgresql-14", "postgresql-16"] as const)(
+test.each(["postgresql-14", "postgresql-16"] as const)(
     "pagila arrives equal from %s",
+    unless(lackOf("pagila (QUORUM_PAGILA)", Boolean(PAGILA))),
     async (release) => {
         const old = await Server.old(bench, release);
         await old.run("CREATE DATABASE pagila");
