@@ -221,6 +221,19 @@ export class Namespace {
         await this.kubectl("delete", "pod", `${member}-0`, "--grace-period=0", "--force");
     }
 
+    /** Empties a directory of a running member, and restarts its pod. The other files on its disk stay. */
+    public async emptyDirectory(
+        member: string,
+        container: string,
+        directory: string,
+    ): Promise<void> {
+        const pod = (await this.members()).get(member)!;
+        // The server is frozen first, so that it neither writes new files nor ends the container.
+        await signalPod(pod, "mysqld|postgres|mongod", "STOP");
+        await this.inside(member, container, "bash", "-ec", `cd ${directory}; rm -r -- *`);
+        await this.kubectl("delete", "pod", `${member}-0`, "--grace-period=1");
+    }
+
     /** Recreates the claim of a member, and with it the disk. This is for places where the tests cannot reach the content of a disk. */
     private async renewClaim(member: string): Promise<void> {
         const { metadata, spec, ...claim } = await this.get<Claim>("persistentvolumeclaim", member);

@@ -145,7 +145,8 @@ testUnless(missing ?? onlyInSandbox("it needs the nodes' own directories"))(
         // The fourth member is placed on the second node of zone a.
         const member = trial.member("a", 1);
         const disk = `${localDisks()[nodeNames.indexOf("a2")]!}/${CLUSTER}/${member}/member`;
-        mkdirSync(disk, { recursive: true, mode: 0o777 });
+        mkdirSync(`${disk}/db`, { recursive: true, mode: 0o777 });
+        writeFileSync(`${disk}/db/WiredTiger`, "");
         writeFileSync(`${disk}/quorum-cluster`, FOREIGN);
         const before = await namespace.names("statefulsets");
         const result = await trial.attempt({ replicas: 5, membershipTimeout: 120 });

@@ -66,11 +66,12 @@ test("7.0 is upgraded to 8.0 and to 8.3 without a lost write", async () => {
     expect(await asAdmin("a", "db.version()")).toBe("8.3.7");
 });
 
-test("a member that lost its disk gets its vote back, and no other trace stays in the configuration", async () => {
+/** The member gives its vote up and gets it back, and no other trace stays in the configuration. */
+async function abstainsAfter(loss: () => Promise<void>): Promise<void> {
     const members = () => asAdmin("a", "JSON.stringify(rs.conf().members)");
     const version = async () => Number(await asAdmin("a", "rs.conf().version"));
     const [before, earlier] = [await members(), await version()];
-    await namespace.loseDisk(trial.member("c"));
+    await loss();
     await eventually(
         "the vote to be given up and taken back",
         300,
@@ -78,7 +79,13 @@ test("a member that lost its disk gets its vote back, and no other trace stays i
     );
     expect(await members()).toBe(before);
     await namespace.ready(3);
-});
+}
+
+test("a member that lost its disk has no vote while it copies the data", () =>
+    abstainsAfter(() => namespace.loseDisk(trial.member("c"))));
+
+test("a member whose data directory was emptied has no vote while it copies the data", () =>
+    abstainsAfter(() => namespace.emptyDirectory(trial.member("b"), container, "/quorum/data/db")));
 
 test("after the loss of two disks, the page's recipe and an unchanged update bring all members back", async () => {
     await Promise.all(["a", "b"].map((zone) => namespace.loseDisk(trial.member(zone))));

@@ -35,6 +35,7 @@ const SUBJECTS = {
         ...mysqlGroup,
         /** Heading of the engine's section in docs/import.md. */
         heading: "MySQL",
+        dataDirectory: "/var/lib/mysql/data",
         /** A client for the database that the commands of that section restore. */
         restored: (password: string) => mysqlClient(password, "app", "app_restored"),
         wrong: { sql_mode: "STRICT" },
@@ -44,6 +45,7 @@ const SUBJECTS = {
     postgresql: {
         ...postgresql,
         heading: "PostgreSQL",
+        dataDirectory: "/quorum/data/pgdata",
         restored: postgresql.client,
         wrong: { shared_preload_libraries: "pg_stat_statemens" },
         right: { shared_preload_libraries: "pg_stat_statements" },
@@ -204,6 +206,12 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                 );
                 const now = await namespace.uids("persistentvolumeclaims");
                 expect(now.get(member)).not.toBe(claims.get(member));
+            });
+        });
+
+        habit("a replica is copied again after its data directory was emptied", async () => {
+            await survives(ONE_AWAY, async () => {
+                await namespace.emptyDirectory(await follower(), container, subject.dataDirectory);
             });
         });
 

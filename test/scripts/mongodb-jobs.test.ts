@@ -319,9 +319,16 @@ test.each([
     },
 );
 
+/** Gives the disk the data of cluster x. */
+function fillDisk(): void {
+    mkdirSync(path.join(disk, "db"), { recursive: true });
+    writeFileSync(path.join(disk, "db/WiredTiger"), "");
+    writeFileSync(path.join(disk, "quorum-cluster"), "x");
+}
+
 test("mongod gets key and certificate in one file, which only its user may read", async () => {
     program("mongod", "#!/bin/sh\nexit 0");
-    writeFileSync(path.join(disk, "quorum-cluster"), "x");
+    fillDisk();
     const files = ["keyfile", "member.pem", "ca.crt"].map((name) =>
         path.join(work, "run/quorum", name),
     );
@@ -386,15 +393,10 @@ test.each(["orders-c-0=7", "orders-c-0"])(
         const known = { "cluster-id": "x", members: "orders-a-0,orders-b-0", returning };
         const env = { QUORUM_CLUSTER: "orders", QUORUM_MEMBER: "orders-c-0" };
         const data = path.join(disk, "db/WiredTiger");
-        const fill = () => {
-            mkdirSync(path.dirname(data), { recursive: true });
-            writeFileSync(data, "");
-            writeFileSync(path.join(disk, "quorum-cluster"), "x");
-        };
-        fill();
+        fillDisk();
         await run("serve.sh", known, env);
         expect([existsSync(data), verbs()]).toEqual([false, ["abstain"]]);
-        fill();
+        fillDisk();
         await run("serve.sh", known, env);
         expect([existsSync(data), verbs()]).toEqual([true, ["abstain"]]);
     },
@@ -429,6 +431,11 @@ describe("a member with an empty disk", () => {
         await start({});
         expect(verbs()).toEqual(["abstain", "started"]);
     });
+    test("or with an emptied data directory gives up its vote, although the cluster's id is still on the disk", async () => {
+        writeFileSync(path.join(disk, "quorum-cluster"), "x");
+        await start({ HAD: '{"votes":1,"priority":1}' });
+        expect(verbs()).toEqual(["abstain", "started", "vote"]);
+    });
     test("but one with the cluster's data starts at once, and must find itself in the set", async () => {
         const looking = path.join(work, "run/quorum/looking");
         await start({});
@@ -448,7 +455,7 @@ describe("a machine", () => {
         const cpuinfo = path.join(work, "cpuinfo");
         writeFileSync(cpuinfo, `flags : fpu ${flags} sse\n`);
         writeFileSync(file, readFileSync(file, "utf8").replaceAll("/proc/cpuinfo", cpuinfo));
-        writeFileSync(path.join(disk, "quorum-cluster"), "x");
+        fillDisk();
         program("uname", `#!/bin/sh\necho ${machine}`);
         program("mongod", `#!/bin/sh\necho "$PLACED" >>"${asked}"`);
         const env = { QUORUM_CLUSTER: "orders", QUORUM_MEMBER: "orders-a-0" };

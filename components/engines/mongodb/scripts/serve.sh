@@ -27,7 +27,8 @@ readonly PRIVATE=/run/quorum
 
 trap 'exit 0' TERM INT
 
-has_data() { [[ -e $DATA/WiredTiger || -e $IDENTITY ]]; }
+# The files beside DATA say nothing: MongoDB's manual tells an administrator to empty only DATA, so that a member copies everything again.
+has_data() { [[ -e $DATA/WiredTiger ]]; }
 data_identity() { if [[ -e $IDENTITY ]]; then cat "$IDENTITY"; else echo unknown; fi; }
 
 # mongod requires that only its user can read these files, and Kubernetes also lets the group read a mounted Secret. mongod keeps the CA's
@@ -102,7 +103,7 @@ await_admission
 mkdir -p "$DATA"
 log "$QUORUM_MEMBER starts$([[ $forms == false ]] || echo ', and forms the cluster')"
 # A member that comes back must find itself in the replica set (health.sh).
-if [[ -e $DATA/WiredTiger ]] && list_has "$record_members" "$QUORUM_MEMBER"; then
+if has_data && list_has "$record_members" "$QUORUM_MEMBER"; then
   touch "$PRIVATE/looking"
 else
   rm -f "$PRIVATE/looking"
