@@ -644,6 +644,8 @@ describe.concurrent("the check before members are restarted", () => {
     test.each([
         ["4.0.4", "REFUSED: the image has patroni 4.0.4, which reports a lagging replica as ready"],
         ["3.3.8", "REFUSED: the image has patroni 3.3.8"],
+        ["(wrapped) 4.0.4", "which reports a lagging replica as ready"],
+        ["", "REFUSED: the image's Patroni does not say its version"],
         [null, "REFUSED: the image has no Patroni"],
     ])("refuses an image with Patroni %s, also for a new cluster", async (patroni, refusal) => {
         const { exitCode, output } = await upgradeCheck(

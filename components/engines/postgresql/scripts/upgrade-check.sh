@@ -25,7 +25,9 @@ read_record
 end_if_checked
 # Preview refuses the tags that it knows. A digest, or an image of one's own, shows its Patroni only here.
 patroni=$(patroni --version) || refuse "the image has no Patroni that starts. Name an image with PostgreSQL and Patroni (quorum:image)."
-[[ ! $patroni =~ ^patroni\ ([0-3]\.|4\.0\.) ]] ||
+[[ $patroni =~ ([0-9]+)\.([0-9]+) ]] ||
+  refuse "the image's Patroni does not say its version. Name an image with Patroni 4.1 or newer (quorum:image)."
+((BASH_REMATCH[1] * 100 + BASH_REMATCH[2] >= 401)) ||
   refuse "the image has $patroni, which reports a lagging replica as ready. Name an image with Patroni 4.1 or newer (quorum:image)."
 : "${FIRST:=$(annotation first)}"
 if [[ -z $record_cluster_id ]]; then
