@@ -75,7 +75,7 @@ export async function vitest(
     const { failed } = await execa(
         "npx",
         [
-            ...["vitest", "run", `--maxWorkers=${workers}`],
+            ...["vitest", "run", `--maxWorkers=${workers}`, "--allowOnly=false"],
             ...["--reporter=verbose", `--reporter=${REPORTER}`, `--outputFile.json=${report}`],
             ...files.map((name) => path.join(ROOT, name)),
         ],

@@ -18,6 +18,8 @@ export interface Result extends Counts {
     readonly seconds: number;
     /** Whether it has both failed and passed on this commit. */
     readonly isFlaky?: true;
+    /** The commit on which it has failed, while the result is of uncommitted changes to that commit. */
+    readonly failedOn?: string;
 }
 
 /** File -> its last result. */
@@ -44,8 +46,10 @@ export function laterResult(
     isWhole: boolean,
 ): Result | undefined {
     if (next.failed === 0 && !isWhole) return old;
-    const hasFailed = old?.commit === next.commit && !next.commit.endsWith("+") && !isGreen(old);
-    return hasFailed && next.failed === 0 ? { ...next, isFlaky: true } : next;
+    const failedOn = old?.failedOn ?? (isGreen(old) ? undefined : old?.commit);
+    if (failedOn === undefined || failedOn.endsWith("+")) return next;
+    if (next.commit === `${failedOn}+`) return { ...next, failedOn };
+    return next.commit === failedOn && next.failed === 0 ? { ...next, isFlaky: true } : next;
 }
 
 export const isGreen = (result: Result | undefined): boolean =>

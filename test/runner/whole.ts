@@ -1,24 +1,27 @@
 // Runs files with their long tests, and records each result. A failure does not end the run, and an interrupted run can be continued.
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { isLack } from "../lacks.js";
 import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
 import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
 import { writePage } from "./page.js";
-import { addResult, commit, RECORDED } from "./record.js";
+import { addResult, commit, readResults, RECORDED } from "./record.js";
 
-/** The names that the last run was given, and the files that it has passed. It exists until that run has passed all. */
-const UNFINISHED = path.join(ROOT, ".unfinished-tests");
+/** Title of a run -> the files that it has passed. A run has its entry until it has passed all. */
+const UNFINISHED = path.join(ROOT, ".unfinished-tests.json");
 
 /** Variables that choose engines or rounds would make a part of a file look like all of it. */
 const NARROWING = /^QUORUM_(?!(CACHE|STATE|PAGILA|SAKILA)$)/;
 
-function passedBefore(title: string): string[] {
-    const [before, ...files] = existsSync(UNFINISHED)
-        ? readFileSync(UNFINISHED, "utf8").split("\n")
-        : [];
-    return before === title ? files : [];
-}
+const readProgress = () =>
+    (existsSync(UNFINISHED) ? JSON.parse(readFileSync(UNFINISHED, "utf8")) : {}) as Partial<
+        Record<string, string[]>
+    >;
+
+const writeProgress = (title: string, passed: readonly string[] | undefined): void =>
+    writeFileSync(UNFINISHED, JSON.stringify({ ...readProgress(), [title]: passed }));
+
+const FLAKY = "It has failed and passed on this commit. A flaky test is a defect: find its cause.";
 
 /** The parts of a run. An interruption loses at most one of them. */
 function batchesOf(due: readonly string[]): (readonly [string, () => Promise<Outcome[]>])[] {
@@ -50,10 +53,9 @@ export async function runWhole(
     files: readonly string[],
     isAgain: boolean,
 ): Promise<Outcome[]> {
-    const done = isAgain ? [] : passedBefore(title);
+    const done = isAgain ? [] : (readProgress()[title] ?? []);
     const due = files.filter((file) => !done.includes(file));
-    const keepProgress = () => writeFileSync(UNFINISHED, [title, ...done].join("\n"));
-    keepProgress();
+    writeProgress(title, done);
     const all = due.every((file) => SHORT.unit.includes(file)) ? [] : await prepare();
     if (all.some(hasFailed)) return all;
     for (const [name, run] of batchesOf(due)) {
@@ -72,13 +74,14 @@ export async function runWhole(
                 },
                 isWhole,
             );
-            if (failures.length === 0 && isWhole) done.push(name);
+            const isFlaky = failures.length === 0 && readResults()[name]?.isFlaky;
+            if (failures.length === 0 && isWhole && !isFlaky) done.push(name);
+            all.push({ name, reasons, ...counts, failures: isFlaky ? [FLAKY] : failures });
         }
-        keepProgress();
+        writeProgress(title, done);
         await writePage();
-        all.push(...outcomes);
     }
-    if (!all.some(hasFailed)) rmSync(UNFINISHED, { force: true });
+    if (!all.some(hasFailed)) writeProgress(title, undefined);
     if (due.length < files.length) {
         console.log(
             `\nThis continued an earlier run: ${files.length - due.length} files had passed, and did not run now. --again runs them too.`,

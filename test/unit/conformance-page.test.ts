@@ -124,6 +124,12 @@ test("neither a skipped file nor a second try on the same commit erases a failur
     expect(laterResult({ ...failed, commit: "older" }, GREEN, true)).toBe(GREEN);
 });
 
+test("a run with uncommitted changes does not erase the failure of the commit", () => {
+    const changed = laterResult({ ...GREEN, failed: 1 }, { ...GREEN, commit: "abc+" }, true);
+    expect(laterResult(changed, GREEN, true)).toEqual({ ...GREEN, isFlaky: true });
+    expect(laterResult({ ...GREEN, commit: "abc+", failed: 1 }, GREEN, true)).toBe(GREEN);
+});
+
 test("a machine that lacks a tool records the failures of a file with skipped tests, and not its success", () => {
     const partly = { ...GREEN, skipped: 1 };
     expect(laterResult(undefined, partly, false)).toBeUndefined();
