@@ -56,7 +56,7 @@ export const PROTOCOLS = {
 export class RogueServer {
     /** Number of clients that began TLS. */
     public attempts = 0;
-    /** Data from clients that accepted the certificate. */
+    /** Data from clients that accepted the certificate. A completed handshake says nothing: mongod checks the certificate after it. */
     public readonly heard: string[] = [];
     private readonly folder = mkdtempSync(path.join(tmpdir(), "quorum-rogue-"));
     private readonly servers: Server[] = [];
@@ -95,7 +95,6 @@ export class RogueServer {
         const secured = new TLSSocket(socket, { isServer: true, key: this.pair, cert: this.pair });
         let hasAsked = false;
         secured.on("error", () => undefined);
-        secured.on("secure", () => this.heard.push("(accepted the certificate)"));
         secured.on("data", (data: Buffer) => {
             this.heard.push(data.toString("latin1"));
             if (asks && !hasAsked) secured.write(asks(data));
