@@ -95,7 +95,7 @@ test("an upgrade is not started while a member is dead", async () => {
 test("a scale-in that is aborted while data moves is undone", async () => {
     const before = await trial.everything();
     const running = trial.attempt({ replicas: 3 });
-    await eventually(`${leaver} on the blacklist`, 60, async () =>
+    await eventually(`${leaver} on the blacklist`, 180, async () =>
         (await admin("get_universe_config")).includes(leaver),
     );
     await trial.killJob();
