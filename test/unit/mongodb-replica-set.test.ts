@@ -161,7 +161,11 @@ describe("a member that lost its disk", () => {
         set.always("hello", (_, host) =>
             host === hostOf("orders-c-0")
                 ? driverError("MongoNetworkError")
-                : { setName: "orders", isWritablePrimary: others && host === set.primary },
+                : {
+                      setName: "orders",
+                      setVersion: set.version,
+                      isWritablePrimary: others && host === set.primary,
+                  },
         );
 
     test("gives up its vote before it starts, and gets it back with its priority", () => {
@@ -198,6 +202,15 @@ describe("a member that lost its disk", () => {
         const set = lost(new FakeSet(names, [1, 0, 1]), false);
         const { end, files } = runScript(set, abstain);
         expect([end, files, set.votes()["orders-c-0"]]).toEqual([undefined, {}, 1]);
+    });
+    test.each([
+        ["is away", driverError("MongoNetworkError")],
+        ["has a newer configuration", { setName: "orders", setVersion: 2 }],
+    ])("waits as one of two voters while a third member %s", (_, answer) => {
+        const set = new FakeSet(names, [1, 0, 1]).always("hello", (_, host) =>
+            host === hostOf("orders-a-0") ? { setName: "orders", setVersion: 1 } : answer,
+        );
+        expect(runScript(set, abstain).end).toBe(1);
     });
     test("has no vote to give up if it was never in the set", () => {
         const set = lost(new FakeSet(names.slice(0, 2)));
@@ -439,7 +452,7 @@ describe("a member that was away for longer than the oplog reaches", () => {
         expect(end).toBe(1);
         expect(took).toBeLessThan(5);
         expect(output).toContain(
-            "REFUSED: orders-c-0 was away for longer than the oplog reaches and cannot catch up by itself: delete its claim and its pod",
+            "REFUSED: orders-c-0 was away for longer than the oplog reaches and cannot catch up by itself: remove its data directory and delete its pod",
         );
     });
 });

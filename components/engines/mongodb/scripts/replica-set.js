@@ -351,7 +351,7 @@ const withVote = (members, host, { votes, priority, owed }) =>
     });
 
 const TOO_STALE =
-    "was away for longer than the oplog reaches and cannot catch up by itself: delete its claim and its pod. " +
+    "was away for longer than the oplog reaches and cannot catch up by itself: remove its data directory and delete its pod. " +
     "It then copies everything (docs/engines/mongodb.md)";
 
 /** Whether a member cannot catch up any more. Only the member itself knows. Without an answer: false, and the caller asks again. */
@@ -420,12 +420,12 @@ function abstain() {
             if (host === undefined) {
                 return undefined;
             }
-            const { members } = configOf(adminAt(host));
+            const { members, version } = configOf(adminAt(host));
             const voters = members.filter(({ votes }) => votes > 0);
             const self = members.find((each) => each.host === own) || {};
             // Of two voters the other one has every acknowledged write, and needs this vote to become primary.
             if (self.votes > 0 && voters.length === 2) {
-                return null;
+                return primary || isNewest(version, members, own) ? null : undefined;
             }
             const priority = self.votes > 0 ? self.priority : (self.tags || {}).owedPriority;
             return primary && (priority === undefined ? null : Number(priority));
@@ -442,6 +442,16 @@ function abstain() {
                     : undefined,
         );
     }
+}
+
+/** Whether all other members have this version of the configuration. One that is away may have got a vote since then, and newer writes. */
+function isNewest(version, members, own) {
+    for (const { host } of members.filter((each) => each.host !== own)) {
+        if (Number((helloOf(host) || {}).setVersion) !== Number(version)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 function join() {
