@@ -1,7 +1,8 @@
 // MongoDB's dumps: mongodump with the oplog, from a secondary. Such a dump has the state of one instant, its end.
 
 import { randomBytes } from "node:crypto";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
 import { readText, readTextIfAny, writeShared } from "../../archive/files";
 import { log, messageOf } from "../../archive/log";
@@ -12,7 +13,7 @@ import { PATHS } from "../../engine";
 const PRIVATE_PORT = 27099;
 
 /**
- * Prints the member to dump, and the roles of the application's user. A secondary is chosen when it has all writes that the primary has
+ * Prints the member to dump, the time, and the roles of the application's user. A secondary is chosen when it has all writes that the primary has
  * now; after 30 s the primary is. All reads go to that one member: mongodump would otherwise mix members that are not equally far.
  */
 const PREPARE = `
@@ -21,7 +22,14 @@ const primary = members().find(({ stateStr }) => stateStr === "PRIMARY");
 const isDonor = ({ stateStr, optime }) => stateStr === "SECONDARY" && optime.ts.greaterThanOrEqual(primary.optime.ts);
 for (let left = members().length > 1 ? 30 : 0; left > 0 && !members().some(isDonor); left--) sleep(1000);
 const { roles } = admin.getSiblingDB(application).getUser(application);
-print(JSON.stringify({ donor: (members().find(isDonor) ?? primary).name, roles }));`;
+print(JSON.stringify({ donor: (members().find(isDonor) ?? primary).name, start: primary.optime.ts.t, roles }));`;
+
+/** Prints collection and name of each index whose build runs now, or has failed since a time in seconds. */
+const unbuiltSince = (start: number) => `
+const building = admin.aggregate([{ $currentOp: { allUsers: true } }, { $match: { "command.createIndexes": { $exists: true } } }]).toArray();
+const failed = admin.getSiblingDB("local").oplog.rs.find({ ts: { $gte: Timestamp({ t: ${start}, i: 0 }) }, op: "c", "o.abortIndexBuild": { $exists: true } }).toArray();
+const builds = [...building.map(({ command }) => command), ...failed.map(({ o }) => o)];
+print(JSON.stringify(builds.flatMap((each) => (each.indexes ?? []).map(({ name }) => [each.createIndexes ?? each.abortIndexBuild, name]))));`;
 
 /** Drops every database but MongoDB's own. Users and roles stay, because they are stored in `admin`. */
 const DROP_DATABASES = `
@@ -84,6 +92,39 @@ async function mongosh({ runner, cluster }: Dump, uri: string, code: string): Pr
     return runner.run(["mongosh", "--quiet", "--norc", "--nodb", file]).catch(withoutLogin);
 }
 
+/** Runs JavaScript whose last line of output is JSON. */
+const ask = async <T>(dump: Dump, uri: string, code: string): Promise<T> =>
+    JSON.parse((await mongosh(dump, uri, code)).trimEnd().split("\n").at(-1)!) as T;
+
+/**
+ * Fails if the dump has an index that the server has not completed. mongodump takes such an index, and mongorestore ignores that its build
+ * has failed. So the dump would never load [measured: MongoDB 8.0.23, tools 100.13.0]. `start` is the dump's start, in seconds.
+ */
+export async function refuseUnbuiltIndexes(dump: Dump, uri: string, start: number): Promise<void> {
+    const unbuilt = await ask<[collection: string, index: string][]>(
+        dump,
+        uri,
+        unbuiltSince(start),
+    );
+    const files = readdirSync(dump.folder, { recursive: true, encoding: "utf8" });
+    for (const file of files.filter((name) => name.endsWith(".metadata.json.gz"))) {
+        const { collectionName, indexes } = JSON.parse(
+            gunzipSync(readFileSync(`${dump.folder}/${file}`)).toString(),
+        ) as { collectionName?: string; indexes?: { name: string }[] | null };
+        const found = unbuilt.find(
+            ([collection, index]) =>
+                collection.replace(/^system\.buckets\./, "") === collectionName &&
+                indexes?.some(({ name }) => name === index),
+        );
+        if (found) {
+            throw new Error(
+                `the index ${found[1]} of ${found[0]} is being built, or its build has failed, so this dump might not load. ` +
+                    "Start a backup when the build has ended.",
+            );
+        }
+    }
+}
+
 /** The tools' errors quote the address. */
 function withoutLogin(error: unknown): never {
     throw new Error(messageOf(error).replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
@@ -105,18 +146,15 @@ async function loadInto(dump: Dump, uri: string): Promise<void> {
 export const dumper: Dumper = {
     make: async (dump) => {
         const { folder } = dump;
-        const answer = (await mongosh(dump, await uriOf(dump), PREPARE))
-            .trimEnd()
-            .split("\n")
-            .at(-1)!;
-        const { donor, roles } = JSON.parse(answer) as { donor: string; roles: unknown };
+        const { donor, start, roles } = await ask<{ donor: string; start: number; roles: unknown }>(
+            dump,
+            await uriOf(dump),
+            PREPARE,
+        );
+        const uri = await uriOf(dump, donor);
         log(`dump the data of ${donor.split(".")[0]!}`);
-        await run(dump, await uriOf(dump, donor), [
-            "mongodump",
-            "--gzip",
-            "--oplog",
-            `--out=${folder}`,
-        ]);
+        await run(dump, uri, ["mongodump", "--gzip", "--oplog", `--out=${folder}`]);
+        await refuseUnbuiltIndexes(dump, uri, start);
         writeShared(rolesIn(folder), JSON.stringify(roles));
     },
 
