@@ -8,7 +8,7 @@ import { nearest } from "./nearest";
  *
  * - `backup`: an upgrade to the named version or image without a recent base backup, or fewer days that can be restored
  * - `combination`: one update has several risky changes
- * - `diskLost`: the named members start with empty disks on other nodes
+ * - `diskLost`: the named members leave their disks, and start on other nodes
  * - `failover`: the named members are lost for good, with the writes that only they had acknowledged
  * - `image`: an image of another vendor, one that contradicts `version`, or one without the named libraries
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there

@@ -5,7 +5,7 @@ import { describeKeys } from "../../describe-keys.js";
 const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     backup: "an upgrade to this version or image without a base backup of the last day, or fewer days that can be restored",
     combination: "several risky changes in one update",
-    diskLost: "these members start with empty disks on other nodes (driver `local`)",
+    diskLost: "these members leave their disks, and start on other nodes (driver `local`)",
     failover: "these members are lost for good, with everything that only they had acknowledged",
     image: "another vendor's image, one that contradicts `version`, or one without these libraries",
     kubernetes:
