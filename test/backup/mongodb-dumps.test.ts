@@ -88,12 +88,14 @@ test("a dump fails if it has an index whose build runs or has failed, and the ne
             .command({ configureFailPoint: "hangAfterStartingIndexBuildUnlocked", mode });
     const people = app.collection("people");
     await people.insertMany([{ mail: "a" }, { mail: "a" }]);
+    // This index is complete, and has the same name in a collection of the same name.
+    await client.db("other").collection("people").createIndex({ mail: 1 });
     const start = Math.floor(Date.now() / 1000);
     await hold("alwaysOn");
     const build = people.createIndex({ mail: 1 }, { unique: true }, {}).catch(String);
     await eventually("the build to start", 60, () => people.indexExists("mail_1"));
     await mongodump("--oplog", `--out=${folder}`);
-    const refusal = "the index mail_1 of people is being built, or its build has failed";
+    const refusal = "the index mail_1 of app.people is being built, or its build has failed";
     await expect(refuseUnbuiltIndexes(dump, uri, start)).rejects.toThrow(refusal);
     await hold("off");
     expect(await build).toContain("E11000");

@@ -1,10 +1,10 @@
 // MongoDB's dumps: mongodump with the oplog, from a secondary. Such a dump has the state of one instant, its end.
 
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import type { Dump, Dumper } from "../../archive/dumps/dumper";
-import { readText, readTextIfAny, writeShared } from "../../archive/files";
+import { readBytes, readText, readTextIfAny, writeShared } from "../../archive/files";
 import { log, messageOf } from "../../archive/log";
 import { waitFor } from "../../archive/wait";
 import { PATHS } from "../../engine";
@@ -24,12 +24,13 @@ for (let left = members().length > 1 ? 30 : 0; left > 0 && !members().some(isDon
 const { roles } = admin.getSiblingDB(application).getUser(application);
 print(JSON.stringify({ donor: (members().find(isDonor) ?? primary).name, start: primary.optime.ts.t, roles }));`;
 
-/** Prints collection and name of each index whose build runs now, or has failed since a time in seconds. */
+/** Prints database, collection and name of each index whose build runs now, or has failed since a time in seconds. */
 const unbuiltSince = (start: number) => `
 const building = admin.aggregate([{ $currentOp: { allUsers: true } }, { $match: { "command.createIndexes": { $exists: true } } }]).toArray();
 const failed = admin.getSiblingDB("local").oplog.rs.find({ ts: { $gte: Timestamp({ t: ${start}, i: 0 }) }, op: "c", "o.abortIndexBuild": { $exists: true } }).toArray();
-const builds = [...building.map(({ command }) => command), ...failed.map(({ o }) => o)];
-print(JSON.stringify(builds.flatMap((each) => (each.indexes ?? []).map(({ name }) => [each.createIndexes ?? each.abortIndexBuild, name]))));`;
+const builds = [...building.map(({ ns, command }) => ({ ...command, ns })), ...failed.map(({ ns, o }) => ({ ...o, ns }))];
+const named = ({ ns, createIndexes, abortIndexBuild, indexes = [] }) => indexes.map(({ name }) => [ns.split(".")[0], createIndexes ?? abortIndexBuild, name]);
+print(JSON.stringify(builds.flatMap(named)));`;
 
 /** Drops every database but MongoDB's own. Users and roles stay, because they are stored in `admin`. */
 const DROP_DATABASES = `
@@ -101,28 +102,34 @@ const ask = async <T>(dump: Dump, uri: string, code: string): Promise<T> =>
  * has failed. So the dump would never load [measured: MongoDB 8.0.23, tools 100.13.0]. `start` is the dump's start, in seconds.
  */
 export async function refuseUnbuiltIndexes(dump: Dump, uri: string, start: number): Promise<void> {
-    const unbuilt = await ask<[collection: string, index: string][]>(
-        dump,
-        uri,
-        unbuiltSince(start),
+    type Index = [database: string, collection: string, index: string];
+    const found = (await ask<Index[]>(dump, uri, unbuiltSince(start))).find(
+        ([database, collection, index]) =>
+            indexesIn(`${dump.folder}/${database}`, collection).includes(index),
     );
-    const files = readdirSync(dump.folder, { recursive: true, encoding: "utf8" });
-    for (const file of files.filter((name) => name.endsWith(".metadata.json.gz"))) {
-        const { collectionName, indexes } = JSON.parse(
-            gunzipSync(readFileSync(`${dump.folder}/${file}`)).toString(),
-        ) as { collectionName?: string; indexes?: { name: string }[] | null };
-        const found = unbuilt.find(
-            ([collection, index]) =>
-                collection.replace(/^system\.buckets\./, "") === collectionName &&
-                indexes?.some(({ name }) => name === index),
+    if (found) {
+        throw new Error(
+            `the index ${found[2]} of ${found[0]}.${found[1]} is being built, or its build has failed, so this dump might not load. ` +
+                "Start a backup when the build has ended.",
         );
-        if (found) {
-            throw new Error(
-                `the index ${found[1]} of ${found[0]} is being built, or its build has failed, so this dump might not load. ` +
-                    "Start a backup when the build has ended.",
-            );
-        }
     }
+}
+
+/** The names of a collection's indexes in the dump of a database. A file's name does not tell its collection if that has a long name. */
+function indexesIn(folder: string, collection: string): string[] {
+    interface Metadata {
+        collectionName?: string;
+        indexes?: { name: string }[] | null;
+    }
+    return (existsSync(folder) ? readdirSync(folder) : [])
+        .filter((file) => file.endsWith(".metadata.json.gz"))
+        .map(
+            (file) => JSON.parse(gunzipSync(readBytes(`${folder}/${file}`)).toString()) as Metadata,
+        )
+        .filter(
+            ({ collectionName }) => collectionName === collection.replace(/^system\.buckets\./, ""),
+        )
+        .flatMap(({ indexes }) => (indexes ?? []).map(({ name }) => name));
 }
 
 /** The tools' errors quote the address. */
