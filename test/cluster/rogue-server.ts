@@ -13,6 +13,8 @@ interface Protocol {
     /** Length of the client's request for TLS, and the server's answer. */
     readonly wish?: { readonly bytes: number; readonly answer?: string };
     readonly asks?: (received: Buffer) => Buffer;
+    /** Whether clients check the certificate only after the handshake. Otherwise a completed handshake counts as trust. */
+    readonly checksLate?: true;
 }
 
 const text = (value: string): Buffer => Buffer.from(`${value}\0`, "latin1");
@@ -49,14 +51,15 @@ export const PROTOCOLS = {
         // AuthenticationCleartextPassword.
         asks: () => Buffer.concat([Buffer.from("R"), bytes(0, 0, 0, 8, 0, 0, 0, 3)]),
     },
-    /** TLS from the first byte: Patroni's REST API, MongoDB. */
+    /** TLS from the first byte, as in Patroni's REST API. */
     plain: {},
+    mongodb: { checksLate: true },
 } as const satisfies Record<string, Protocol>;
 
 export class RogueServer {
     /** Number of clients that began TLS. */
     public attempts = 0;
-    /** Data from clients that accepted the certificate. A completed handshake says nothing: mongod checks the certificate after it. */
+    /** Data from clients that accepted the certificate. */
     public readonly heard: string[] = [];
     private readonly folder = mkdtempSync(path.join(tmpdir(), "quorum-rogue-"));
     private readonly servers: Server[] = [];
@@ -74,11 +77,12 @@ export class RogueServer {
         });
     }
 
-    private serve(socket: Socket, { greeting, wish, asks }: Protocol): void {
+    private serve(socket: Socket, protocol: Protocol): void {
+        const { greeting, wish } = protocol;
         socket.on("error", () => undefined);
         if (greeting) socket.write(greeting);
         if (!wish) {
-            this.encrypt(socket, asks);
+            this.encrypt(socket, protocol);
             return;
         }
         socket.once("data", (data: Buffer) => {
@@ -86,15 +90,16 @@ export class RogueServer {
             if (wish.answer) socket.write(wish.answer);
             // The client may have sent the first bytes of TLS together with its request.
             if (data.length > wish.bytes) socket.unshift(data.subarray(wish.bytes));
-            this.encrypt(socket, asks);
+            this.encrypt(socket, protocol);
         });
     }
 
-    private encrypt(socket: Socket, asks: Protocol["asks"]): void {
+    private encrypt(socket: Socket, { asks, checksLate }: Protocol): void {
         this.attempts += 1;
         const secured = new TLSSocket(socket, { isServer: true, key: this.pair, cert: this.pair });
         let hasAsked = false;
         secured.on("error", () => undefined);
+        if (!checksLate) secured.on("secure", () => this.heard.push("(accepted the certificate)"));
         secured.on("data", (data: Buffer) => {
             this.heard.push(data.toString("latin1"));
             if (asks && !hasAsked) secured.write(asks(data));

@@ -54,7 +54,7 @@ const SUBJECTS = [
             [8008, PROTOCOLS.plain],
         ],
     },
-    { ...subjects.mongodb, ports: [[27_017, PROTOCOLS.plain]] },
+    { ...subjects.mongodb, ports: [[27_017, PROTOCOLS.mongodb]] },
 ] as const;
 
 /** Redirects the names of these members to the rogue server, even before their Services exist. */
