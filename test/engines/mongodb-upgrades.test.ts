@@ -22,6 +22,7 @@ const trial = openTrial({
     config: { ...config, engine, ...at("7.0.34") },
 });
 const { name, namespace } = trial;
+const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");
 const asAdmin = (zone: string, code: string) =>
     trial.inside(
         trial.member(zone),
@@ -84,12 +85,16 @@ async function abstainsAfter(loss: () => Promise<void>): Promise<void> {
 test("a member that lost its disk has no vote while it copies the data", () =>
     abstainsAfter(() => namespace.loseDisk(trial.member("c"))));
 
-test("a member whose data directory was emptied has no vote while it copies the data", () =>
-    abstainsAfter(() => namespace.emptyDirectory(trial.member("b"), container, "/quorum/data/db")));
+test("after the page's recipe for a stale member, that member has no vote while it copies the data", () =>
+    abstainsAfter(async () => {
+        const pod = `${trial.member("b")}-0`;
+        const recipe = /`tooStale` \| `kubectl (.*?)`/.exec(page)![1]!;
+        await namespace.kubectl(...recipe.replace("POD", pod).split(" "));
+        await namespace.kubectl("delete", "pod", pod);
+    }));
 
 test("after the loss of two disks, the page's recipe and an unchanged update bring all members back", async () => {
     await Promise.all(["a", "b"].map((zone) => namespace.loseDisk(trial.member(zone))));
-    const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");
     await asAdmin("c", /--admin --eval '(.*?)'/s.exec(page)![1]!.replace("orders", name));
     await eventually(
         "a primary",
