@@ -4,11 +4,14 @@ import { afterAll, beforeAll, describe, expect } from "vitest";
 import { OLDER_SERVERS_IMAGE } from "../../sandbox/images/older-servers.js";
 import { ensureSandbox } from "../../sandbox/index.js";
 import { startWriters, type Writers as Drivers } from "../servers/drivers.js";
-import { testWithOlderServers as test } from "../servers/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { BACKED_UP, connect, Database, NUMBERED, Writers } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { PlainServer } from "../cluster/plain-server.js";
 import { succeeded } from "../cluster/stack.js";
+
+const test = testUnless(NO_MICROMAMBA);
 
 const MEGABYTES = Number(process.env["QUORUM_ORIGIN_MEGABYTES"] ?? 1000);
 const MOVES = BACKED_UP.flatMap((subject) =>

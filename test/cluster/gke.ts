@@ -1,6 +1,6 @@
 // A stack on the sandbox's stand-in for Google Cloud, with PostgreSQL or MongoDB. The whole program runs, with its
 // Kubernetes cluster, its nodes and its disks. Nothing here proves how Google itself behaves.
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
 import { Cloud } from "../../sandbox/cloud/store.js";
 import {
     ensureSandbox,
@@ -14,6 +14,7 @@ import { EVERY_NODE_POOL, EVERY_ZONAL_DISK } from "../../sandbox/cloud/paths.js"
 import type { Subject } from "./conformance.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
+import { testUnless } from "./skipped.js";
 import { Stack, succeeded, type Config, type Result } from "./stack.js";
 import { mongodb, postgresql } from "./subjects.js";
 import { Workload, type EngineClient, type Report } from "./workload.js";
@@ -178,7 +179,8 @@ export function openGoogleStack(subject: CloudSubject = postgresql): GoogleStack
 }
 
 /** Registers the first tests of a stack: an update creates everything that the database needs, and a second update changes nothing. */
-export function formsDatabase(google: GoogleStack): void {
+export function formsDatabase(google: GoogleStack, lack?: string): void {
+    const test = testUnless(lack);
     test("a stack creates its Kubernetes cluster, nodes in three zones, a disk for each member, and a database that works", async () => {
         await google.up();
         await google.namespace.ready(3);

@@ -1,6 +1,7 @@
 // PostgreSQL 17 from an image whose PATH names 18, as in Spilo's.
 import { expect } from "vitest";
-import { testWithOlderServers } from "../servers/skipped.js";
+import { testUnless } from "../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../lacks.js";
 import { postgresql } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 
@@ -12,7 +13,7 @@ const trial = openTrial({
     config: { ...config, engine, image: "localhost/postgresql:17", version: "17", replicas: 2 },
 });
 
-testWithOlderServers("members run 17, and a setting is tried on 17", async () => {
+testUnless(NO_MICROMAMBA)("members run 17, and a setting is tried on 17", async () => {
     await trial.up();
     const ask = ["/quorum/scripts/client.sh", "--superuser", "-Atc", "SHOW server_version"];
     expect(await trial.inside(trial.member("b"), "bash", ...ask)).toMatch(/^17\./);

@@ -8,7 +8,7 @@ const test = testUnless(NO_MICROMAMBA);
 const google = openGoogleStack(MONGODB);
 const inOrder = (ids: readonly number[]) => [...ids].sort((a, b) => a - b);
 
-if (!NO_MICROMAMBA) formsDatabase(google);
+formsDatabase(google, NO_MICROMAMBA);
 
 test("a new stack adopts the data of a destroyed one, with every row", async () => {
     const before = await google.ids();

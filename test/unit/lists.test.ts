@@ -57,19 +57,23 @@ function folderWith(files: Readonly<Record<string, string>>): string {
     return folder;
 }
 
+/** Runs these test files with our reporter. */
+async function resultsOf(files: Readonly<Record<string, string>>) {
+    const { stdout } = await execa(
+        path.join(ROOT, "node_modules/.bin/vitest"),
+        ["run", "--globals", `--reporter=${REPORTER}`],
+        { cwd: folderWith(files), reject: false },
+    );
+    return (JSON.parse(stdout) as JsonTestResults).testResults;
+}
+
 test("an unhandled rejection fails its file, also beside a file that fails by itself", async () => {
     const wait = "await new Promise((done) => setTimeout(done, 50))";
-    const root = folderWith({
+    const testResults = await resultsOf({
         "fails.test.js": 'test("a", () => expect(1).toBe(2));',
         "passes.test.js": 'test("b", () => {});',
         "rejects.test.js": `test("c", async () => { Promise.reject(new Error("stray")); ${wait}; });`,
     });
-    const { stdout } = await execa(
-        path.join(ROOT, "node_modules/.bin/vitest"),
-        ["run", "--globals", `--reporter=${REPORTER}`],
-        { cwd: root, reject: false },
-    );
-    const { testResults } = JSON.parse(stdout) as JsonTestResults;
     expect(
         Object.fromEntries(testResults.map(({ name, status }) => [path.basename(name), status])),
     ).toEqual({
@@ -81,15 +85,9 @@ test("an unhandled rejection fails its file, also beside a file that fails by it
 
 test("a test that is skipped for a lack gives its reason, also in a skipped suite", async () => {
     const options = JSON.stringify(unless(lackOf("x", false)));
-    const root = folderWith({
+    const testResults = await resultsOf({
         "skips.test.js": `test("a", ${options}, () => {}); describe("b", ${options}, () => test("c", () => {})); test.skip("d", () => {});`,
     });
-    const { stdout } = await execa(
-        path.join(ROOT, "node_modules/.bin/vitest"),
-        ["run", "--globals", `--reporter=${REPORTER}`],
-        { cwd: root },
-    );
-    const { testResults } = JSON.parse(stdout) as JsonTestResults;
     const [outcome] = outcomesOf(["one"], [{ ...testResults[0]!, name: `${ROOT}/one` }], false);
     expect(outcome!.skipped).toBe(3);
     expect(outcome!.reasons!.map(isLack)).toEqual([true, true]);

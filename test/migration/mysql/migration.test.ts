@@ -7,8 +7,11 @@ import { IS_LONG } from "../../long.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
-import { testWithOlderServers as test } from "../../servers/skipped.js";
+import { testUnless } from "../../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../../lacks.js";
 import { LIMIT, Move } from "./move.js";
+
+const test = testUnless(NO_MICROMAMBA);
 
 const bench = new Bench();
 let move: Move;

@@ -6,7 +6,8 @@ import { Archived, startStore } from "../../servers/archives.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
-import { testWithOlderServers } from "../../servers/skipped.js";
+import { testUnless } from "../../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../../lacks.js";
 import { Move } from "./move.js";
 
 const bench = new Bench();
@@ -57,7 +58,7 @@ test("a restore replays REPLACE, and a DELETE of a parent and its child unless a
     );
 });
 
-testWithOlderServers(
+testUnless(NO_MICROMAMBA)(
     "that DELETE and a view with NOT EXISTS follow, and a foreign key to no unique key needs its setting",
     async () => {
         const old = await Server.old(bench, "mysql-8.0");

@@ -6,9 +6,12 @@ import { succeeded } from "../../servers/container.js";
 import { startWriters, type Writers } from "../../servers/drivers.js";
 import { Bench } from "../../servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../servers/servers.js";
-import { testWithOlderServers as test } from "../../servers/skipped.js";
+import { testUnless } from "../../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../../lacks.js";
 import { IS_LONG } from "../../long.js";
 import { Move } from "./move.js";
+
+const test = testUnless(NO_MICROMAMBA);
 
 const bench = new Bench();
 afterAll(() => bench.close());

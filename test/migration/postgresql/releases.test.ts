@@ -5,8 +5,11 @@ import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
-import { testWithOlderServers as test } from "../../servers/skipped.js";
+import { testUnless } from "../../cluster/skipped.js";
+import { NO_MICROMAMBA } from "../../lacks.js";
 import { Move } from "./move.js";
+
+const test = testUnless(NO_MICROMAMBA);
 
 const bench = new Bench();
 afterAll(() => bench.close());
