@@ -1,4 +1,4 @@
-// MySQL with asynchronous replication: a replica that was down for longer than the primary keeps its logs.
+// MySQL with asynchronous replication: replicas that need old binary logs. The primary still has them, or has deleted them.
 import { expect, test } from "vitest";
 import { eventually } from "../cluster/kubernetes.js";
 import { mysqlAsync } from "../cluster/subjects.js";
@@ -7,17 +7,31 @@ import { openTrial } from "../cluster/trial.js";
 const { engine, image, container } = mysqlAsync;
 const config = { ...mysqlAsync.config, engine, image };
 const trial = openTrial({ cluster: "old-logs", images: [engine], container, config });
+const { namespace } = trial;
+const sql = (member: string, statements: string) =>
+    trial.inside(
+        member,
+        ...["bash", "/quorum/scripts/client.sh", "--root", "--batch", "--skip-column-names"],
+        ...["--execute", statements],
+    );
+
+test("a former primary that lost its disk gets the rows that it wrote itself", async () => {
+    const [first, former] = [trial.member("a"), trial.member("b")];
+    await trial.up();
+    await sql(first, "CREATE TABLE app.own (id INT PRIMARY KEY)");
+    await trial.up({ primary: former });
+    await sql(former, "INSERT INTO app.own VALUES (1)");
+    await trial.up({ primary: first });
+    await sql(first, "INSERT INTO app.own VALUES (2)");
+    await namespace.loseDisk(former);
+    const rows = () => sql(former, "SELECT GROUP_CONCAT(id ORDER BY id) FROM app.own");
+    await eventually("the last row", 240, async () => (await rows()).includes("2"));
+    expect((await rows()).trim()).toBe("1,2");
+    await namespace.ready(3);
+});
 
 test("a replica that needs deleted logs is copied again, and has every row", async () => {
-    await trial.up();
-    const { namespace } = trial;
     const [primary, replica] = [trial.member("a"), trial.member("c")];
-    const sql = (member: string, statements: string) =>
-        trial.inside(
-            member,
-            ...["bash", "/quorum/scripts/client.sh", "--root", "--batch", "--skip-column-names"],
-            ...["--execute", statements],
-        );
     await sql(
         primary,
         "CREATE TABLE app.kept (id INT PRIMARY KEY); INSERT INTO app.kept VALUES (1)",

@@ -186,7 +186,7 @@ replica_net_timeout = 10
     const files: Record<string, string> = {
         "primary.cnf": common,
         "replica.cnf": replica,
-        ...(isGroup(spec) && { "group.cnf": groupConfiguration(memory) }),
+        ...(isGroup(spec) ? { "group.cnf": groupConfiguration(memory) } : { "async.cnf": ASYNC }),
         // MySQL uses the last value of a setting.
         ...(given !== "" && { "settings.cnf": `[mysqld]\n${given}` }),
     };
@@ -194,6 +194,14 @@ replica_net_timeout = 10
     const query = given !== "" && { "differences.sql": differencesQuery(spec.settings!) };
     return { "my.cnf": includes.join(""), ...files, ...query };
 }
+
+/**
+ * The settings of asynchronous replication. By default a replica silently skips the transactions that have its own `server_id`. A former
+ * primary that has lost its data needs them [measured: MySQL 9.7.4]. GTIDs keep it from applying one twice.
+ */
+const ASYNC = `[mysqld]
+replicate_same_server_id = ON
+`;
 
 /**
  * The settings of group replication. The agent sets the group's name and seeds, and starts it.
