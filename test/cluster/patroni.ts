@@ -8,11 +8,14 @@ export async function primaryByLabel(namespace: Namespace): Promise<string> {
 }
 
 /** Waits until Patroni's ConfigMap lists no standby in the quorum. After that no other member may become leader. */
-export async function leadsAlone(namespace: Namespace): Promise<void> {
-    await eventually("the leader to be alone", 120, async () => {
+export const leadsAlone = (namespace: Namespace): Promise<void> => hasVoters(namespace, "");
+
+/** Waits until Patroni's ConfigMap lists exactly these pods, comma separated, as standbys in the quorum. */
+export async function hasVoters(namespace: Namespace, pods: string): Promise<void> {
+    await eventually(`the standbys in the quorum to be "${pods}"`, 120, async () => {
         const { metadata } = await namespace.get<{
             metadata: { annotations: Record<string, string> };
         }>("configmap", `${namespace.name}-sync`);
-        return (metadata.annotations["sync_standby"] ?? "") === "";
+        return (metadata.annotations["sync_standby"] ?? "") === pods;
     });
 }

@@ -1,11 +1,14 @@
-// PostgreSQL: faults that last for seconds, three times each; and local disks whose claim or node is lost.
+// PostgreSQL: faults that last for seconds, three times each; two members that are lost in turn; and local disks whose claim or node is lost.
 import { execaCommand } from "execa";
 import { expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { faults } from "../cluster/faults.js";
-import { eventually } from "../cluster/kubernetes.js";
+import { eventually, signalPod } from "../cluster/kubernetes.js";
+import { missingRows } from "../cluster/missing-rows.js";
+import { hasVoters } from "../cluster/patroni.js";
 import { LOCAL_STORAGE } from "../cluster/stack.js";
 import { postgresql } from "../cluster/subjects.js";
+import { compare, sleep, Workload } from "../cluster/workload.js";
 
 const ROUNDS = Number(process.env["QUORUM_FAULT_ROUNDS"] ?? 3);
 
@@ -16,6 +19,75 @@ faults(postgresql, ROUNDS, (story) => {
     const placeOf = async (member: string) =>
         (await story.namespace.members()).get(member)!.spec.nodeName;
 
+    const scale = (member: string, pods: number) =>
+        story.namespace.kubectl("scale", "statefulset", member, `--replicas=${pods}`);
+    const allIn = () =>
+        eventually("every member to have joined", 180, () => postgresql.allIn(story.namespace, 3));
+    /** The leader, and the two replicas. */
+    async function roles() {
+        const leader = await story.leading();
+        const [one, other] = [...(await story.namespace.members()).keys()]
+            .filter((name) => name !== leader)
+            .sort();
+        await hasVoters(story.namespace, `${one!}-0,${other!}-0`);
+        return [leader, one!, other!] as const;
+    }
+
+    test("a lagging replica is not promoted when the other replica is lost, and then the leader", async () => {
+        const { namespace } = story;
+        const [leader, ahead, behind] = await roles();
+        const inLeader = (...command: string[]) =>
+            namespace.inside(leader, postgresql.container, ...command);
+        const sender = await inLeader(
+            ...["bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c"],
+            `SELECT pid FROM pg_stat_replication WHERE application_name = '${behind}-0'`,
+        );
+        await inLeader("bash", "-c", `kill -STOP ${sender}`);
+        const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
+        expect(ids.length).toBeGreaterThan(0);
+        await scale(ahead, 0);
+        await hasVoters(namespace, `${behind}-0`);
+
+        // The leader is frozen first, so that it hands nothing over.
+        const pod = (await namespace.members()).get(leader)!;
+        await signalPod(pod, "patroni|postgres", "STOP");
+        await scale(leader, 0);
+        await signalPod(pod, "patroni|postgres", "KILL");
+        await eventually("the promotion to be refused", 120, async () =>
+            (await namespace.kubectl("logs", `${behind}-0`)).includes("is not promoted"),
+        );
+
+        await scale(ahead, 1);
+        await eventually(`${ahead} to lead`, 120, async () => (await story.leading()) === ahead);
+        await scale(leader, 1);
+        await allIn();
+        for (const [name, { status }] of await namespace.members()) {
+            const missing = await missingRows(name, 30, () =>
+                compare(story.client(), status.podIP!, ids),
+            );
+            expect(missing.lost).toEqual([]);
+        }
+    });
+
+    test("the leader can hand over while a replica is away", async () => {
+        const [leader, away, next] = await roles();
+        await scale(away, 0);
+        await hasVoters(story.namespace, `${next}-0`);
+        const { longestGap } = await Workload.during(story.client(), story.hosts(), async () => {
+            await story.namespace.inside(
+                leader,
+                postgresql.container,
+                ...["patronictl", "--config-file=/run/quorum/patroni"],
+                ...["switchover", "--force", `--candidate=${next}-0`],
+            );
+            await eventually(`${next} to lead`, 60, async () => (await story.leading()) === next);
+            await hasVoters(story.namespace, `${leader}-0`);
+        });
+        console.log(`switchover without ${away}: longest gap ${(longestGap / 1000).toFixed(1)} s`);
+        await scale(away, 1);
+        await allIn();
+    });
+
     test("the command that preview prints binds a local disk again whose claim was deleted", async () => {
         const { name } = story.namespace;
         const member = `${name}-c-0`;
@@ -24,9 +96,7 @@ faults(postgresql, ROUNDS, (story) => {
         await run(command);
         await story.refreshed();
         await story.up();
-        await eventually("every member to have joined", 120, () =>
-            postgresql.allIn(story.namespace, 3),
-        );
+        await allIn();
     });
 
     test("a member whose node is lost starts on another one, as docs/day-2.md says", async () => {
@@ -44,8 +114,6 @@ faults(postgresql, ROUNDS, (story) => {
         await story.refreshed();
         await story.up(change);
         expect(await placeOf(member)).toBe(other);
-        await eventually("every member to have joined", 120, () =>
-            postgresql.allIn(story.namespace, 3),
-        );
+        await allIn();
     });
 });

@@ -212,6 +212,12 @@ test.concurrent(
     },
 );
 
+const askPatroni = (given: object, ...question: string[]) =>
+    execa("python3", [path.join(SCRIPTS, "patroni.py"), ...question], {
+        input: JSON.stringify(given),
+        reject: false,
+    });
+
 const replica = (name: string, more: object = {}) => ({
     ...{ patroni: { name: `${name}-0` }, role: "replica", state: "running" },
     ...{ cluster_unlocked: true, timeline: 2, ...more },
@@ -229,14 +235,53 @@ test.concurrent.each<[string, object, object[], boolean]>([
 ])(
     "after the loss of a leader, the replicas may become voters: %s",
     async (_, annotations, said, isSafe) => {
-        const { stdout } = await execa(
-            "python3",
-            [path.join(SCRIPTS, "patroni.py"), "with_voters", "a,b,c,", JSON.stringify(said)],
-            { input: JSON.stringify({ metadata: { resourceVersion: "7", annotations } }) },
+        const { stdout, exitCode } = await askPatroni(
+            { metadata: { resourceVersion: "7", annotations } },
+            "with_voters",
+            "a,b,c,",
+            JSON.stringify(said),
         );
+        expect(exitCode).toBe(0);
         const voters = { sync_standby: "b-0,c-0", quorum: "1" };
         expect(stdout && JSON.parse(stdout)).toEqual(
             isSafe ? { metadata: { resourceVersion: "7", annotations: voters } } : "",
         );
     },
 );
+
+test.concurrent.each<[string, string, object, string]>([
+    ["the note has every member", "a,b,c", { leader: "a-0", sync_standby: "b-0,c-0" }, ""],
+    ["the note has dropped a replica", "a,b,c", { leader: "a-0", sync_standby: "c-0" }, "2"],
+    [
+        "it has dropped one of five",
+        "a,b,c,d,e",
+        { leader: "a-0", sync_standby: "c-0,d-0,e-0" },
+        "3",
+    ],
+    ["the candidate has led last", "a,b,c", { leader: "c-0" }, ""],
+    ["there is no note", "a,b,c", {}, ""],
+    ["the record is deleted", "", { leader: "a-0", sync_standby: "c-0" }, ""],
+])("the votes that c needs for a promotion: %s", async (_, members, annotations, stdout) => {
+    expect(
+        await askPatroni({ metadata: { annotations } }, "needs_votes", members, "c"),
+    ).toMatchObject({ stdout, exitCode: 0 });
+});
+
+const at = (name: string, received_location: number | null, more: object = {}) =>
+    replica(name, { xlog: { received_location, replayed_location: 50 }, ...more });
+
+test.concurrent.each<[string, object[], boolean]>([
+    ["none answers", [], false],
+    ["one is as far", [at("b", 100)], true],
+    ["one has received nothing since its start", [at("b", null)], true],
+    ["one is ahead", [at("b", 101)], false],
+    ["one is ahead, and one is as far", [at("a", 101), at("b", 100)], true],
+    ["one is ahead on an older timeline", [at("b", 101, { timeline: 1 })], true],
+    ["one is on a newer timeline", [at("b", 99, { timeline: 3 })], false],
+    ["one is starting", [replica("b", { state: "starting" })], false],
+    ["one has another database", [at("b", 99, { database_system_identifier: "9" })], false],
+    ["one is no member", [at("d", 99)], false],
+])("c may have a second vote: of the others, %s", async (_, others, hasVotes) => {
+    const answer = await askPatroni([at("c", 100), ...others], "has_votes", "a,b,c", "c", "2");
+    expect(answer).toMatchObject({ stderr: "", exitCode: hasVotes ? 0 : 1 });
+});

@@ -297,6 +297,7 @@ function configuration({ spec }: PodFacts): Record<string, string> {
             // once a second whether its server has stopped, and keeps its lock for another second (patroni/postgresql/__init__.py,
             // STOP_POLLING_INTERVAL; ha.py, on_shutdown). If a checkpoint or a silent replica takes longer, Patroni completes the stop.
             before_stop: `pg_ctl stop --pgdata=${PGDATA} --mode=fast --timeout=2`,
+            pre_promote: script("before-promotion.sh").join(" "),
             callbacks: {
                 on_start: script("lead.sh").join(" "),
                 on_role_change: script("lead.sh").join(" "),

@@ -70,6 +70,22 @@ def members(answers):
     return [line(member) for member in answers] or False
 
 
+def has_votes(answers, members, candidate, needed):
+    """Whether enough members, the candidate among them, have data that is not newer than the candidate's."""
+
+    def position(member):
+        log = member.get("xlog", {})
+        return member["timeline"], max(log.get("received_location") or 0, log.get("replayed_location") or 0)
+
+    replicas = [each for each in answers if each.get("role") == "replica" and each["state"] == "running" and each.get("timeline")]
+    said = {member_of(each["patroni"]["name"]): each for each in replicas}
+    own = said.get(candidate)
+    if not own:
+        return False
+    voters = [said[name] for name in members.split(",") if name in said]
+    return sum(identity(each) == identity(own) and position(each) <= position(own) for each in voters) >= int(needed)
+
+
 # --- Patroni's objects in Kubernetes (ConfigMaps), and its settings ------------------------------------------------------
 
 
@@ -95,6 +111,20 @@ def last_leader(sync):
 def is_strict(settings):
     """Whether a leader without followers acknowledges nothing."""
     return settings.get("synchronous_mode_strict") is True
+
+
+def needs_votes(sync, members, candidate):
+    """How many members must be known to have no newer data than a replica, before it is promoted. None if Patroni's own vote suffices.
+
+    Patroni drops a lost replica from its note at once, also if only that replica has confirmed the last writes. It then promotes another
+    one without asking the dropped one [measured: Patroni 4.1.0]. A write is on more than half of the members, so half of them suffice.
+    """
+    known = set(members.split(",")) - {""}
+    noted = {last_leader(sync), *map(member_of, (notes_of(sync).get("sync_standby") or "").split(","))}
+    # There is no note without quorum commit, after an election, and after a person has given the last writes up.
+    if last_leader(sync) in ("", candidate) or known <= noted:
+        return None
+    return len(known) - len(known) // 2
 
 
 def with_voters(sync, members, answers):
@@ -164,8 +194,8 @@ def prepared_transactions(settings):
 
 
 QUESTIONS = (
-    *(identity, state, waits_for_restart, followers, members),
-    *(lock_owner, lock, last_leader, is_strict, with_voters, change_of),
+    *(identity, state, waits_for_restart, followers, members, has_votes),
+    *(lock_owner, lock, last_leader, is_strict, needs_votes, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
 
