@@ -214,11 +214,16 @@ export class Namespace {
         }
         // The content of the disk is deleted while the database still runs.
         const pod = (await this.members()).get(member)!;
-        const folder = `${localDisks()[nodeNames.indexOf(pod.spec.nodeName)]!}/${this.name}/${member}`;
+        this.emptyDisk(member, pod.spec.nodeName);
+        await this.kubectl("delete", "pod", `${member}-0`, "--grace-period=0", "--force");
+    }
+
+    /** Deletes the content of a member's local disk on a node of the sandbox. */
+    public emptyDisk(member: string, node: string): void {
+        const folder = `${localDisks()[nodeNames.indexOf(node)]!}/${this.name}/${member}`;
         for (const entry of readdirSync(folder)) {
             rmSync(`${folder}/${entry}`, { recursive: true, force: true });
         }
-        await this.kubectl("delete", "pod", `${member}-0`, "--grace-period=0", "--force");
     }
 
     /** Empties a directory of a running member, and restarts its pod. The other files on its disk stay. */

@@ -33,41 +33,56 @@ faults(postgresql, ROUNDS, (story) => {
         return [leader, one!, other!] as const;
     }
 
-    test("a lagging replica is not promoted when the other replica is lost, and then the leader", async () => {
-        const { namespace } = story;
-        const [leader, ahead, behind] = await roles();
-        const inLeader = (...command: string[]) =>
-            namespace.inside(leader, postgresql.container, ...command);
-        const sender = await inLeader(
-            ...["bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c"],
-            `SELECT pid FROM pg_stat_replication WHERE application_name = '${behind}-0'`,
-        );
-        await inLeader("bash", "-c", `kill -STOP ${sender}`);
-        const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
-        expect(ids.length).toBeGreaterThan(0);
-        await scale(ahead, 0);
-        await hasVoters(namespace, `${behind}-0`);
-
-        // The leader is frozen first, so that it hands nothing over.
-        const pod = (await namespace.members()).get(leader)!;
-        await signalPod(pod, "patroni|postgres", "STOP");
-        await scale(leader, 0);
-        await signalPod(pod, "patroni|postgres", "KILL");
-        await eventually("the promotion to be refused", 120, async () =>
-            (await namespace.kubectl("logs", `${behind}-0`)).includes("is not promoted"),
-        );
-
-        await scale(ahead, 1);
-        await eventually(`${ahead} to lead`, 120, async () => (await story.leading()) === ahead);
-        await scale(leader, 1);
-        await allIn();
-        for (const [name, { status }] of await namespace.members()) {
-            const missing = await missingRows(name, 30, () =>
-                compare(story.client(), status.podIP!, ids),
+    test.each(["with its data", "empty"])(
+        "a lagging replica is not promoted after the loss of the other replica and the leader; the other returns %s",
+        async (state) => {
+            const { namespace } = story;
+            const [leader, ahead, behind] = await roles();
+            const inLeader = (...command: string[]) =>
+                namespace.inside(leader, postgresql.container, ...command);
+            const sender = await inLeader(
+                ...["bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c"],
+                `SELECT pid FROM pg_stat_replication WHERE application_name = '${behind}-0'`,
             );
-            expect(missing.lost).toEqual([]);
-        }
-    });
+            await inLeader("bash", "-c", `kill -STOP ${sender}`);
+            const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
+            expect(ids.length).toBeGreaterThan(0);
+            const aheadsNode = await placeOf(ahead);
+            await scale(ahead, 0);
+            await hasVoters(namespace, `${behind}-0`);
+
+            // The leader is frozen first, so that it hands nothing over.
+            const pod = (await namespace.members()).get(leader)!;
+            await signalPod(pod, "patroni|postgres", "STOP");
+            await scale(leader, 0);
+            await signalPod(pod, "patroni|postgres", "KILL");
+            if (state === "empty") {
+                namespace.emptyDisk(ahead, aheadsNode);
+                await scale(ahead, 1);
+            }
+            const since = `--since-time=${new Date().toISOString()}`;
+            await eventually("the promotion to be refused", 120, async () =>
+                (await namespace.kubectl("logs", since, `${behind}-0`)).includes("is not promoted"),
+            );
+
+            if (state !== "empty") {
+                await scale(ahead, 1);
+                await eventually(
+                    `${ahead} to lead`,
+                    120,
+                    async () => (await story.leading()) === ahead,
+                );
+            }
+            await scale(leader, 1);
+            await allIn();
+            for (const [name, { status }] of await namespace.members()) {
+                const missing = await missingRows(name, 30, () =>
+                    compare(story.client(), status.podIP!, ids),
+                );
+                expect(missing.lost).toEqual([]);
+            }
+        },
+    );
 
     test("the leader can hand over while a replica is away", async () => {
         const [leader, away, next] = await roles();

@@ -228,7 +228,13 @@ test.concurrent.each<[string, object, object[], boolean]>([
     ["both replicas are back", ALONE, [replica("b"), replica("c")], true],
     ["one replica is away", ALONE, [replica("a"), replica("b")], false],
     ["one replica is starting", ALONE, [replica("b"), replica("c", { state: "starting" })], false],
-    ["the timelines differ", ALONE, [replica("b"), replica("c", { timeline: 1 })], false],
+    ["the timelines differ", ALONE, [replica("b"), replica("c", { timeline: 1 })], true],
+    [
+        "the databases differ",
+        ALONE,
+        [replica("b"), replica("c", { database_system_identifier: "9" })],
+        false,
+    ],
     ["the lock is held", ALONE, [replica("b"), replica("c", { cluster_unlocked: false })], false],
     ["there are voters", { ...ALONE, sync_standby: "b-0" }, [replica("b"), replica("c")], false],
     ["Patroni has no note", {}, [replica("a"), replica("b"), replica("c")], false],
@@ -249,13 +255,22 @@ test.concurrent.each<[string, object, object[], boolean]>([
     },
 );
 
+const noted = (sync_standby: string, quorum: number) => ({
+    leader: "a-0",
+    sync_standby,
+    quorum: `${quorum}`,
+});
+
 test.concurrent.each<[string, string, object, string]>([
-    ["the note has every member", "a,b,c", { leader: "a-0", sync_standby: "b-0,c-0" }, ""],
-    ["the note has dropped a replica", "a,b,c", { leader: "a-0", sync_standby: "c-0" }, "2"],
+    ["three members", "a,b,c", noted("b-0,c-0", 1), "2"],
+    ["the note has dropped one", "a,b,c", noted("c-0", 0), "2"],
+    ["two members", "a,c", noted("c-0", 0), "1"],
+    ["five members", "a,b,c,d,e", noted("b-0,c-0,d-0,e-0", 2), "3"],
+    ["the note has dropped one of five", "a,b,c,d,e", noted("c-0,d-0,e-0", 1), "3"],
     [
-        "it has dropped one of five",
-        "a,b,c,d,e",
-        { leader: "a-0", sync_standby: "c-0,d-0,e-0" },
+        "a fourth has joined, and one replica still confirms a write",
+        "a,b,c,d",
+        noted("c-0,d-0", 1),
         "3",
     ],
     ["the candidate has led last", "a,b,c", { leader: "c-0" }, ""],
@@ -267,13 +282,13 @@ test.concurrent.each<[string, string, object, string]>([
     ).toMatchObject({ stdout, exitCode: 0 });
 });
 
-const at = (name: string, received_location: number | null, more: object = {}) =>
+const at = (name: string, received_location: number, more: object = {}) =>
     replica(name, { xlog: { received_location, replayed_location: 50 }, ...more });
 
 test.concurrent.each<[string, object[], boolean]>([
     ["none answers", [], false],
     ["one is as far", [at("b", 100)], true],
-    ["one has received nothing since its start", [at("b", null)], true],
+    ["one is behind", [at("b", 99)], true],
     ["one is ahead", [at("b", 101)], false],
     ["one is ahead, and one is as far", [at("a", 101), at("b", 100)], true],
     ["one is ahead on an older timeline", [at("b", 101, { timeline: 1 })], true],

@@ -505,7 +505,7 @@ describe.concurrent("a disk that is full", () => {
 
 describe.concurrent("a leader that is lost for good", () => {
     const waiting: PatroniMember = { role: "replica", state: "running", identity: IDENTITY };
-    const lost = (members: World["members"], strict = true) =>
+    const lost = (members: World["members"]) =>
         world({
             members: {
                 "orders-a-0": waiting,
@@ -514,31 +514,27 @@ describe.concurrent("a leader that is lost for good", () => {
                 ...members,
             },
             lastLeader: "orders-b-0",
-            strict,
         });
     const goOn = (of: World, env = {}) =>
         membership(of, { PRIMARY: "orders-a-0", TIMEOUT: "8", ...env });
 
-    test("is replaced if all others are there, because they have every acknowledged write", async () => {
-        const { output, world: after } = await goOn(lost({}));
-        expect(output).toContain("go on without orders-b-0: all others are there");
-        expect(after.lastLeader).toBeUndefined();
-    });
     test("is still asked for if the API server does not name it at once", async () => {
         let silent = 1;
         const own: World["own"] = ({ program, args }) =>
             program === "curl" && args.at(-1)!.includes("-sync?pretty") && silent-- > 0
                 ? { code: 28, error: "curl: (28) Connection timed out\n" }
                 : undefined;
-        const { output, world: after } = await goOn({ ...lost({}), own }, { TIMEOUT: "15" });
+        const { output, world: after } = await goOn(
+            { ...lost({}), own },
+            { TIMEOUT: "15", GIVEN_UP: "orders-b-0" },
+        );
         expect(silent).toBeLessThan(0);
-        expect(output).toContain("go on without orders-b-0: all others are there");
+        expect(output).toContain("give up writes that only orders-b-0 may have");
         expect(after.lastLeader).toBeUndefined();
     });
     test.each<[string, World]>([
         ["another member is away, too", lost({ "orders-c-0": away })],
-        ["another member has lost its data", lost({ "orders-c-0": { ...waiting, identity: "" } })],
-        ["it may have acknowledged writes alone", lost({}, false)],
+        ["the others have not voted for one of them", lost({})],
     ])("is waited for if %s, until its writes are given up", async (_, of) => {
         const { exitCode, output, world: after } = await goOn(of);
         expect(exitCode).toBe(1);

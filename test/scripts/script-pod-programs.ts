@@ -24,8 +24,6 @@ export interface World {
     names?: readonly string[];
     /** The last leader, as Patroni's ConfigMap has it. While there is no leader, only this member may become one. */
     lastLeader?: string;
-    /** Whether a leader without followers acknowledges nothing. */
-    strict?: boolean;
     /** PostgreSQL's parameters in Patroni's settings, and the members that wait for a restart because of `max_connections`. */
     parameters?: Record<string, string | null>;
     pending?: string[];
@@ -224,7 +222,7 @@ function patroni(world: World, name: string, path: string, body?: string): Answe
     const preferred = world.preferNobody ? undefined : world.annotations["quorum.dev/preferred"];
     switch (path) {
         case "/config":
-            return json({ synchronous_mode_strict: world.strict ?? false });
+            return json({ synchronous_mode_strict: true });
         case "/patroni": {
             const leads = self.role === "leader";
             const { lag = 0 } = self;

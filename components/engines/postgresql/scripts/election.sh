@@ -1,7 +1,7 @@
 # The election of a leader after all members were down. If Patroni's objects are lost or older than the data, Patroni would let the member
 # lead that starts first. So each member writes into the cluster record how far its data goes (quorum.dev/positions), before it starts
 # Patroni. When a majority has done that, the member with the newest data starts alone (quorum.dev/elected), and the others follow it.
-# Sourced by serve.sh, after record.sh, member.sh, members.sh, patroni.sh and history.sh.
+# Sourced by serve.sh, after record.sh, member.sh, members.sh, patroni.sh, cluster.sh and history.sh.
 #
 # With durability quorum only a member with every acknowledged write is promoted. So the newest data is on the newest timeline, and has the
 # last record of that timeline.
@@ -35,7 +35,7 @@ who_leads() { # QUESTION [ARGUMENT...]
 # Removes data that has left the cluster's history, as soon as there is a leader to copy from. Until then, the member waits.
 leave_other_history() {
   has_other_history || return 0
-  until another_renews_lock; do
+  until record_read && has_leader; do
     wait_because "has data of another history with the same timeline number, and waits for a leader to copy from"
   done
   log "$QUORUM_MEMBER removes its data, which has left the cluster's history: it is copied again from the leader"

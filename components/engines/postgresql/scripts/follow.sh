@@ -18,8 +18,7 @@ look_at_history() {
   fi
   [[ -z $looked_at_stream ]] || is_due "$looked_at_stream" "$LOOK_AT_STREAM_SECONDS" || return 0
   looked_at_stream=$SECONDS
-  # shellcheck disable=SC2034 # cluster.sh asks them
-  local MEMBERS=$record_members view leader state
+  local view leader state
   view=$(members_now) || return 0
   leader=$(awk '$2 == "leader" && $3 == "running" { print $1 }' <<<"$view")
   state=$(awk -v me="$QUORUM_MEMBER" '$1 == me { print $3 }' <<<"$view")

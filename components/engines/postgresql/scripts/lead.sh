@@ -87,8 +87,7 @@ end_forgotten_pause() {
 
 # Writes would fail soon, and there is still room for a clean stop. If no follower's disk has room, this member leads until writes fail.
 hand_over_when_full() {
-  # shellcheck disable=SC2034 # cluster.sh reads it
-  local MEMBERS=$record_members full member kept
+  local full member kept
   look_at_disk || return
   [[ -n $disk_full ]] || return 0
   full=$(annotation full)

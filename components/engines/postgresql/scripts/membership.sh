@@ -89,40 +89,24 @@ await_leader() {
   await "$why, and the API server does not say who led last" find_last_leader
   last=$REPLY
   if [[ -n $last ]]; then
-    if is_allowed "${GIVEN_UP:-}" "$last"; then
-      step "give up writes that only $last may have: the member with the newest data leads"
-    else
+    if ! is_allowed "${GIVEN_UP:-}" "$last"; then
       lost="$last led when it was lost, and other members are away that may have its last writes."
-      await "$lost Bring one of them back with its data, or give these writes up with $(allow failover "$last"): $why" can_go_on "$last"
-      if has_leader; then return; fi
-      step "go on without $last: all others are there, and have every acknowledged write"
+      await "$lost Bring one of them back with its data, or give these writes up with $(allow failover "$last"): $why" has_leader_or_resumes
+      return
     fi
+    step "give up writes that only $last may have: the member with the newest data leads"
     kube PATCH "$(configmap_url sync)" '{"metadata":{"annotations":{"leader":null,"sync_standby":null,"quorum":null}}}' >/dev/null
   fi
   await "$why" has_leader_or_resumes
 }
 # Members may start at any time, so each check resumes Patroni.
 has_leader_or_resumes() { has_leader || { if_newest resume_patroni; false; }; }
-can_go_on() { has_leader_or_resumes || all_others_are_there "$1"; } # LOST
 
 # Sets REPLY to the last leader that Patroni has noted, or to nothing when it has noted none. With quorum commit only that member is sure to
 # have every acknowledged write. Fails when the API server does not answer.
 find_last_leader() {
   find_patronis sync || return 1
   [[ -z $REPLY ]] || REPLY=$(json last_leader <<<"$REPLY")
-}
-
-# Succeeds when all members but LOST are back with their data. Then one of them has each acknowledged write, because with
-# synchronous_mode_strict a leader alone acknowledges nothing. So the member with the newest data can lead. Patroni by itself lets no member
-# lead after the loss of a leader whose followers were all away. The replicas repair that themselves if they are on one timeline
-# (follow.sh). When another member is missing, too, a person must decide.
-all_others_are_there() { # LOST
-  local member others
-  others=$(words "$(list_drop "$record_members" "$1")")
-  for member in $others; do
-    [[ $(identity_of "$member") == "$record_cluster_id" ]] || return 1
-  done
-  [[ -n $others ]] && ask "${others%% *}" config 2>/dev/null | json is_strict
 }
 
 # Prints how much of the data a new member has copied. The leader counts that.

@@ -114,25 +114,23 @@ def is_strict(settings):
 
 
 def needs_votes(sync, members, candidate):
-    """How many members must be known to have no newer data than a replica, before it is promoted. None if Patroni's own vote suffices.
-
-    Patroni drops a lost replica from its note at once, also if only that replica has confirmed the last writes. It then promotes another
-    one without asking the dropped one [measured: Patroni 4.1.0]. A write is on more than half of the members, so half of them suffice.
-    """
-    known = set(members.split(",")) - {""}
-    noted = {last_leader(sync), *map(member_of, (notes_of(sync).get("sync_standby") or "").split(","))}
+    """How many members must have no newer data than a replica, so that one of them has each acknowledged write. None: it needs no vote."""
+    count = len(set(members.split(",")) - {""})
     # There is no note without quorum commit, after an election, and after a person has given the last writes up.
-    if last_leader(sync) in ("", candidate) or known <= noted:
+    if last_leader(sync) in ("", candidate) or count < 2:
         return None
-    return len(known) - len(known) // 2
+    voters = set((notes_of(sync).get("sync_standby") or "").split(",")) - {""}
+    # The replicas that confirm a write (patroni/quorum.py). They are fewer than planned during scaling, and while most are away.
+    confirming = len(voters) - int(notes_of(sync).get("quorum") or 0)
+    return count - min(max(confirming, 1), count // 2)
 
 
 def with_voters(sync, members, answers):
     """The patch that lets replicas replace a leader which was lost after they were away. None while that is not needed, or not safe.
 
     Patroni's note names no voter then, so no replica may lead. But a leader alone acknowledges nothing: each acknowledged write is on one
-    of the other members. So all of them become voters, and Patroni promotes the one that is not behind any other. It compares positions,
-    which is right only within one timeline.
+    of the other members. So all of them become voters, and Patroni promotes the one that is not behind any other. Patroni compares only
+    positions; before-promotion.sh also compares timelines.
     """
     lost = last_leader(sync)
     others = set(members.split(",")) - {"", lost}
@@ -142,7 +140,7 @@ def with_voters(sync, members, answers):
     replicas = [said[member] for member in others]
     if not all(each.get("role") == "replica" and each["state"] == "running" and each.get("cluster_unlocked") for each in replicas):
         return None
-    if len({(identity(each), each.get("timeline")) for each in replicas}) > 1:
+    if len({identity(each) for each in replicas}) > 1:
         return None
     annotations = {"sync_standby": ",".join(sorted(f"{member}-0" for member in others)), "quorum": str(len(others) - 1)}
     return json.dumps({"metadata": {"resourceVersion": sync["metadata"]["resourceVersion"], "annotations": annotations}})

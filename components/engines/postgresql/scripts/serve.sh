@@ -12,6 +12,7 @@ source "${BASH_SOURCE%/*}/member.sh"
 source "${BASH_SOURCE%/*}/members.sh"
 source "${BASH_SOURCE%/*}/admission.sh"
 source "${BASH_SOURCE%/*}/patroni.sh"
+source "${BASH_SOURCE%/*}/cluster.sh"
 source "${BASH_SOURCE%/*}/passwords.sh"
 source "${BASH_SOURCE%/*}/preference.sh"
 source "${BASH_SOURCE%/*}/history.sh"
@@ -31,7 +32,9 @@ trap 'exit 0' TERM INT
 # pg_basebackup writes the control file last, so data without this file is an incomplete copy.
 has_data() { [[ -e $PGDATA/global/pg_control ]]; }
 empty_disk() { rm -rf "$PGDATA"; }
+# Patroni would also copy from a replica that has only taken the lock. This member would then vote for it (before-promotion.sh).
 comes_in() {
+  has_leader || { wait_because "has no data, and waits for a leader to copy from"; return 1; }
   [[ -e $PGDATA/PG_VERSION ]] || return 0
   log "$QUORUM_MEMBER removes an unfinished copy of the data"
   empty_disk

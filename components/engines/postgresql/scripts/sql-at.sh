@@ -1,4 +1,4 @@
-# Runs SQL on a member's server, for jobs. They use the account quorum, which accounts.sh creates. Sourced after patroni.sh.
+# Runs SQL on a member's server, for jobs and other members. They use the account quorum, which accounts.sh creates. Sourced after patroni.sh.
 # shellcheck shell=bash
 
 readonly PASSWORDS=/tmp/pgpass
