@@ -1,8 +1,9 @@
 // `npm test` and `make test`: runs tests in one of three sizes (CONTRIBUTING.md), and ends with a line that has the counts.
 import { Command } from "commander";
+import path from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { isLack } from "./lacks.js";
-import { SHORT } from "./lists.js";
+import { ROOT, SHORT } from "./lists.js";
 import { checks, hasFailed, type Outcome, prepare, step, vitest } from "./runner/outcome.js";
 import { ageOfRecord, isGreen, readResults, RECORDED } from "./runner/record.js";
 import { runWhole } from "./runner/whole.js";
@@ -36,7 +37,8 @@ async function runNamed(
 ): Promise<Outcome[]> {
     const all = Object.values(RECORDED).flat();
     const filesNamed = (name: string) =>
-        RECORDED[name] ?? all.filter((file) => name === "all" || name === file);
+        RECORDED[name] ??
+        all.filter((file) => name === "all" || path.resolve(name) === path.join(ROOT, file));
     const unknown = names.filter((name) => filesNamed(name).length === 0);
     if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
     const results = readResults();

@@ -219,7 +219,7 @@ function waysToFit(waiting: readonly Waiting[], wanted: Side): string {
             ? [`take fewer members (pulumi config set quorum:replicas ${fewer})`]
             : []),
         ...(mayAskLess ? ["ask for less (quorum:resources.memory, quorum:resources.cpu)"] : []),
-        "add nodes",
+        wanted.storage.nodes ? "name other nodes (quorum:storage.nodes)" : "add nodes",
     ];
     const text = ways.join(", or ");
     return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

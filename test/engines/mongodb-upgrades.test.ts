@@ -89,7 +89,7 @@ test("after the page's recipe for a stale member, that member has no vote while 
     abstainsAfter(async () => {
         const pod = `${trial.member("b")}-0`;
         const recipe = /`tooStale` \| `kubectl (.*?)`/.exec(page)![1]!;
-        await namespace.kubectl(...recipe.replace("POD", pod).split(" "));
+        await namespace.kubectl(...recipe.replace("orders", name).replace("POD", pod).split(" "));
         await namespace.kubectl("delete", "pod", pod);
     }));
 

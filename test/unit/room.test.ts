@@ -249,7 +249,7 @@ describe("a new cluster without a place is refused", () => {
             "on local disks of a full node, although another node has room",
             onDisksOf("a1"),
             kubernetes([{ ...withLabel("a1", "a"), memory: 100 * MIB }, withLabel("a2", "a")]),
-            "no node has room for orders-a-0",
+            "a1 4000m CPU and 100Mi memory. Name other nodes (quorum:storage.nodes).",
         ],
         [
             "on local disks of a node that does not exist",
