@@ -228,7 +228,6 @@ test.concurrent.each<[string, object, object[], boolean]>([
     ["both replicas are back", ALONE, [replica("b"), replica("c")], true],
     ["one replica is away", ALONE, [replica("a"), replica("b")], false],
     ["one replica is starting", ALONE, [replica("b"), replica("c", { state: "starting" })], false],
-    ["the timelines differ", ALONE, [replica("b"), replica("c", { timeline: 1 })], true],
     [
         "the databases differ",
         ALONE,
@@ -282,21 +281,60 @@ test.concurrent.each<[string, string, object, string]>([
     ).toMatchObject({ stdout, exitCode: 0 });
 });
 
-const at = (name: string, received_location: number, more: object = {}) =>
+const received = (name: string, received_location: number, more: object = {}) =>
     replica(name, { xlog: { received_location, replayed_location: 50 }, ...more });
 
 test.concurrent.each<[string, object[], boolean]>([
     ["none answers", [], false],
-    ["one is as far", [at("b", 100)], true],
-    ["one is behind", [at("b", 99)], true],
-    ["one is ahead", [at("b", 101)], false],
-    ["one is ahead, and one is as far", [at("a", 101), at("b", 100)], true],
-    ["one is ahead on an older timeline", [at("b", 101, { timeline: 1 })], true],
-    ["one is on a newer timeline", [at("b", 99, { timeline: 3 })], false],
+    ["one is as far", [received("b", 100)], true],
+    ["one is behind", [received("b", 99)], true],
+    ["one is ahead", [received("b", 101)], false],
+    ["one is ahead, and one is as far", [received("a", 101), received("b", 100)], true],
+    ["one is ahead on an older timeline", [received("b", 101, { timeline: 1 })], true],
+    ["one is on a newer timeline", [received("b", 99, { timeline: 3 })], false],
+    [
+        "one reports no timeline, as during a rotation",
+        [received("b", 100, { timeline: null })],
+        true,
+    ],
     ["one is starting", [replica("b", { state: "starting" })], false],
-    ["one has another database", [at("b", 99, { database_system_identifier: "9" })], false],
-    ["one is no member", [at("d", 99)], false],
+    ["one has another database", [received("b", 99, { database_system_identifier: "9" })], false],
+    ["one is no member", [received("d", 99)], false],
 ])("c may have a second vote: of the others, %s", async (_, others, hasVotes) => {
-    const answer = await askPatroni([at("c", 100), ...others], "has_votes", "a,b,c", "c", "2");
+    const answer = await askPatroni(
+        [received("c", 100), ...others],
+        "has_votes",
+        "a,b,c",
+        "c",
+        "2",
+        "a",
+    );
     expect(answer).toMatchObject({ stderr: "", exitCode: hasVotes ? 0 : 1 });
+});
+
+test.concurrent.each([
+    ["a", 0],
+    ["b", 1],
+])(
+    "with two of five members lost, the vote of %s is enough only if it has led",
+    async (voter, exitCode) => {
+        const answer = await askPatroni(
+            [received("c", 100), received(voter, 100)],
+            "has_votes",
+            "a,b,c,d,e",
+            "c",
+            "4",
+            "a",
+        );
+        expect(answer).toMatchObject({ stderr: "", exitCode });
+    },
+);
+
+test("a replica on an older timeline does not become a voter", async () => {
+    const said = JSON.stringify([replica("b"), replica("c", { timeline: 1 })]);
+    const sync = { metadata: { resourceVersion: "7", annotations: ALONE } };
+    const { stdout } = await askPatroni(sync, "with_voters", "a,b,c", said);
+    expect(JSON.parse(stdout)).toMatchObject({
+        metadata: { annotations: { sync_standby: "b-0", quorum: "0" } },
+    });
 });

@@ -30,15 +30,16 @@ vote_of() { # MEMBER: prints its answer to GET /patroni as one line
 # Without a record no member is known. The job that restores it needs a leader.
 is_record_deleted() { ! fetch_record && [[ $record_json == *'"code":404'* ]]; }
 may_promote() {
-  local needed member said votes=''
+  local needed former member said votes=''
   { record_read || is_record_deleted; } && find_patronis sync || return 1
   [[ -n $REPLY ]] || return 0
   needed=$(json needs_votes "$record_members" "$QUORUM_MEMBER" <<<"$REPLY") || return 1
   [[ -n $needed ]] || return 0
+  former=$(json last_leader <<<"$REPLY") || return 1
   # All are asked at the same time, so that a lost member delays nothing.
   while read -r said; do
     votes+=${votes:+,}$said
-    if json has_votes "$record_members" "$QUORUM_MEMBER" "$needed" <<<"[$votes]"; then return; fi
+    if json has_votes "$record_members" "$QUORUM_MEMBER" "$needed" "$former" <<<"[$votes]"; then return; fi
   done < <(
     for member in $(list_add "$record_members" "$QUORUM_MEMBER" | tr , ' '); do vote_of "$member" & done
     wait

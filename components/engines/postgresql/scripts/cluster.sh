@@ -1,5 +1,5 @@
 # The state of the database cluster, from the answers of Patroni on each member. Sourced after record.sh and patroni.sh.
-# The script that sources this file may set MEMBERS (comma separated). These members are asked, and also those of the record.
+# The script that sources this file may set MEMBERS (comma separated; default: the planned ones). These members are asked, and also those of the record.
 # shellcheck shell=bash disable=SC2154 # record_* variables come from record.sh
 
 ask() { rest GET "$(address_of "$1")" "$2"; } # MEMBER PATH
@@ -14,7 +14,7 @@ identity_of() { ask "$1" patroni 2>/dev/null | json identity; } # MEMBER
 members_now() { answers_now | json members; }
 # Prints the answers to GET /patroni as a JSON list.
 answers_now() {
-  local member all='' preferred said states='' planned=${MEMBERS:-}
+  local member all='' preferred said states='' planned=${MEMBERS:-$record_planned}
   preferred=$(annotation preferred)
   for member in ${planned//,/ } ${record_members//,/ } ${record_leaving//,/ }; do all=$(list_add "$all" "$member"); done
   # The preferred member is asked last. The leader keeps writing, so a member that is asked before the leader always seems to lag.

@@ -70,20 +70,24 @@ def members(answers):
     return [line(member) for member in answers] or False
 
 
-def has_votes(answers, members, candidate, needed):
-    """Whether enough members, the candidate among them, have data that is not newer than the candidate's."""
+def has_votes(answers, members, candidate, needed, former):
+    """Whether enough members, the candidate among them, have no newer data than it. The former leader has every write, so it is enough."""
+    said = {member_of(each["patroni"]["name"]): each for each in answers if each.get("role") == "replica" and each["state"] == "running"}
+    own = said.get(candidate)
 
     def position(member):
         log = member.get("xlog", {})
-        return member["timeline"], max(log.get("received_location") or 0, log.get("replayed_location") or 0)
+        return max(log.get("received_location") or 0, log.get("replayed_location") or 0)
 
-    replicas = [each for each in answers if each.get("role") == "replica" and each["state"] == "running" and each.get("timeline")]
-    said = {member_of(each["patroni"]["name"]): each for each in replicas}
-    own = said.get(candidate)
-    if not own:
-        return False
-    voters = [said[name] for name in members.split(",") if name in said]
-    return sum(identity(each) == identity(own) and position(each) <= position(own) for each in voters) >= int(needed)
+    def votes(member):
+        # Patroni reports no timeline while a rotation changes the password of replication.
+        timelines = member.get("timeline"), own.get("timeline")
+        if all(timelines) and timelines[0] != timelines[1]:
+            return timelines[0] < timelines[1]
+        return position(member) <= position(own)
+
+    voters = [name for name in members.split(",") if own and name in said and identity(said[name]) == identity(own) and votes(said[name])]
+    return former in voters or len(voters) >= int(needed)
 
 
 # --- Patroni's objects in Kubernetes (ConfigMaps), and its settings ------------------------------------------------------
@@ -129,8 +133,8 @@ def with_voters(sync, members, answers):
     """The patch that lets replicas replace a leader which was lost after they were away. None while that is not needed, or not safe.
 
     Patroni's note names no voter then, so no replica may lead. But a leader alone acknowledges nothing: each acknowledged write is on one
-    of the other members. So all of them become voters, and Patroni promotes the one that is not behind any other. Patroni compares only
-    positions; before-promotion.sh also compares timelines.
+    of the other members. So those on the newest timeline become voters, and Patroni promotes the one that is not behind any other. It
+    compares positions, which is right only within one timeline.
     """
     lost = last_leader(sync)
     others = set(members.split(",")) - {"", lost}
@@ -142,7 +146,9 @@ def with_voters(sync, members, answers):
         return None
     if len({identity(each) for each in replicas}) > 1:
         return None
-    annotations = {"sync_standby": ",".join(sorted(f"{member}-0" for member in others)), "quorum": str(len(others) - 1)}
+    newest = max(each.get("timeline") or 0 for each in replicas)
+    voters = sorted(f"{member}-0" for member in others if (said[member].get("timeline") or newest) == newest)
+    annotations = {"sync_standby": ",".join(voters), "quorum": str(len(voters) - 1)}
     return json.dumps({"metadata": {"resourceVersion": sync["metadata"]["resourceVersion"], "annotations": annotations}})
 
 
