@@ -21,8 +21,10 @@ faults(postgresql, ROUNDS, (story) => {
 
     const scale = (member: string, pods: number) =>
         story.namespace.kubectl("scale", "statefulset", member, `--replicas=${pods}`);
-    const allIn = () =>
-        eventually("every member to have joined", 180, () => postgresql.allIn(story.namespace, 3));
+    const allIn = (seconds = 120) =>
+        eventually("every member to have joined", seconds, () =>
+            postgresql.allIn(story.namespace, 3),
+        );
     /** The leader, and the two replicas. */
     async function roles() {
         const leader = await story.leading();
@@ -74,7 +76,7 @@ faults(postgresql, ROUNDS, (story) => {
                 );
             }
             await scale(leader, 1);
-            await allIn();
+            await allIn(180);
             for (const [name, { status }] of await namespace.members()) {
                 const missing = await missingRows(name, 30, () =>
                     compare(story.client(), status.podIP!, ids),
@@ -100,7 +102,7 @@ faults(postgresql, ROUNDS, (story) => {
         });
         console.log(`switchover without ${away}: longest gap ${(longestGap / 1000).toFixed(1)} s`);
         await scale(away, 1);
-        await allIn();
+        await allIn(180);
     });
 
     test("the command that preview prints binds a local disk again whose claim was deleted", async () => {
