@@ -35,6 +35,16 @@ faults(postgresql, ROUNDS, (story) => {
         return [leader, one!, other!] as const;
     }
 
+    async function expectOnAll(ids: readonly number[]) {
+        expect(ids.length).toBeGreaterThan(0);
+        for (const [name, { status }] of await story.namespace.members()) {
+            const missing = await missingRows(name, 30, () =>
+                compare(story.client(), status.podIP!, ids),
+            );
+            expect(missing.lost).toEqual([]);
+        }
+    }
+
     test.each(["with its data", "empty"])(
         "a lagging replica is not promoted after the loss of the other replica and the leader; the other returns %s",
         async (state) => {
@@ -48,7 +58,6 @@ faults(postgresql, ROUNDS, (story) => {
             );
             await inLeader("bash", "-c", `kill -STOP ${sender}`);
             const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
-            expect(ids.length).toBeGreaterThan(0);
             const aheadsNode = await placeOf(ahead);
             await scale(ahead, 0);
             await hasVoters(namespace, `${behind}-0`);
@@ -77,12 +86,7 @@ faults(postgresql, ROUNDS, (story) => {
             }
             await scale(leader, 1);
             await allIn(180);
-            for (const [name, { status }] of await namespace.members()) {
-                const missing = await missingRows(name, 30, () =>
-                    compare(story.client(), status.podIP!, ids),
-                );
-                expect(missing.lost).toEqual([]);
-            }
+            await expectOnAll(ids);
         },
     );
 
@@ -90,7 +94,7 @@ faults(postgresql, ROUNDS, (story) => {
         const [leader, away, next] = await roles();
         await scale(away, 0);
         await hasVoters(story.namespace, `${next}-0`);
-        const { longestGap } = await Workload.during(story.client(), story.hosts(), async () => {
+        const report = await Workload.during(story.client(), story.hosts(), async () => {
             await story.namespace.inside(
                 leader,
                 postgresql.container,
@@ -100,9 +104,10 @@ faults(postgresql, ROUNDS, (story) => {
             await eventually(`${next} to lead`, 60, async () => (await story.leading()) === next);
             await hasVoters(story.namespace, `${leader}-0`);
         });
-        console.log(`switchover without ${away}: longest gap ${(longestGap / 1000).toFixed(1)} s`);
+        console.log(`switchover without ${away}: longest gap ${(report.longestGap / 1000).toFixed(1)} s`);
         await scale(away, 1);
         await allIn(180);
+        await expectOnAll(report.ids);
     });
 
     test("the command that preview prints binds a local disk again whose claim was deleted", async () => {

@@ -254,6 +254,35 @@ test.concurrent.each<[string, object, object[], boolean]>([
     },
 );
 
+test.concurrent.each([
+    [true, "PATCH"],
+    [false, ""],
+])("a replica names voters only if Patroni's mode is strict: %s", async (isStrict, request) => {
+    const { stderr } = await execa(
+        "bash",
+        [
+            "-c",
+            `source follow.sh
+            json() { python3 patroni.py "$@"; }
+            patronis() { echo "$SYNC"; }
+            answers_now() { echo "$ANSWERS"; }
+            ask() { echo '{"synchronous_mode_strict":${isStrict}}'; }
+            kube() { echo "$1" >&2; }
+            configmap_url() { :; }
+            log() { :; }
+            record_members=a,b,c name_voters`,
+        ],
+        {
+            cwd: SCRIPTS,
+            env: {
+                SYNC: JSON.stringify({ metadata: { resourceVersion: "7", annotations: ALONE } }),
+                ANSWERS: JSON.stringify([replica("b"), replica("c")]),
+            },
+        },
+    );
+    expect(stderr).toBe(request);
+});
+
 const noted = (sync_standby: string, quorum: number) => ({
     leader: "a-0",
     sync_standby,

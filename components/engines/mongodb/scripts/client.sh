@@ -7,4 +7,4 @@ if [[ ${1:-} == --admin ]]; then
   shift
 fi
 if (($# == 0)); then set -- --shell; fi
-exec mongosh --norc --nodb --eval "load('${BASH_SOURCE%/*}/client.js')" "$@"
+exec mongosh --norc --nodb --eval "void load('${BASH_SOURCE%/*}/client.js')" "$@"
