@@ -72,10 +72,7 @@ export const SHORT = {
     /** Also `npm test`, so they need only the npm packages. */
     unit: whole("unit"),
     withoutPods: [
-        ...some(
-            "scripts",
-            "static-checks procedure mongodb-jobs postgresql-election superseded turns",
-        ),
+        ...some("scripts", "static-checks procedure postgresql-election superseded turns"),
         ...some("program", "manifests refusals admission-policy"),
         ...some("library", "entries"),
         ...some("backup", "archive"),

@@ -11,7 +11,6 @@ import { runWhole } from "./runner/whole.js";
 /** `make test`. After a failure no later step runs, because these take minutes and would tell less. */
 async function runShort(): Promise<Outcome[]> {
     const steps = {
-        "format, lint, types": checks,
         unit: () => vitest(SHORT.unit),
         "tools and images": prepare,
         "without pods": () => vitest(SHORT.withoutPods),
@@ -22,10 +21,13 @@ async function runShort(): Promise<Outcome[]> {
         },
     };
     const outcomes: Outcome[] = [];
+    // The checks have no time limit, so they can use the processors whenever the tests wait.
+    const checking = step("format, lint, types", checks).then((each) => outcomes.push(...each));
     for (const [name, run] of Object.entries(steps)) {
         if (outcomes.some(hasFailed)) console.log(`== ${name}: not run after a failure`);
         else outcomes.push(...(await step(name, run)));
     }
+    await checking;
     return outcomes;
 }
 

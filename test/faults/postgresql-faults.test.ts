@@ -104,7 +104,9 @@ faults(postgresql, ROUNDS, (story) => {
             await eventually(`${next} to lead`, 60, async () => (await story.leading()) === next);
             await hasVoters(story.namespace, `${leader}-0`);
         });
-        console.log(`switchover without ${away}: longest gap ${(report.longestGap / 1000).toFixed(1)} s`);
+        console.log(
+            `switchover without ${away}: longest gap ${(report.longestGap / 1000).toFixed(1)} s`,
+        );
         await scale(away, 1);
         await allIn(180);
         await expectOnAll(report.ids);

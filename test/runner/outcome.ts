@@ -45,11 +45,11 @@ export async function command(name: string, program: string, ...args: string[]):
     return { name, seconds: secondsOf(durationMs), passed: Number(!failed), skipped: 0, failures };
 }
 
-/** They run at the same time, because each of them uses only one processor. */
+/** They run at the same time, because each of them uses only one processor. Their priority is low, so that tests can run beside them. */
 export const checks = (): Promise<Outcome[]> =>
     Promise.all(
         ["format:check", "lint", "typecheck"].map((name) =>
-            command(name, "npm", "run", "--silent", name),
+            command(name, "nice", "-n", "19", "npm", "run", "--silent", name),
         ),
     );
 
