@@ -335,9 +335,9 @@ export const specSchema = z.strictObject({
      */
     replication: z.enum(REPLICATIONS).optional(),
     /**
-     * When a write is acknowledged, for engines with a choice. `quorum`: once the primary and at least one replica have it on
-     * disk, so that the loss of any one machine loses no write. `async`: once the primary has it; if the primary is lost, writes
-     * that the replicas had not received yet are lost too.
+     * When a write is acknowledged, for engines with a choice. `quorum`: once a majority of the members has it on disk, so that
+     * the loss of any one machine loses no write. PostgreSQL goes on with two members if the others are away. `async`: once
+     * the primary has it; if the primary is lost, writes that the replicas had not received yet are lost too.
      *
      * @default `quorum` for three or more members, otherwise `async`
      */
