@@ -310,6 +310,9 @@ test.concurrent.each<[string, string, object, string]>([
     ).toMatchObject({ stdout, exitCode: 0 });
 });
 
+/** The timeline on the candidate's disk, and the timelines in the cluster record. */
+const ON_NEWEST = ["00000002", "00000002=7"];
+
 const received = (name: string, received_location: number, more: object = {}) =>
     replica(name, { xlog: { received_location, replayed_location: 50 }, ...more });
 
@@ -337,8 +340,49 @@ test.concurrent.each<[string, object[], boolean]>([
         "c",
         "2",
         "a",
+        ...ON_NEWEST,
     );
     expect(answer).toMatchObject({ stderr: "", exitCode: hasVotes ? 0 : 1 });
+});
+
+test.concurrent.each<[string, number | null, number | null, string, boolean]>([
+    ["c, on an older timeline", null, 2, "00000001", false],
+    ["c, on the newest timeline", null, 2, "00000002", true],
+    ["b, and c is on an older timeline", 1, null, "00000001", false],
+    ["both, and c is on an older timeline", null, null, "00000001", false],
+    ["both, and c is on the newest timeline", null, null, "00000002", true],
+])(
+    "c is further in its WAL than b, and Patroni reports no timeline for %s",
+    async (_, own, other, onDisk, hasVotes) => {
+        const answer = await askPatroni(
+            [received("c", 200, { timeline: own }), received("b", 100, { timeline: other })],
+            ...["has_votes", "a,b,c", "c", "2", "a", onDisk, "00000001=0,00000002=7"],
+        );
+        expect(answer).toMatchObject({ stderr: "", exitCode: hasVotes ? 0 : 1 });
+    },
+);
+
+test.concurrent.each<[string, string, string, boolean]>([
+    ["has replayed all its WAL", "echo RecoveryRetrieveRetryInterval", "50", true],
+    ["still replays", "echo WalRead", "50", false],
+    ["refuses the password, and stays at its position", "false", "50", true],
+    ["refuses the password, and still replays", "false", "$(date +%s%N)", false],
+    ["is starting", "false", "null", false],
+])("whether a member may vote that %s", async (_, sql, position, mayVote) => {
+    const hook = readFileSync(path.join(SCRIPTS, "before-promotion.sh"), "utf8");
+    const { stdout } = await execa(
+        "bash",
+        [
+            "-c",
+            `source ./patroni.sh
+            ${hook.slice(hook.indexOf("has_replayed()"), hook.indexOf("may_promote()"))}
+            ask() { printf '{"xlog": {"replayed_location": %s}}' ${position}; }
+            sql_at() { ${sql}; }
+            QUORUM_MEMBER=c vote_of b`,
+        ],
+        { cwd: SCRIPTS },
+    );
+    expect(stdout !== "").toBe(mayVote);
 });
 
 test.concurrent.each([
@@ -354,6 +398,7 @@ test.concurrent.each([
             "c",
             "4",
             "a",
+            ...ON_NEWEST,
         );
         expect(answer).toMatchObject({ stderr: "", exitCode });
     },

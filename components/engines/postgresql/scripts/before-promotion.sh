@@ -9,20 +9,22 @@ source "${BASH_SOURCE%/*}/members.sh"
 source "${BASH_SOURCE%/*}/patroni.sh"
 source "${BASH_SOURCE%/*}/cluster.sh"
 source "${BASH_SOURCE%/*}/sql-at.sh"
+readonly PGDATA=/quorum/data/pgdata
+source "${BASH_SOURCE%/*}/history.sh"
 
 # After a switchover the former leader votes as soon as it has started as a replica.
 readonly VOTE_SECONDS=15
 
-# Succeeds when the member says that it has not reached the end of its own WAL. A server asks for a stream only at that end.
-still_replays() { # MEMBER
-  local answer
-  answer=$(SQL_SECONDS=5 sql_at "$1" postgres 2>/dev/null <<<"SELECT pg_last_wal_receive_lsn() IS NULL AND NOT EXISTS (
-    SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')")
-  [[ $answer == t ]]
+# Succeeds when a member has reached the end of its own WAL. During a rotation its server may refuse the password. Then its position must
+# stay the same for a second.
+has_replayed() { # MEMBER
+  local before
+  SQL_SECONDS=5 waits_for_wal sql_at "$1" postgres && return
+  (($? == NO_SQL)) && before=$(ask "$1" patroni | json replayed) && sleep 1 && [[ $(ask "$1" patroni | json replayed) == "$before" ]]
 }
 vote_of() { # MEMBER: prints its answer to GET /patroni as one line
   local said
-  [[ $1 == "$QUORUM_MEMBER" ]] || ! still_replays "$1" || return 0
+  [[ $1 == "$QUORUM_MEMBER" ]] || has_replayed "$1" 2>/dev/null || return 0
   said=$(ask "$1" patroni 2>/dev/null)
   if [[ $said == '{'* ]]; then echo "$said"; fi
 }
@@ -30,16 +32,19 @@ vote_of() { # MEMBER: prints its answer to GET /patroni as one line
 # Without a record no member is known. The job that restores it needs a leader.
 is_record_deleted() { ! fetch_record && [[ $record_json == *'"code":404'* ]]; }
 may_promote() {
-  local needed former member said votes=''
+  local needed former timeline member said votes=''
   { record_read || is_record_deleted; } && find_patronis sync || return 1
   [[ -n $REPLY ]] || return 0
   needed=$(json needs_votes "$record_members" "$QUORUM_MEMBER" <<<"$REPLY") || return 1
   [[ -n $needed ]] || return 0
   former=$(json last_leader <<<"$REPLY") || return 1
+  timeline=$(newest_timeline)
   # All are asked at the same time, so that a lost member delays nothing.
   while read -r said; do
     votes+=${votes:+,}$said
-    if json has_votes "$record_members" "$QUORUM_MEMBER" "$needed" "$former" <<<"[$votes]"; then return; fi
+    if json has_votes "$record_members" "$QUORUM_MEMBER" "$needed" "$former" "$timeline" "$(annotation timelines)" <<<"[$votes]"; then
+      return
+    fi
   done < <(
     for member in $(list_add "$record_members" "$QUORUM_MEMBER" | tr , ' '); do vote_of "$member" & done
     wait

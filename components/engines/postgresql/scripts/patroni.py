@@ -30,6 +30,11 @@ def state(member):
     return member["state"]
 
 
+def replayed(replica):
+    """How far the replica has replayed its WAL. Fails while its server does not run."""
+    return replica.get("xlog", {}).get("replayed_location") or False
+
+
 def waits_for_restart(member):
     """Whether a setting takes effect only when the member's server restarts."""
     return member.get("pending_restart") is True
@@ -70,8 +75,12 @@ def members(answers):
     return [line(member) for member in answers] or False
 
 
-def has_votes(answers, members, candidate, needed, former):
-    """Whether enough members, the candidate among them, have no newer data than it. The former leader has every write, so it is enough."""
+def has_votes(answers, members, candidate, needed, former, on_disk, births):
+    """Whether enough members, the candidate among them, have no newer data than it. The former leader has every write, so it is enough.
+
+    Patroni reports no timeline while its server has another password of replication than the Secret. The candidate then has the timeline
+    of its disk. Another member may have the newest one in the cluster record (history.sh).
+    """
     said = {member_of(each["patroni"]["name"]): each for each in answers if each.get("role") == "replica" and each["state"] == "running"}
     own = said.get(candidate)
 
@@ -80,11 +89,9 @@ def has_votes(answers, members, candidate, needed, former):
         return max(log.get("received_location") or 0, log.get("replayed_location") or 0)
 
     def votes(member):
-        # Patroni reports no timeline while a rotation changes the password of replication.
-        timelines = member.get("timeline"), own.get("timeline")
-        if all(timelines) and timelines[0] != timelines[1]:
-            return timelines[0] < timelines[1]
-        return position(member) <= position(own)
+        timeline = own.get("timeline") or int(on_disk, 16)
+        newest = max([timeline, *(int(number, 16) for number in re.findall(r"(\w+)=", births))])
+        return member is own or (member.get("timeline") or newest, position(member)) <= (timeline, position(own))
 
     voters = [name for name in members.split(",") if own and name in said and identity(said[name]) == identity(own) and votes(said[name])]
     return former in voters or len(voters) >= int(needed)
@@ -198,7 +205,7 @@ def prepared_transactions(settings):
 
 
 QUESTIONS = (
-    *(identity, state, waits_for_restart, followers, members, has_votes),
+    *(identity, state, replayed, waits_for_restart, followers, members, has_votes),
     *(lock_owner, lock, last_leader, is_strict, needs_votes, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
