@@ -35,6 +35,19 @@ faults(postgresql, ROUNDS, (story) => {
         return [leader, one!, other!] as const;
     }
 
+    const inside = (member: string, ...command: string[]) =>
+        story.namespace.inside(member, postgresql.container, ...command);
+    const sqlIn = (member: string, sql: string) =>
+        inside(member, "bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c", sql);
+
+    /** The leader is frozen first, so that it hands nothing over. */
+    async function lose(leader: string) {
+        const pod = (await story.namespace.members()).get(leader)!;
+        await signalPod(pod, "patroni|postgres", "STOP");
+        await scale(leader, 0);
+        await signalPod(pod, "patroni|postgres", "KILL");
+    }
+
     async function expectOnAll(ids: readonly number[]) {
         expect(ids.length).toBeGreaterThan(0);
         for (const [name, { status }] of await story.namespace.members()) {
@@ -50,23 +63,17 @@ faults(postgresql, ROUNDS, (story) => {
         async (state) => {
             const { namespace } = story;
             const [leader, ahead, behind] = await roles();
-            const inLeader = (...command: string[]) =>
-                namespace.inside(leader, postgresql.container, ...command);
-            const sender = await inLeader(
-                ...["bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c"],
+            const sender = await sqlIn(
+                leader,
                 `SELECT pid FROM pg_stat_replication WHERE application_name = '${behind}-0'`,
             );
-            await inLeader("bash", "-c", `kill -STOP ${sender}`);
+            await inside(leader, "bash", "-c", `kill -STOP ${sender}`);
             const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
             const aheadsNode = await placeOf(ahead);
             await scale(ahead, 0);
             await hasVoters(namespace, `${behind}-0`);
 
-            // The leader is frozen first, so that it hands nothing over.
-            const pod = (await namespace.members()).get(leader)!;
-            await signalPod(pod, "patroni|postgres", "STOP");
-            await scale(leader, 0);
-            await signalPod(pod, "patroni|postgres", "KILL");
+            await lose(leader);
             if (state === "empty") {
                 namespace.emptyDisk(ahead, aheadsNode);
                 await scale(ahead, 1);
@@ -90,14 +97,36 @@ faults(postgresql, ROUNDS, (story) => {
         },
     );
 
+    test("a replica takes over although the lost leader had much WAL that it never acknowledged", async () => {
+        const { namespace } = story;
+        const [leader] = await roles();
+        const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
+        const senders = await sqlIn(leader, "SELECT pid FROM pg_stat_replication");
+        await inside(leader, "bash", "-c", `kill -STOP ${senders.replaceAll("\n", " ")}`);
+        const end = await sqlIn(
+            leader,
+            "SELECT pg_logical_emit_message(false, '', repeat('x', 10000000), true) - '0/0'",
+        );
+        await eventually("Patroni to have noted the leader's position", 15, async () => {
+            const { metadata } = await namespace.get<{
+                metadata: { annotations: { optime: string } };
+            }>("configmap", `${namespace.name}-leader`);
+            return Number(metadata.annotations.optime) >= Number(end);
+        });
+        await lose(leader);
+        await eventually("a replica to lead", 90, async () => (await story.leading()) !== leader);
+        await scale(leader, 1);
+        await allIn(180);
+        await expectOnAll(ids);
+    });
+
     test("the leader can hand over while a replica is away", async () => {
         const [leader, away, next] = await roles();
         await scale(away, 0);
         await hasVoters(story.namespace, `${next}-0`);
         const report = await Workload.during(story.client(), story.hosts(), async () => {
-            await story.namespace.inside(
+            await inside(
                 leader,
-                postgresql.container,
                 ...["patronictl", "--config-file=/run/quorum/patroni"],
                 ...["switchover", "--force", `--candidate=${next}-0`],
             );

@@ -363,8 +363,8 @@ test.concurrent.each<[string, number | null, number | null, string, boolean]>([
 );
 
 test.concurrent.each<[string, string, string, boolean]>([
-    ["has replayed all its WAL", "echo RecoveryRetrieveRetryInterval", "50", true],
-    ["still replays", "echo WalRead", "50", false],
+    ["has replayed all its WAL", "echo t", "50", true],
+    ["still replays", "echo f", "50", false],
     ["refuses the password, and stays at its position", "false", "50", true],
     ["refuses the password, and still replays", "false", "$(date +%s%N)", false],
     ["is starting", "false", "null", false],
@@ -375,7 +375,7 @@ test.concurrent.each<[string, string, string, boolean]>([
         [
             "-c",
             `source ./patroni.sh
-            ${hook.slice(hook.indexOf("has_replayed()"), hook.indexOf("may_promote()"))}
+            ${hook.slice(hook.indexOf("knows_its_end()"), hook.indexOf("may_promote()"))}
             ask() { printf '{"xlog": {"replayed_location": %s}}' ${position}; }
             sql_at() { ${sql}; }
             QUORUM_MEMBER=c vote_of b`,

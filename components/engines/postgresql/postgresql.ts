@@ -172,7 +172,6 @@ const FIXED_SETTINGS = {
     retry_timeout: RETRY_TIMEOUT_SECONDS,
     primary_start_timeout: PRIMARY_START_SECONDS,
     primary_stop_timeout: PRIMARY_STOP_SECONDS,
-    maximum_lag_on_failover: MAX_LAG_ON_FAILOVER,
     member_slots_ttl: MEMBER_SLOTS_TTL,
     // Without it the primary demotes itself whenever the API server does not answer, for example while Kubernetes is upgraded.
     failsafe_mode: true,
@@ -189,6 +188,8 @@ export function clusterSettings(spec: ClusterSpec): Record<string, unknown> {
         synchronous_mode: quorum ? "quorum" : "off",
         // A primary without replicas acknowledges no write. So the loss of one machine loses no acknowledged write.
         synchronous_mode_strict: quorum,
+        // Patroni counts WAL that was never acknowledged as lag, and then promotes nobody. With quorum the vote protects the writes.
+        maximum_lag_on_failover: quorum ? Number.MAX_SAFE_INTEGER : MAX_LAG_ON_FAILOVER,
         // The replicas that must have a write: together with the primary, a majority.
         synchronous_node_count: Math.max(1, Math.floor(spec.replicas / 2)),
         slots: spec.backup ? { [ARCHIVE_SLOT]: { type: "physical" } } : null,

@@ -15,16 +15,20 @@ source "${BASH_SOURCE%/*}/history.sh"
 # After a switchover the former leader votes as soon as it has started as a replica.
 readonly VOTE_SECONDS=15
 
-# Succeeds when a member has reached the end of its own WAL. During a rotation its server may refuse the password. Then its position must
-# stay the same for a second.
-has_replayed() { # MEMBER
-  local before
-  SQL_SECONDS=5 waits_for_wal sql_at "$1" postgres && return
-  (($? == NO_SQL)) && before=$(ask "$1" patroni | json replayed) && sleep 1 && [[ $(ask "$1" patroni | json replayed) == "$before" ]]
+# Succeeds when a member has reached the end of its own WAL. A server asks for a stream only at that end. During a rotation it may refuse
+# the password. Then its position must stay the same for a second.
+knows_its_end() { # MEMBER
+  local answer
+  if answer=$(SQL_SECONDS=5 sql_at "$1" postgres <<<"SELECT pg_last_wal_receive_lsn() IS NOT NULL OR EXISTS (
+    SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')"); then
+    [[ $answer == t ]]
+  else
+    answer=$(ask "$1" patroni | json replayed) && sleep 1 && [[ $(ask "$1" patroni | json replayed) == "$answer" ]]
+  fi
 }
 vote_of() { # MEMBER: prints its answer to GET /patroni as one line
   local said
-  [[ $1 == "$QUORUM_MEMBER" ]] || has_replayed "$1" 2>/dev/null || return 0
+  [[ $1 == "$QUORUM_MEMBER" ]] || knows_its_end "$1" 2>/dev/null || return 0
   said=$(ask "$1" patroni 2>/dev/null)
   if [[ $said == '{'* ]]; then echo "$said"; fi
 }

@@ -29,7 +29,7 @@ look_at_history() {
     if [[ $(annotation copying) == "$QUORUM_MEMBER" ]]; then record_write copying= || true; fi
   fi
   # A replica that still has WAL to replay does not ask for a stream.
-  if [[ -z $leader || $state != running ]] || ((SECONDS < streams_since)) || ! waits_for_wal sql_here; then
+  if [[ -z $leader || $state != running ]] || ((SECONDS < streams_since)) || ! waits_for_wal; then
     streams_since=$SECONDS
     return
   fi
@@ -45,6 +45,12 @@ name_voters() {
   log "the last leader is lost, and all other members are there: the one with the newest data may lead"
 }
 
+# Succeeds when the server waits for WAL from the leader (https://www.postgresql.org/docs/18/monitoring-stats.html, wait events).
+waits_for_wal() {
+  local event
+  event=$(sql_here 2>/dev/null <<<"SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'") || return
+  [[ $event == Recovery@(RetrieveRetryInterval|WalStream) ]]
+}
 takes_replicas() { # LEADER: succeeds when it accepts a connection for replication
   local file=/tmp/follow.$$ answer
   password_file "$file" replication replication-password

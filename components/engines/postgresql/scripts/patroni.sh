@@ -75,14 +75,5 @@ sql() { # CONNECTION [OPTION...] <SQL
 # As superuser, on this member's own server.
 sql_here() { sql 'host=/run/postgresql dbname=postgres user=postgres' "$@"; } # [OPTION...] <SQL
 
-readonly NO_SQL=2
-# Succeeds when a replica has replayed all its WAL and waits for more (https://www.postgresql.org/docs/18/monitoring-stats.html, wait
-# events). The status is NO_SQL if the server does not answer.
-waits_for_wal() { # COMMAND... that runs SQL on it
-  local event
-  event=$("$@" 2>/dev/null <<<"SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'") || return "$NO_SQL"
-  [[ $event == Recovery@(RetrieveRetryInterval|WalStream) ]]
-}
-
 # Prints what PostgreSQL stores of a password. Statements contain this verifier in place of the password.
 verifier() { python3 "${BASH_SOURCE%/*}/verifier.py"; } # <PASSWORD
