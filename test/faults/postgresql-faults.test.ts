@@ -141,6 +141,31 @@ faults(postgresql, ROUNDS, (story) => {
         await expectOnAll(report.ids);
     });
 
+    test("a member starts with a data directory that its group may write to, and with empty lock files", async () => {
+        const { namespace } = story;
+        const [, member] = await roles();
+        const restarts = async () =>
+            (await namespace.members())
+                .get(member)!
+                .status.containerStatuses!.find(({ name }) => name === postgresql.container)!
+                .restartCount;
+        const before = await restarts();
+        await inside(
+            member,
+            "bash",
+            "-ec",
+            "cd /quorum/data/pgdata; chmod -R g+rwX .; truncate --size=0 postmaster.pid /run/postgresql/.s.PGSQL.5432.lock",
+        );
+        await namespace.killContainer(member, postgresql.container);
+        await eventually("the container to restart", 60, async () => (await restarts()) > before);
+        await eventually(
+            "the server to answer",
+            90,
+            async () => (await sqlIn(member, "SELECT 1")) === "1",
+        );
+        await allIn();
+    });
+
     test("the command that preview prints binds a local disk again whose claim was deleted", async () => {
         const { name } = story.namespace;
         const member = `${name}-c-0`;

@@ -90,6 +90,14 @@ forget_pause() {
   if [[ -e $kept ]]; then sed -i -e 's/, "pause": true//' -e 's/"pause": true, //' "$kept"; fi
 }
 
+# PostgreSQL refuses a data directory that its group may write to, as the kubelet makes it for fsGroup. It also refuses a lock file without
+# a process id, which a crash can leave. No server runs in this container yet.
+prepare_files() {
+  if [[ -O $PGDATA ]]; then chmod 0700 "$PGDATA"; fi
+  grep -qs '^[0-9]' "$PGDATA/postmaster.pid" || rm -f "$PGDATA/postmaster.pid"
+  rm -f /run/postgresql/.s.PGSQL.*.lock
+}
+
 umask 077
 check_owner
 find_programs
@@ -105,5 +113,6 @@ write_settings
 touch "$PRIVATE/taken"
 log "$QUORUM_MEMBER starts with $("$BIN/postgres" --version)$([[ $forms == false ]] || echo ', and forms the cluster')"
 forget_pause
+prepare_files
 export BIN PATH="$BIN:$PATH"
 exec patroni "$SETTINGS"
