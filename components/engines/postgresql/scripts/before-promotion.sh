@@ -18,12 +18,12 @@ readonly VOTE_SECONDS=15
 # Succeeds when a member has reached the end of its own WAL. A server asks for a stream only at that end. During a rotation it may refuse
 # the password. Then its position must stay the same for a second.
 knows_its_end() { # MEMBER
-  local answer
+  local answer later
   if answer=$(SQL_SECONDS=5 sql_at "$1" postgres <<<"SELECT pg_last_wal_receive_lsn() IS NOT NULL OR EXISTS (
     SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')"); then
     [[ $answer == t ]]
   else
-    answer=$(ask "$1" patroni | json replayed) && sleep 1 && [[ $(ask "$1" patroni | json replayed) == "$answer" ]]
+    answer=$(ask "$1" patroni | json replayed) && sleep 1 && later=$(ask "$1" patroni | json replayed) && [[ $later == "$answer" ]]
   fi
 }
 vote_of() { # MEMBER: prints its answer to GET /patroni as one line
