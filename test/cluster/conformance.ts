@@ -77,7 +77,7 @@ const PASSWORD_KEY = "app-password";
 
 /**
  * Registers the tests of one subject. Each test needs the result of the previous one, so they run in order. `core` runs only
- * forming, scaling, a new image, a killed primary and adoption.
+ * forming, scaling, a killed primary and adoption.
  */
 export function conformance(
     subject: Subject,
@@ -266,7 +266,7 @@ export function conformance(
         }
 
         const last = leader ? ", the primary last" : "";
-        test(`a new image is rolled out one member at a time${last}`, async (context) => {
+        testInWhole(`a new image is rolled out one member at a time${last}`, async (context) => {
             const wanted = subject.upgrade?.image ?? (await place.newImage(subject));
             if (wanted === undefined) {
                 skip(context, "there is neither a second image nor a digest of this one");
