@@ -21,7 +21,7 @@ import { dumpsOf } from "./addons/backup";
 import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
-import { awayRule, driftOf, occupied, startOf, unadoptedMembers } from "./reality";
+import { awayRule, driftOf, nothingToAdopt, occupied, startOf, unadoptedMembers } from "./reality";
 import { shortages } from "./room";
 import type { Circumstances, Compared, Finding } from "./rule";
 
@@ -237,7 +237,7 @@ function refusedBeginning(
     running: Running | undefined,
     stack: string | undefined,
 ): Finding[] {
-    const reason = running && occupied(running, wanted, stack);
+    const reason = running && (occupied(running, wanted, stack) ?? nothingToAdopt(running, wanted));
     if (reason !== undefined) {
         return [{ severity: "refused", path: "", old: undefined, new: undefined, reason }];
     }

@@ -13,6 +13,7 @@ import { versionOfImage } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
+import { PLATFORMS } from "./platforms";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { STORAGE_DRIVERS } from "./storage";
 
@@ -582,4 +583,18 @@ export function occupied(
         `namespace ${wanted.namespace} has what an earlier stack kept of ${wanted.name}, including the passwords. To take it over: ` +
         `pulumi config set quorum:adopt true. To delete it: ${away}.${useless}`
     );
+}
+
+/** Why `adopt` cannot work here; `undefined` if it can. A platform that deletes its Kubernetes keeps the passwords elsewhere. */
+export function nothingToAdopt(
+    { namespace, hasPasswords, claims }: Running,
+    wanted: CompleteSpec,
+): string | undefined {
+    if (!wanted.adopt || !PLATFORMS[wanted.platform].outlivesStack) return undefined;
+    if (namespace !== undefined && hasPasswords !== false) return undefined;
+    return claims.length > 0
+        ? `an earlier stack kept the disks of ${wanted.name}, but their passwords are gone. Restore Secret ${objectNames(wanted).credentials} ` +
+              `in namespace ${wanted.namespace} first (docs/day-2.md, "When the Secret with the passwords is gone").`
+        : `there is nothing to adopt: namespace ${wanted.namespace} has no disks and no passwords of ${wanted.name}. If you expect data, ` +
+              "check quorum:name, quorum:namespace and the Kubernetes context. To start empty, take quorum:adopt out.";
 }

@@ -395,7 +395,7 @@ export const specSchema = z.strictObject({
     names: namesSchema.prefault({}),
     /** Where the first data of a new cluster comes from, for MySQL and PostgreSQL. Without it, the cluster starts empty. */
     origin: originSchema.optional(),
-    /** Takes over what an earlier stack kept (`storage.onDelete: keep`): namespace, claims and credentials. */
+    /** Takes over what an earlier stack kept (`storage.onDelete: keep`): namespace, claims and credentials. Refused if nothing was kept. */
     adopt: z.boolean().default(false),
     /**
      * Refusals to override, each copied from the message of the refusal. An entry allows that one change and no other.

@@ -368,6 +368,17 @@ describe("a new stack", () => {
         expect(begin(kept).join()).toContain("pulumi config set quorum:adopt true");
         expect(begin(kept, { ...base, adopt: true })).toEqual([]);
     });
+    test("is told if there is nothing to adopt, or if only the passwords are missing", () => {
+        const to = { ...base, adopt: true };
+        const nothing = /there is nothing to adopt: .* take quorum:adopt out/;
+        expect(said({ to, running: { members: [], claims: [], jobs: [] } }).join()).toMatch(
+            nothing,
+        );
+        expect(begin({ ...kept, claims: [], hasPasswords: false }, to).join()).toMatch(nothing);
+        expect(begin({ ...kept, hasPasswords: false }, to).join()).toContain(
+            "their passwords are gone. Restore Secret orders-credentials in namespace orders",
+        );
+    });
     test("must take over every member that has data", () => {
         const five = { ...base, replicas: 5 };
         const all = {
