@@ -1,30 +1,33 @@
 // Clusters of three members that start as a copy of a running one, or of an older server that Quorum has not made.
-// QUORUM_ORIGIN_MEGABYTES is the size of that server's data; the default is 1000. QUORUM_RELEASES chooses among the older servers.
+// QUORUM_ORIGIN_MEGABYTES sets the size of that server's data for all moves.
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { OLDER_SERVERS_IMAGE } from "../../sandbox/images/older-servers.js";
+import { OLDER_SERVERS_IMAGE, type OlderRelease } from "../../sandbox/images/older-servers.js";
 import { ensureSandbox } from "../../sandbox/index.js";
 import { startWriters, type Writers as Drivers } from "../servers/drivers.js";
-import { testUnless } from "../cluster/skipped.js";
+import { testUnless } from "./skipped.js";
 import { NO_MICROMAMBA } from "../lacks.js";
-import { BACKED_UP, connect, Database, NUMBERED, Writers } from "../cluster/backup.js";
-import { eventually } from "../cluster/kubernetes.js";
-import { PlainServer } from "../cluster/plain-server.js";
-import { succeeded } from "../cluster/stack.js";
+import { connect, Database, NUMBERED, Writers } from "./backup.js";
+import type { FaultSubject } from "./faults.js";
+import { eventually } from "./kubernetes.js";
+import { PlainServer } from "./plain-server.js";
+import { succeeded } from "./stack.js";
 
 const test = testUnless(NO_MICROMAMBA);
 
-const MEGABYTES = Number(process.env["QUORUM_ORIGIN_MEGABYTES"] ?? 1000);
-const MOVES = BACKED_UP.flatMap((subject) =>
-    (["postgresql-14", "postgresql-16", "mysql-8.0"] as const)
-        .filter(
-            (release) =>
-                release.startsWith(subject.engine) &&
-                (process.env["QUORUM_RELEASES"] ?? release).includes(release),
-        )
-        .map((release) => ({ release, subject })),
-);
+export interface Move {
+    readonly release: OlderRelease;
+    readonly subject: FaultSubject;
+    /** Size of the older server's data. A move of 1000 MB takes 20 minutes on two cores. */
+    readonly megabytes: number;
+}
 
-describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
+/** Registers the tests of each move. */
+export function origins(moves: readonly Move[]): void {
+    describe.each(moves)("$release to $subject.title", testMove);
+}
+
+function testMove({ release, subject, ...move }: Move): void {
+    const megabytes = Number(process.env["QUORUM_ORIGIN_MEGABYTES"] ?? move.megabytes);
     const plain = new PlainServer(release);
     const open: Database[] = [];
     let writers: Drivers | undefined;
@@ -69,8 +72,8 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
         await plain.run(plain.dialect.remedies);
     });
 
-    test(`${MEGABYTES} MB come along while three drivers write, and the cluster follows`, async () => {
-        await plain.run(plain.dialect.ballast(MEGABYTES));
+    test(`${megabytes} MB come along while three drivers write, and the cluster follows`, async () => {
+        await plain.run(plain.dialect.ballast(megabytes));
         writers = await startWriters(subject.engine, await plain.login());
         const result = await moved.up();
         succeeded(result);
@@ -200,4 +203,4 @@ describe.each(MOVES)("$release to $subject.title", ({ release, subject }) => {
             [],
         );
     });
-});
+}
