@@ -71,13 +71,16 @@ const some = (folder: string, names: string) =>
 export const SHORT = {
     /** Also `npm test`, so they need only the npm packages. */
     unit: whole("unit"),
-    withoutPods: [
+    /**
+     * Two at a time, so none may cut a zone's power or need another form of the sandbox. They share one step, because the last engine would
+     * otherwise run alone and mostly wait.
+     */
+    others: [
+        ...some("engines", "mysql-group postgresql mongodb"),
         ...some("scripts", "static-checks procedure postgresql-election superseded turns"),
         ...some("program", "manifests refusals admission-policy"),
         ...some("library", "entries"),
         ...some("backup", "archive"),
         ...some("migration", "mysql/migration postgresql/migration"),
     ],
-    /** Two at a time, so none may cut a zone's power or need another form of the sandbox. */
-    onPods: some("engines", "mysql-group postgresql mongodb"),
 } as const;

@@ -13,11 +13,10 @@ async function runShort(): Promise<Outcome[]> {
     const steps = {
         unit: () => vitest(SHORT.unit),
         "tools and images": prepare,
-        "without pods": () => vitest(SHORT.withoutPods),
-        "on pods": async () => {
+        "the other lists": async () => {
             // Otherwise one file could find the sandbox half started by another.
             await (await import("../sandbox/index.js")).ensureSandbox();
-            return vitest(SHORT.onPods, { workers: 2 });
+            return vitest(SHORT.others, { workers: 2 });
         },
     };
     const outcomes: Outcome[] = [];
