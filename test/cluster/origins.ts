@@ -81,9 +81,12 @@ function testMove({ release, subject, ...move }: Move): void {
             `${release}: ${/the first member has its data, after .*/.exec(result.output)![0]}`,
         );
         await newerRowsArrive();
-        await eventually("the first comparison", 600, async () =>
-            (await moved.command("origin")).includes("last comparison"),
-        );
+        await eventually("the first comparison", 600, async () => {
+            // As an assertion, so that a failure shows the last answer.
+            const said = await moved.command("origin");
+            expect(said, said).toContain("last comparison");
+            return true;
+        });
         expect(await moved.command("origin")).toMatch(
             /follows \S+, with a lag of .*found no difference/,
         );
