@@ -45,9 +45,14 @@ function testMove({ release, subject, ...move }: Move): void {
             ),
         );
     };
+    const explained = async (error: unknown) => {
+        throw new Error(`${String(error)}. The follower says: ${await moved.command("origin")}`);
+    };
     const newerRowsArrive = () => {
         const count = Object.values(writers!.acknowledged).flat().length;
-        return eventually("newer rows to arrive", 180, async () => (await arrived()) > count);
+        return eventually("newer rows to arrive", 180, async () => (await arrived()) > count).catch(
+            explained,
+        );
     };
 
     beforeAll(async () => {
@@ -81,12 +86,9 @@ function testMove({ release, subject, ...move }: Move): void {
             `${release}: ${/the first member has its data, after .*/.exec(result.output)![0]}`,
         );
         await newerRowsArrive();
-        await eventually("the first comparison", 600, async () => {
-            // As an assertion, so that a failure shows the last answer.
-            const said = await moved.command("origin");
-            expect(said, said).toContain("last comparison");
-            return true;
-        });
+        await eventually("the first comparison", 600, async () =>
+            (await moved.command("origin")).includes("last comparison"),
+        ).catch(explained);
         expect(await moved.command("origin")).toMatch(
             /follows \S+, with a lag of .*found no difference/,
         );
