@@ -14,6 +14,9 @@ import { succeeded } from "./stack.js";
 
 const test = testUnless(NO_MICROMAMBA);
 
+/** Milliseconds between two rows of a driver. Three MySQL members on two cores applied only 80 rows a second, and never caught up with more. */
+const PAUSE = 100;
+
 export interface Move {
     readonly release: OlderRelease;
     readonly subject: FaultSubject;
@@ -79,7 +82,7 @@ function testMove({ release, subject, ...move }: Move): void {
 
     test(`${megabytes} MB come along while three drivers write, and the cluster follows`, async () => {
         await plain.run(plain.dialect.ballast(megabytes));
-        writers = await startWriters(subject.engine, await plain.login());
+        writers = await startWriters(subject.engine, await plain.login(), PAUSE);
         const result = await moved.up();
         succeeded(result);
         console.log(

@@ -67,8 +67,8 @@ export interface Writers {
     readonly stop: () => Promise<void>;
 }
 
-/** Resolves when each driver has written a row. */
-export async function startWriters(engine: string, login: Login): Promise<Writers> {
+/** Resolves when each driver has written a row. `pause` is the time between two rows of a driver, in milliseconds. */
+export async function startWriters(engine: string, login: Login, pause = 20): Promise<Writers> {
     const acknowledged: Record<string, number[]> = {};
     const stopping = new AbortController();
     const write = async (
@@ -86,11 +86,11 @@ export async function startWriters(engine: string, login: Login): Promise<Writer
                 await Promise.resolve(client?.close()).catch(ignore);
                 client = undefined;
             }
-            await sleep(20);
+            await sleep(pause);
         }
         await client?.close();
     };
-    const inGo = await startGoWriter(engine, login, (acknowledged["Go"] = []));
+    const inGo = await startGoWriter(engine, login, pause, (acknowledged["Go"] = []));
     const loops = Object.entries(DRIVERS[engine]!).map(([name, connect], at) =>
         write(connect, (acknowledged[name] = []), (at + 1) * IDS),
     );
@@ -108,6 +108,7 @@ export async function startWriters(engine: string, login: Login): Promise<Writer
 async function startGoWriter(
     engine: string,
     { host, user, password, database }: Login,
+    pause: number,
     ids: number[],
 ) {
     const program = cacheDirectory("tools", "go-writer");
@@ -120,7 +121,7 @@ async function startGoWriter(
         engine === "mysql"
             ? ["mysql", `${user}:${password}@tcp(${host})/${path!}`]
             : ["postgres", `postgres://${name!}:${word!}@${host}/${path!}?sslmode=disable`];
-    const child = execa(program, [...target, "1"], { reject: false, buffer: false });
+    const child = execa(program, [...target, `${pause}`], { reject: false, buffer: false });
     createInterface(child.stdout).on("line", (line) => ids.push(Number(line)));
     return { stop: () => (child.kill(), child) };
 }

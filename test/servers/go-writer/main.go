@@ -1,7 +1,7 @@
 // A client with Go's drivers, for drivers.ts. It inserts one row in each transaction, and prints the id of each that was acknowledged.
 // lib/pq begins each transaction by BEGIN READ WRITE, so no read-only default stops it.
 //
-// Arguments: the driver's name, its connection string, the first id.
+// Arguments: the driver's name, its connection string, the milliseconds between two rows.
 package main
 
 import (
@@ -35,10 +35,11 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	for id, _ := strconv.Atoi(os.Args[3]); ; id++ {
+	pause, _ := strconv.Atoi(os.Args[3])
+	for id := 1; ; id++ {
 		if insert(database, id) == nil {
 			fmt.Println(id)
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(time.Duration(pause) * time.Millisecond)
 	}
 }
