@@ -81,6 +81,5 @@ export const SHORT = {
         ...some("program", "manifests refusals admission-policy"),
         ...some("library", "entries"),
         ...some("backup", "archive"),
-        ...some("migration", "mysql/migration postgresql/migration"),
     ],
 } as const;
