@@ -375,6 +375,10 @@ export function checkRights(
     }
 }
 
+/** Whether the Secret with the passwords is known to be missing. False if the login may not read Secrets. */
+const lacksPasswords = ({ hasPasswords, namespace, claims }: Running): boolean =>
+    hasPasswords === false || (namespace === undefined && claims.length === 0);
+
 /**
  * Stops a program whose cluster has lost the Secret with its passwords. Pulumi would create one with the passwords in its state. Those are
  * not the servers' after an adoption or a rotation, and then every member would become unusable.
@@ -388,8 +392,7 @@ export function checkPasswords(
     { say }: Wording,
     wereChanged = false,
 ): void {
-    const isEmpty = running?.namespace === undefined && running?.claims.length === 0;
-    if (!running || !(running.hasPasswords === false || isEmpty)) return;
+    if (!running || !lacksPasswords(running)) return;
     const { name, namespace, engine, adopt, allowChanges, storage } = spec;
     const gone = `${name}: Secret ${objectNames(spec).credentials} is gone, and no member can start again without it.`;
     const member = running.members.find(({ isReady }) => isReady);
@@ -586,13 +589,10 @@ export function occupied(
 }
 
 /** Why `adopt` cannot work here; `undefined` if it can. A platform that deletes its Kubernetes keeps the passwords elsewhere. */
-export function nothingToAdopt(
-    { namespace, hasPasswords, claims }: Running,
-    wanted: CompleteSpec,
-): string | undefined {
+export function nothingToAdopt(running: Running, wanted: CompleteSpec): string | undefined {
     if (!wanted.adopt || !PLATFORMS[wanted.platform].outlivesStack) return undefined;
-    if (namespace !== undefined && hasPasswords !== false) return undefined;
-    return claims.length > 0
+    if (!lacksPasswords(running)) return undefined;
+    return running.claims.length > 0
         ? `an earlier stack kept the disks of ${wanted.name}, but their passwords are gone. Restore Secret ${objectNames(wanted).credentials} ` +
               `in namespace ${wanted.namespace} first (docs/day-2.md, "When the Secret with the passwords is gone").`
         : `there is nothing to adopt: namespace ${wanted.namespace} has no disks and no passwords of ${wanted.name}. If you expect data, ` +
