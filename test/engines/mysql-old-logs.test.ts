@@ -1,6 +1,6 @@
-// MySQL with asynchronous replication: replicas that need old binary logs. The primary still has them, or has deleted them.
+// MySQL with asynchronous replication: replicas that need old logs. The primary still has them, has deleted them, or is lost.
 import { expect, test } from "vitest";
-import { eventually } from "../cluster/kubernetes.js";
+import { eventually, signalPod } from "../cluster/kubernetes.js";
 import { mysqlAsync } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 
@@ -45,4 +45,29 @@ test("a replica that needs deleted logs is copied again, and has every row", asy
     await namespace.kubectl("scale", "statefulset", replica, "--replicas=1");
     await namespace.ready(3, 240);
     expect((await sql(replica, "SELECT COUNT(*) FROM app.kept")).trim()).toBe("2");
+});
+
+test("a replica that restarts while the primary is lost applies its relay log before it leads", async () => {
+    const [primary, replica] = [trial.member("a"), trial.member("c")];
+    const answers = (query: string, answer: string) =>
+        eventually(`${query} to be ${answer}`, 120, async () => {
+            return (await sql(replica, `SELECT ${query}`)).trim() === answer;
+        });
+    // The lock blocks the applier until the server is killed.
+    const locking = sql(replica, "LOCK TABLES app.kept READ; DO SLEEP(600)").catch(String);
+    await answers("COUNT(*) FROM information_schema.processlist WHERE state = 'User sleep'", "1");
+    await sql(primary, "INSERT INTO app.kept VALUES (3)");
+    await answers(
+        "COUNT(*) FROM information_schema.processlist WHERE state = 'Waiting for table metadata lock'",
+        "1",
+    );
+    await namespace.loseDisk(primary);
+    await signalPod((await namespace.members()).get(replica)!, mysqlAsync.process, "KILL");
+    await locking;
+    await answers("service_state FROM performance_schema.replication_applier_status", "OFF");
+    await answers("COUNT(*) FROM app.kept", "2");
+    await trial.up({ primary: replica, allowChanges: [`failover:${primary}`] });
+    await namespace.ready(3, 240);
+    for (const member of (await namespace.members()).keys())
+        expect((await sql(member, "SELECT COUNT(*) FROM app.kept")).trim()).toBe("3");
 });

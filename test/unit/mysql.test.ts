@@ -49,16 +49,12 @@ describe("memory", () => {
 });
 
 // Seen on 9.7.4: a server that started its channels by itself applied what its old source sent while it was out of its group. It
-// was never admitted again.
-test.each([
-    ["group", "ON"],
-    ["async", "OFF"],
-])("a server of replication %s has skip_replica_start %s", (...row) => {
-    const [replication, skips] = row;
+// was never admitted again. An asynchronous primary applied it without the channel's filter.
+test.each(["group", "async"])("a server of replication %s starts no channel", (replication) => {
     const written = [
         ...configurationOf({ replication }).matchAll(/^skip_replica_start = (\w+)$/gm),
     ];
-    expect(written.at(-1)![1]).toBe(skips);
+    expect(written.at(-1)![1]).toBe("ON");
 });
 
 test("a client whose machine is lost holds its locks for two minutes, and not for Linux's two hours", () => {

@@ -179,7 +179,9 @@ innodb_flush_method = O_DIRECT
 `;
     const replica = `[mysqld]
 super_read_only = ON
-skip_replica_start = OFF
+# The agent starts replication. A channel that imports data (docs/import.md) has lost its filter in a restart, and must not write to a
+# server that is out of its group.
+skip_replica_start = ON
 replica_net_timeout = 10
 `;
     const given = settingsOf(spec);
@@ -219,8 +221,6 @@ disabled_storage_engines = MyISAM,BLACKHOLE,FEDERATED,ARCHIVE,MEMORY
 # A group refuses writes to tables without a primary key.
 sql_generate_invisible_primary_key = ON
 group_replication_start_on_boot = OFF
-# A replication channel that imports data (docs/import.md) must not write to a server that is out of its group.
-skip_replica_start = ON
 group_replication_bootstrap_group = OFF
 group_replication_single_primary_mode = ON
 group_replication_exit_state_action = OFFLINE_MODE

@@ -57,36 +57,6 @@ describe.runIf(IS_LONG)("a database that gets another name", () => {
         await move.withLink((link) => link.follow());
     });
 
-    // The statements imitate the restart of an asynchronous primary. test/backup/mysql-origins.test.ts restarts one.
-    test("is followed again after the applier has run without its filter, and no statement is skipped", async () => {
-        const channel = "FOR CHANNEL 'origin'";
-        const has = (table: string, condition: string) => async () =>
-            (await move.member.run(
-                `SELECT COUNT(*) > 0 FROM performance_schema.replication_${table} WHERE channel_name = 'origin' AND ${condition}`,
-            )) === "1";
-        await move.member.run(`STOP REPLICA SQL_THREAD ${channel}`);
-        await move.ask(
-            "old",
-            "CREATE TABLE late (id INT PRIMARY KEY); INSERT INTO late VALUES (1)",
-        );
-        const last = await move.old.run("SELECT @@gtid_executed");
-        const isReceived = `GTID_SUBSET('${last}', CONCAT(@@gtid_executed, ',', received_transaction_set))`;
-        await eventually("the statements to be received", 30, has("connection_status", isReceived));
-        await move.member.run(`STOP REPLICA ${channel};
-            CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE=(), REPLICATE_REWRITE_DB=() ${channel};
-            START REPLICA SQL_THREAD ${channel}`);
-        await eventually(
-            "the applier to stop",
-            30,
-            has("applier_status_by_coordinator", "last_error_number <> 0"),
-        );
-        await move.withLink(async (link) => {
-            await link.follow();
-            expect(await link.catchUp(30)).toBe(true);
-        });
-        expect(await move.ask("new", "SELECT id FROM late")).toEqual([[1]]);
-    });
-
     test("counts every question mark as an emoji without the privilege to tell them apart", async () => {
         await move.ask(
             "old",

@@ -227,11 +227,6 @@ async function overcome(sessions: Sessions, failure: Failure, applying: Applying
     throw new Error(explain(stop, primary.database));
 }
 
-/** A server forgets the filter when it restarts. With asynchronous replication it then starts the applier without it. */
-const hasFilter = async (primary: Session): Promise<boolean> =>
-    (await primary.value(`SELECT COUNT(*) FROM performance_schema.replication_applier_filters
-        WHERE channel_name = 'origin' AND filter_rule <> ''`)) !== "0";
-
 /** How long a channel may take to connect, or to fail again, in seconds. */
 const START_SECONDS = 3;
 
@@ -239,7 +234,7 @@ const START_SECONDS = 3;
 export async function tendChannel(sessions: Sessions, applying: Applying): Promise<boolean> {
     const primary = await sessions.primary();
     let state = await stateOf(primary);
-    if (state.failure && (await hasFilter(primary))) {
+    if (state.failure) {
         await overcome(sessions, state.failure, applying);
         return true;
     }

@@ -17,8 +17,7 @@ taking_part() {
 hand_over() { :; }
 
 primary_now() { transactions_at "$record_primary" >/dev/null && echo "$record_primary"; }
-# Removes the replicas' settings for replication. Otherwise a replica would connect to its source as soon as it starts again, and its agent
-# could no longer see that it was closed with the others.
+# Removes the replicas' settings for replication, so that the mark of a closed database stays their last transaction.
 end_replication() { # PRIMARY MEMBER...
   local member
   for member in "${@:2}"; do

@@ -15,6 +15,8 @@ bootstrap() { # MEMBER
 # Succeeds when the member has applied everything that it received. It loses the rest when it becomes a primary.
 drained() { # MEMBER
   local received
+  # After a restart nothing applies the relay log while the primary is away. The statement fails on a server that has no source.
+  value_at "$1" "START REPLICA SQL_THREAD FOR CHANNEL ''" 2>/dev/null || true
   received=$(transactions_at "$1") && [[ $(value_at "$1" "SELECT GTID_SUBSET('$received', @@global.gtid_executed)") == 1 ]]
 }
 
