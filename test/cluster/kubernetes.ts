@@ -463,6 +463,7 @@ export async function eventually(
             if (await isSo()) {
                 return;
             }
+            last = undefined;
         } catch (error) {
             last = error;
         }

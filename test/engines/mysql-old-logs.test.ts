@@ -62,7 +62,9 @@ test("a replica that restarts while the primary is lost applies its relay log be
         "1",
     );
     await namespace.loseDisk(primary);
-    await signalPod((await namespace.members()).get(replica)!, mysqlAsync.process, "KILL");
+    // The agent must restart too. One that has set the channel up starts it again without the primary.
+    await signalPod((await namespace.members()).get(replica)!, mysqlAsync.process, "STOP");
+    await namespace.kubectl("delete", "pod", `${replica}-0`, "--grace-period=0", "--force");
     await locking;
     await answers("service_state FROM performance_schema.replication_applier_status", "OFF");
     await answers("COUNT(*) FROM app.kept", "2");

@@ -87,6 +87,17 @@ describe("a replica", () => {
         ]);
     });
 
+    test("with a relay log that the primary lacks applies it, and does not follow", () => {
+        const held = parseTransactions(`${ID}:1-20`);
+        const steps = (applies: boolean, executed: string) => {
+            const channel = { ...stopped, source: "c", applies };
+            return done(decide({ own: { ...SERVER, ...having(executed), held, channel } }));
+        };
+        expect(steps(false, `${ID}:1-9`)).toEqual(["apply the relay log"]);
+        expect(steps(true, `${ID}:1-15`)).toEqual([]);
+        expect(steps(true, `${ID}:1-20`)).toEqual(["stop replication false"]);
+    });
+
     test("that was away is copied only if the primary's logs begin after its own data", () => {
         const after = (purged: string) => {
             const b = { ...PRIMARY, ...having(`${ID}:1-99`), purged: parseTransactions(purged) };

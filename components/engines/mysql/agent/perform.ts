@@ -97,6 +97,8 @@ export async function perform(step: ServerStep, sql: Sql, pod: Pod, passwords: P
             );
         case "resume replication":
             return run("START REPLICA FOR CHANNEL ''");
+        case "apply the relay log":
+            return run("START REPLICA SQL_THREAD FOR CHANNEL ''");
         case "stop replication":
             return run("STOP REPLICA", ...(step.forGood ? ["RESET REPLICA ALL"] : []));
         case "catch up": {

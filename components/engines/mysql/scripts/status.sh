@@ -48,7 +48,7 @@ readonly IS_MIGRATING="EXISTS (SELECT 1 FROM information_schema.tables WHERE tab
 
 channels_at() { # HOST
   sql_at "$1" 2>/dev/null <<<"SELECT CONCAT('  its channel ', channel_name, ' from ', host, ' is ', service_state,
-    IF(service_state = 'OFF' AND NOT $IS_MIGRATING, ': start it on the primary (docs/import.md)', '')) $CHANNELS"
+    IF(service_state = 'OFF' AND NOT $IS_MIGRATING, ': set its filter again, and then start it on the primary (docs/import.md)', '')) $CHANNELS"
 }
 
 # Prints where a server differs from quorum:settings.

@@ -97,7 +97,8 @@ function follow(seen: Seen, survey: Survey, remembered: Memory): Decision {
     const isMember = record.members.includes(self);
     if (!isSetUp(seen, own)) {
         if (!primary) return { steps: [...steps, say(`waits for ${record.primary}`)], memory };
-        if (!includes(primary.executed, own.executed)) {
+        // A new source deletes the relay log, which may have the only copy of a lost primary's last writes.
+        if (!includes(primary.executed, isMember ? own.held : own.executed)) {
             // A newcomer's data is only a copy, of a primary that was given up since then.
             return { steps: isMember ? stayOut(self, own, primary) : [discard(own)], memory };
         }
@@ -119,14 +120,18 @@ function ifPastLogs(seen: Seen, survey: Survey): Step[] {
         : [];
 }
 
-/** The member may have the only copy of these transactions, so a person must decide. */
+/** The member may have the only copy of these transactions, so a person must decide. It applies them first, so that SQL shows them. */
 function stayOut(self: string, own: Server, primary: Server): Step[] {
-    const errant = formatTransactions(lacking(primary.executed, own.executed));
-    const isStopped = !own.channel || (own.channel.receiver === "OFF" && !own.channel.applies);
-    return [
-        say(`${self} has transactions that the primary does not have (${errant}): it stays out`),
-        ...(isStopped ? [] : [{ do: "stop replication", forGood: false } as const]),
-    ];
+    const { channel, executed, held } = own;
+    const errant = lacking(primary.executed, held);
+    const said = say(
+        `${self} has transactions that the primary does not have (${formatTransactions(errant)}): it stays out`,
+    );
+    if (!includes(executed, errant)) {
+        return channel?.applies ? [said] : [said, { do: "apply the relay log" }];
+    }
+    const isStopped = !channel || (channel.receiver === "OFF" && !channel.applies);
+    return isStopped ? [said] : [said, { do: "stop replication", forGood: false }];
 }
 
 /**

@@ -26,6 +26,7 @@ export type Step =
     // Asynchronous replication
     | { readonly do: "follow"; readonly primary: string }
     | { readonly do: "resume replication" }
+    | { readonly do: "apply the relay log" }
     | { readonly do: "stop replication"; readonly forGood: boolean }
     /** Fails if the server has not applied these transactions after some seconds. */
     | { readonly do: "catch up"; readonly to: Transactions };

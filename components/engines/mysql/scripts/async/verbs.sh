@@ -12,11 +12,14 @@ bootstrap() { # MEMBER
   open_for_writes "$1"
 }
 
+# Starts replication on a member that may have restarted. Its agent does not, while the primary is away or leadership moves. The statement
+# fails on a server that has no source.
+resume() { value_at "$1" "START REPLICA ${2:-} FOR CHANNEL ''" 2>/dev/null || true; } # MEMBER [THREAD]
+
 # Succeeds when the member has applied everything that it received. It loses the rest when it becomes a primary.
 drained() { # MEMBER
   local received
-  # After a restart nothing applies the relay log while the primary is away. The statement fails on a server that has no source.
-  value_at "$1" "START REPLICA SQL_THREAD FOR CHANNEL ''" 2>/dev/null || true
+  resume "$1" SQL_THREAD
   received=$(transactions_at "$1") && [[ $(value_at "$1" "SELECT GTID_SUBSET('$received', @@global.gtid_executed)") == 1 ]]
 }
 
@@ -75,6 +78,7 @@ verb_lead() {
     # An agent that has just read the record may still act on it: let two of its rounds pass.
     sleep $((2 * QUORUM_AGENT_INTERVAL + 1))
   fi
+  resume "$PRIMARY"
   # From here to the end writes are refused. This statement waits for open transactions, and new ones wait for this statement.
   if ! value_at "$old" 'SET lock_wait_timeout=10; SET GLOBAL super_read_only=ON'; then
     record_change unfreeze
