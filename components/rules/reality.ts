@@ -376,8 +376,8 @@ export function checkRights(
 }
 
 /** Whether the Secret with the passwords is known to be missing. False if the login may not read Secrets. */
-const lacksPasswords = ({ hasPasswords, namespace, claims }: Running): boolean =>
-    hasPasswords === false || (namespace === undefined && claims.length === 0);
+const lacksPasswords = ({ hasPasswords, namespace }: Running): boolean =>
+    hasPasswords === false || namespace === undefined;
 
 /**
  * Stops a program whose cluster has lost the Secret with its passwords. Pulumi would create one with the passwords in its state. Those are
@@ -591,10 +591,23 @@ export function occupied(
 /** Why `adopt` cannot work here; `undefined` if it can. A platform that deletes its Kubernetes keeps the passwords elsewhere. */
 export function nothingToAdopt(running: Running, wanted: CompleteSpec): string | undefined {
     if (!wanted.adopt || !PLATFORMS[wanted.platform].outlivesStack) return undefined;
-    if (!lacksPasswords(running)) return undefined;
-    return running.claims.length > 0
-        ? `an earlier stack kept the disks of ${wanted.name}, but their passwords are gone. Restore Secret ${objectNames(wanted).credentials} ` +
-              `in namespace ${wanted.namespace} first (docs/day-2.md, "When the Secret with the passwords is gone").`
-        : `there is nothing to adopt: namespace ${wanted.namespace} has no disks and no passwords of ${wanted.name}. If you expect data, ` +
-              "check quorum:name, quorum:namespace and the Kubernetes context. To start empty, take quorum:adopt out.";
+    const { name, namespace, storage } = wanted;
+    const hasClaims = running.claims.length > 0;
+    // Quorum's own disks outlive their claims and the namespace.
+    const mayHaveDisks = hasClaims || STORAGE_DRIVERS[storage.driver].bindsAtOnce;
+    if (mayHaveDisks && !lacksPasswords(running)) return undefined;
+    const restore =
+        `Secret ${objectNames(wanted).credentials} in namespace ${namespace} first ` +
+        '(docs/day-2.md, "When the Secret with the passwords is gone").';
+    if (hasClaims) {
+        return `an earlier stack kept the disks of ${name}, but their passwords are gone. Restore ${restore}`;
+    }
+    return (
+        `there is nothing to adopt: namespace ${namespace} has no claims${lacksPasswords(running) ? " and no passwords" : ""} of ${name}. ` +
+        "If you expect data, check quorum:name, quorum:namespace and the Kubernetes context. " +
+        (mayHaveDisks
+            ? `If the disks still have it, restore ${restore}`
+            : "If their volumes were retained, create the claims for them first.") +
+        " To start empty, take quorum:adopt out."
+    );
 }

@@ -379,6 +379,17 @@ describe("a new stack", () => {
             "their passwords are gone. Restore Secret orders-credentials in namespace orders",
         );
     });
+    test("does not start empty with quorum:adopt if only the passwords were kept", () => {
+        expect(begin({ ...kept, claims: [] }, { ...base, adopt: true }).join()).toContain(
+            "there is nothing to adopt: namespace orders has no claims of orders.",
+        );
+    });
+    test("misses the passwords if only another Kubernetes cluster has kept claims", () => {
+        const running = { members: [], claims: NAMES.map(claim), jobs: [] };
+        expect(said({ to: { ...base, adopt: true }, running }).join()).toContain(
+            "their passwords are gone",
+        );
+    });
     test("must take over every member that has data", () => {
         const five = { ...base, replicas: 5 };
         const all = {
