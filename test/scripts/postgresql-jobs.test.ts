@@ -49,6 +49,7 @@ const membership = async (of: World, env: Record<string, string> = {}) => ({
             SETTINGS: "{}",
             QUORUM_PLAN: "plan=new",
             MEMORY: "1024",
+            MAX_LAG: "16777216",
             ...env,
         },
         shorter: { ELECTION_SECONDS: 2, RELOAD_SECONDS: 0, ROOM_SECONDS: 1, PREFERENCE_SECONDS: 2 },
@@ -238,6 +239,22 @@ describe.concurrent("the membership job", () => {
         expect(exitCode).toBe(1);
         expect(output).toContain("REFUSED: PostgreSQL does not take these settings: work_men.");
         expect(after.annotations).toEqual({ ...FORMED, "quorum.dev/settings": "-,work_men" });
+    });
+
+    test.each([
+        ["one replica lags", { "orders-a-0": { ...follows, lag: 1e8 } }, true],
+        [
+            "both replicas lag",
+            { "orders-a-0": { ...follows, lag: 1e8 }, "orders-c-0": { ...follows, lag: 1e8 } },
+            false,
+        ],
+    ])("begins quorum commit only if a majority has caught up: %s", async (_, lagging, begins) => {
+        const env = { SETTINGS: '{"synchronous_mode":"quorum"}', TIMEOUT: "20" };
+        const of = world({ members: { ...healthy, ...lagging } });
+        const { exitCode, output } = await membership(of, env);
+        expect(exitCode).toBe(begins ? 0 : 1);
+        expect(output.includes("REFUSED: durability stays async")).toBe(!begins);
+        expect(output.includes(`settings: ${env.SETTINGS}`)).toBe(begins);
     });
 
     test("refuses invalid values before it changes anything", async () => {

@@ -453,6 +453,7 @@ function membership(facts: JobFacts): ContainerPlan {
             ...environment(facts),
             HOME: "/tmp",
             SETTINGS: JSON.stringify(clusterSettings(spec)),
+            MAX_LAG: `${MAX_LAG_READY_MB * MIB}`,
             ...(spec.origin && { ORIGIN: "true" }),
             ...(spec.settings && {
                 TUNED: JSON.stringify(spec.settings),

@@ -641,6 +641,8 @@ Job database-membership:
                 value: /tmp
               - name: SETTINGS
                 value: '{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"slots":null,"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}}'
+              - name: MAX_LAG
+                value: "16777216"
               - name: MEMBERS
                 value: orders-b-0,orders-c-0,orders-a-0
               - name: FORMS
@@ -660,7 +662,7 @@ Job database-membership:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_PLAN
-                value: plan=ed10e840e98c5ccc
+                value: plan=8a43ebdadc3bedd1
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: FORGOTTEN

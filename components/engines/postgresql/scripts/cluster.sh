@@ -31,6 +31,8 @@ leads() { [[ $(leader) == "$1" ]]; } # MEMBER
 
 # Prints MEMBER LAG of the leader and of each member that follows it.
 taking_part() { members_now | awk '$2 == "leader" && $3 == "running" || $3 == "streaming" { print $1, $4 }'; }
+# Prints the leader and the members that lack at most MAX_LAG bytes of its WAL, comma separated.
+up_to_date() { taking_part | awk -v most="$MAX_LAG" '$2 ~ /^[0-9]+$/ && $2 + 0 <= most + 0 { printf "%s%s", (n++ ? "," : ""), $1 }'; }
 streams() { [[ -n $(taking_part | awk -v name="$1" '$1 == name { print "yes" }') ]]; } # MEMBER
 
 # Succeeds when only this member has the priority of the preferred leader (preference.sh).

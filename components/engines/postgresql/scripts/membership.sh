@@ -16,9 +16,9 @@ source "${BASH_SOURCE%/*}/pooler.sh"
 source "${BASH_SOURCE%/*}/settings.sh"
 
 # From the plan, in addition to what the procedure needs: PRIMARY (the preferred leader), SETTINGS (Patroni's, as JSON), TUNED (those of
-# quorum:settings, as JSON), MEMORY (a member's, in MB), GIVEN_UP (members that are lost for good, comma separated), ORIGIN (set
-# when a job has filled the first disk; that job refuses a disk with other data).
-: "${PRIMARY:?}" "${QUORUM_DATABASE:?}" "${SETTINGS:?}"
+# quorum:settings, as JSON), MEMORY (a member's, in MB), MAX_LAG (bytes), GIVEN_UP (members that are lost for good, comma separated),
+# ORIGIN (set when a job has filled the first disk; that job refuses a disk with other data).
+: "${PRIMARY:?}" "${QUORUM_DATABASE:?}" "${SETTINGS:?}" "${MAX_LAG:?}"
 
 # Time for an election by Patroni: its lock lasts 20 s, and a member that comes back replays its log first.
 readonly ELECTION_SECONDS=30
@@ -123,10 +123,23 @@ verb_takes_part() { answers "$1"; }
 verb_settle() {
   make_database
   await "Patroni does not take PostgreSQL's settings" give_settings
+  await "durability stays async until a majority of the members has caught up with the primary" may_begin_quorum
   # The number of replicas that must have a write may grow only now, when all members have joined. It must shrink before a member leaves.
   await "Patroni does not take its settings" if_newest configure "$SETTINGS"
   log "settings: $SETTINGS"
   put_settings_in_force
+}
+
+# Quorum commit protects only later writes, and ends Patroni's limit of lag for a failover. So a majority must have the earlier ones.
+may_begin_quorum() {
+  local mode='"synchronous_mode":"quorum"' config change
+  local -a all near
+  [[ $SETTINGS == *"$mode"* ]] || return 0
+  config=$(patronis config) && change=$(json change_of "{$mode}" <<<"$config") || return 1
+  [[ -n $change ]] || return 0
+  IFS=, read -ra all <<<"$MEMBERS"
+  IFS=, read -ra near <<<"$(up_to_date)"
+  ((2 * ${#near[@]} > ${#all[@]}))
 }
 
 # Sets `primary`, and sets `there` to USER DATABASE: 1 or 0 each, for the application's user and its database. Fails without an answer.

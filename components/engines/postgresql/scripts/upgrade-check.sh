@@ -17,9 +17,7 @@ source "${BASH_SOURCE%/*}/libraries.sh"
 # How long the check waits for members: enough for a failover, and for the start of a member that stopped a moment ago.
 readonly PATIENCE=120
 
-follows_closely() { # MEMBER
-  taking_part | awk -v name="$1" -v most="$MAX_LAG" '$1 == name && $2 ~ /^[0-9]+$/ && $2 + 0 <= most + 0 { found = 1 } END { exit !found }'
-}
+follows_closely() { list_has "$(up_to_date)" "$1"; } # MEMBER
 
 read_record
 end_if_checked
