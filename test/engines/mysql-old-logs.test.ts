@@ -36,6 +36,7 @@ test("a replica that needs deleted logs is copied again, and has every row", asy
         primary,
         "CREATE TABLE app.kept (id INT PRIMARY KEY); INSERT INTO app.kept VALUES (1)",
     );
+    const uuid = await sql(replica, "SELECT @@server_uuid");
     await namespace.kubectl("scale", "statefulset", replica, "--replicas=0");
     await eventually(`${replica} to be down`, 60, async () => {
         return !(await namespace.members()).has(replica);
@@ -45,6 +46,8 @@ test("a replica that needs deleted logs is copied again, and has every row", asy
     await namespace.kubectl("scale", "statefulset", replica, "--replicas=1");
     await namespace.ready(3, 240);
     expect((await sql(replica, "SELECT COUNT(*) FROM app.kept")).trim()).toBe("2");
+    // With its old UUID, a former primary would use the GTIDs of its lost transactions again.
+    expect(await sql(replica, "SELECT @@server_uuid")).not.toBe(uuid);
 });
 
 test("a replica that restarts while the primary is lost applies its relay log before it leads", async () => {
@@ -62,9 +65,7 @@ test("a replica that restarts while the primary is lost applies its relay log be
         "1",
     );
     await namespace.loseDisk(primary);
-    // The agent must restart too. One that has set the channel up starts it again without the primary.
-    await signalPod((await namespace.members()).get(replica)!, mysqlAsync.process, "STOP");
-    await namespace.kubectl("delete", "pod", `${replica}-0`, "--grace-period=0", "--force");
+    await signalPod((await namespace.members()).get(replica)!, mysqlAsync.process, "KILL");
     await locking;
     await answers("service_state FROM performance_schema.replication_applier_status", "OFF");
     await answers("COUNT(*) FROM app.kept", "2");

@@ -429,6 +429,26 @@ describe("the membership job of a group", () => {
         },
     );
 
+    test.concurrent.each([
+        ["", undefined],
+        ["my-a-0", "my-b-0"],
+        ["my-b-0", "my-a-0"],
+    ])("adopts diverged members only if one is given up: '%s'", async (GIVEN_UP, leader) => {
+        const { log, statements } = await job(
+            { forming: "my-a-0" },
+            [
+                ["my-c-0", "table_comment", "-"],
+                ["*", "table_comment", "other"],
+                ["*", "^SELECT CONCAT_WS", "other:1-9"],
+                ["*", "GTID_SUBSET", "0"],
+                ...FRESH,
+            ],
+            { ADOPT: "true", TIMEOUT: "6", GIVEN_UP },
+        );
+        expect(/(my-.-0): .*bootstrap_group=ON/.exec(statements)?.[1]).toBe(leader);
+        expect(log.includes("REFUSED: my-a-0 and my-b-0 each have transactions")).toBe(!leader);
+    });
+
     test.concurrent("forms nothing while a member does not say whether it has data", async () => {
         const { exitCode, statements } = await job(
             {},
@@ -629,6 +649,22 @@ describe("the membership job with asynchronous replication", () => {
         const refused = await job({ primary: "my-c-0" }, lost, { QUORUM_RESTART_SECONDS: "1" });
         expect(refused.log).toContain('quorum:allowChanges ["failover:my-c-0"]');
         expect(refused.statements).not.toContain("super_read_only=OFF");
+    });
+
+    test.concurrent.each([
+        ["my-c-0", false],
+        ["my-c-0,my-b-0", true],
+    ])("passes a member with other transactions only if given up: %s", async (GIVEN_UP, leads) => {
+        const { log, statements } = await job(
+            { primary: "my-c-0" },
+            [
+                ["my-c-0", ".", AWAY],
+                ["my-a-0", "GTID_SUBSET.*-9'\\)", "0"],
+            ],
+            { GIVEN_UP, QUORUM_RESTART_SECONDS: "1", TIMEOUT: "6" },
+        );
+        expect(statements.includes("super_read_only=OFF")).toBe(leads);
+        expect(log.includes('quorum:allowChanges ["failover:my-c-0,my-b-0"]')).toBe(!leads);
     });
 
     test.concurrent(

@@ -98,6 +98,20 @@ describe("a replica", () => {
         expect(steps(true, `${ID}:1-20`)).toEqual(["stop replication false"]);
     });
 
+    test("that stays out does not resume when its old source leads again", () => {
+        const own = { ...SERVER, ...having(`${ID}:1-20`), channel: { ...stopped, applies: false } };
+        expect(done(decide({ own }))).toEqual([]);
+        expect(done(decide({ own, b: null }))).toEqual([]);
+    });
+
+    test("is not copied while only its relay log has some transactions", () => {
+        const failure = { transaction: `${ID}:10`, at: "12:14" };
+        const held = parseTransactions(`${ID}:1-20`);
+        const own = { ...SERVER, held, channel: { ...stopped, applies: false }, failure };
+        const memory = { failure: { ...failure, at: "12:13" } };
+        expect(done(decide({ own, memory }))).toEqual(["apply the relay log"]);
+    });
+
     test("that was away is copied only if the primary's logs begin after its own data", () => {
         const after = (purged: string) => {
             const b = { ...PRIMARY, ...having(`${ID}:1-99`), purged: parseTransactions(purged) };

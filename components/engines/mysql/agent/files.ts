@@ -37,6 +37,10 @@ export async function setMarker(pod: Pod, marker: Marker): Promise<void> {
     await rename(`${file}.new`, file);
 }
 
+/** The server gets a new UUID at its next start. */
+export const forgetUuid = ({ folders }: Pod): Promise<void> =>
+    rm(`${folders.disk}/data/auto.cnf`, { force: true });
+
 /** What a person can ask of initialise.sh for the next start of the pod: to set the data aside, or to put it back. */
 type Request = "copy-anew" | "keep-data";
 

@@ -4,7 +4,7 @@ import { escape } from "mysql2";
 import { type Sql, TimeLimitError } from "./connection";
 import type { Step } from "./decide/steps";
 import { formatTransactions, isClosed, lastMark, MARK } from "./decide/transactions";
-import { restartServer } from "./files";
+import { forgetUuid, restartServer } from "./files";
 import { authorityOf, hostOf, type Pod, SQL_PORT } from "./pod";
 import { placeOf, serverOf } from "./queries";
 
@@ -43,6 +43,8 @@ export async function perform(step: ServerStep, sql: Sql, pod: Pod, passwords: P
     switch (step.do) {
         case "copy": {
             const host = hostOf(pod, step.donor);
+            // A former primary would use the GTIDs of its lost transactions again, and a member that still has them would skip the new ones.
+            if (!pod.isGroup) await forgetUuid(pod);
             await run(
                 ...(pod.isGroup ? ["STOP GROUP_REPLICATION"] : []),
                 "SET GLOBAL super_read_only=OFF",

@@ -218,7 +218,12 @@ adopt() { # MEMBER
     [[ $REPLY == "$identity" ]] || refuse "$member holds data of cluster $REPLY, and another one that of $identity"
     holders=$(list_add "$holders" "$member")
     # Of members with the same transactions, the first one leads.
-    if [[ -z $leader ]] || { is_ahead "$member" "$leader" && ! is_ahead "$leader" "$member"; }; then leader=$member; fi
+    if [[ -z $leader ]] || { ! is_ahead "$leader" "$member" && outranks "$member" "$leader"; }; then leader=$member; fi
+  done
+  for member in $(words "$(list_drop "$holders" "$leader")"); do
+    is_allowed "${GIVEN_UP:-}" "$member" || is_ahead "$leader" "$member" ||
+      refuse "$leader and $member each have transactions that the other lacks. One of them probably missed a failover." \
+        "Compare their data, and give up the transactions of one: $(allow failover MEMBER)"
   done
   silent=''
   step "$leader has every transaction, and leads"
@@ -231,6 +236,7 @@ adopt() { # MEMBER
   bootstrap "$leader"
   name_leader
 }
+outranks() { is_allowed "${GIVEN_UP:-}" "$2" || is_ahead "$1" "$2"; } # MEMBER OTHER
 chosen() { echo "bootstrap=$1"; } # MEMBER
 
 # Succeeds when MEMBER has every transaction of OTHER, including those that OTHER has received and not yet applied. Both must answer.

@@ -95,17 +95,18 @@ function follow(seen: Seen, survey: Survey, remembered: Memory): Decision {
     const steps = [...(seeding?.steps ?? [])];
     if (seeding?.isDone === false) return { steps, memory };
     const isMember = record.members.includes(self);
-    if (!isSetUp(seen, own)) {
+    if (!isSetUp(seen, own) || !replicates(own)) {
         if (!primary) return { steps: [...steps, say(`waits for ${record.primary}`)], memory };
         // A new source deletes the relay log, which may have the only copy of a lost primary's last writes.
         if (!includes(primary.executed, isMember ? own.held : own.executed)) {
             // A newcomer's data is only a copy, of a primary that was given up since then.
             return { steps: isMember ? stayOut(self, own, primary) : [discard(own)], memory };
         }
-        steps.push(say(`${self} replicates from ${record.primary}`));
-        steps.push({ do: "follow", primary: record.primary });
-    } else if (!replicates(own)) {
-        steps.push({ do: "resume replication" });
+        const following: Step[] = [
+            say(`${self} replicates from ${record.primary}`),
+            { do: "follow", primary: record.primary },
+        ];
+        steps.push(...(isSetUp(seen, own) ? [{ do: "resume replication" } as const] : following));
     }
     if (!isMember && primary) steps.push({ do: "catch up", to: primary.executed }, ...enter(seen));
     return { steps, memory };

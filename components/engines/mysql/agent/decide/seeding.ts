@@ -127,7 +127,7 @@ export function replace({ self, record, marker }: Seen, survey: Survey, why: str
     const mayBeReplaced =
         marker.is !== "copying" &&
         primary !== undefined &&
-        includes(primary.executed, own.executed) &&
+        includes(primary.executed, own.held) &&
         record.members.every((name) => name === self || name === record.primary || isSound(name));
     return mayBeReplaced ? [say(`${self} ${why}: it is copied again`), discard(own)] : [];
 }
