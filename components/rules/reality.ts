@@ -607,7 +607,7 @@ export function nothingToAdopt(running: Running, wanted: CompleteSpec): string |
         "If you expect data, check quorum:name, quorum:namespace and the Kubernetes context. " +
         (mayHaveDisks
             ? `If the disks still have it, restore ${restore}`
-            : "If their volumes were retained, create the claims for them first.") +
+            : `If their volumes were retained, first create a claim for each, with its member's name and the labels ${selectorText(wanted)}.`) +
         " To start empty, take quorum:adopt out."
     );
 }
