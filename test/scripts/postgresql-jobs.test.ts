@@ -257,6 +257,15 @@ describe.concurrent("the membership job", () => {
         expect(output.includes(`settings: ${env.SETTINGS}`)).toBe(begins);
     });
 
+    test("retires no member while only that one has caught up", async () => {
+        const of = world({ members: { ...healthy, "orders-a-0": { ...follows, lag: 1e8 } } });
+        const env = { MEMBERS: "orders-a-0,orders-b-0", TIMEOUT: "20" };
+        const { exitCode, output } = await membership(of, env);
+        expect(output).toContain("REFUSED: a majority of the members that stay has not caught up");
+        expect(exitCode).toBe(1);
+        expect(of.annotations["quorum.dev/members"]).toContain("orders-c-0");
+    });
+
     test("refuses invalid values before it changes anything", async () => {
         const TUNED = '{"work_mem":"lots","random_page_cost":"1.5","work_men":"8MB"}';
         const refusedValues = {

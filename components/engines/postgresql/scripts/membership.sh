@@ -133,14 +133,21 @@ verb_settle() {
 # Quorum commit protects only later writes, and ends Patroni's limit of lag for a failover. So a majority must have the earlier ones.
 may_begin_quorum() {
   local mode='"synchronous_mode":"quorum"' config change
-  local -a all near
   [[ $SETTINGS == *"$mode"* ]] || return 0
   config=$(patronis config) && change=$(json change_of "{$mode}" <<<"$config") || return 1
-  [[ -n $change ]] || return 0
-  IFS=, read -ra all <<<"$MEMBERS"
-  IFS=, read -ra near <<<"$(up_to_date)"
-  ((2 * ${#near[@]} > ${#all[@]}))
+  [[ -z $change ]] || is_majority_up_to_date
 }
+# Counts only the members that stay.
+is_majority_up_to_date() {
+  local member near surplus=0
+  near=$(up_to_date)
+  for member in $(words "$MEMBERS"); do
+    if list_has "$near" "$member"; then surplus=$((surplus + 1)); else surplus=$((surplus - 1)); fi
+  done
+  ((surplus > 0))
+}
+# A member that leaves may be the only replica with the last writes.
+verb_move_away() { await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date; }
 
 # Sets `primary`, and sets `there` to USER DATABASE: 1 or 0 each, for the application's user and its database. Fails without an answer.
 find_application() {
