@@ -16,7 +16,9 @@ members_now() { answers_now | json members; }
 answers_now() {
   local member all='' preferred said states='' planned=${MEMBERS:-$record_planned}
   preferred=$(annotation preferred)
-  for member in ${planned//,/ } ${record_members//,/ } ${record_leaving//,/ }; do all=$(list_add "$all" "$member"); done
+  # A member that leaves may be lost. It is asked first, so that the wait for it does not count as the lag of others.
+  for member in ${record_members//,/ } ${record_leaving//,/ }; do list_has "$planned" "$member" || all=$(list_add "$all" "$member"); done
+  for member in ${planned//,/ }; do all=$(list_add "$all" "$member"); done
   # The preferred member is asked last. The leader keeps writing, so a member that is asked before the leader always seems to lag.
   if list_has "$all" "$preferred"; then all=$(list_drop "$all" "$preferred"),$preferred; fi
   for member in ${all//,/ }; do
