@@ -163,6 +163,16 @@ describe("a stack that takes over the data of an earlier one", () => {
         expect(log).toContain('quorum:allowChanges ["failover:MEMBER"]');
     });
 
+    test.concurrent.each([
+        ["lacks the mark of the others", CLOSED, {}],
+        ["is given up", `${ID}:1-9`, { GIVEN_UP: "my-a-0" }],
+    ])("does not keep the data of a member that %s", async (_, others, env) => {
+        const executed = { "my-a-0": `${ID}:1-12`, "my-b-0": others, "my-c-0": others };
+        const { statements, patches } = await adopt(executed, env);
+        expect(BEGINS.exec(statements)?.[1]).toBe("my-b-0");
+        expect(patches).toContain('"quorum.dev/members":"my-b-0,my-c-0"');
+    });
+
     test.concurrent("goes on without a member that is given up", async () => {
         const left = { "my-b-0": `${ID}:1-9`, "my-c-0": `${ID}:1-9` };
         const { statements } = await adopt(left, { GIVEN_UP: "my-a-0" });

@@ -162,12 +162,12 @@ verb_finish() {
   refuse_changed_settings
 }
 
-# Asks the members for the data of an earlier stack. Sets old (the cluster whose data it is), answering, silent, and complete. `complete` is
-# set when that stack closed its database (closing.sh): then a member with the newest mark has everything. A member that was away when the
+# Asks the members for the data of an earlier stack. Sets old (the cluster whose data it is), answering, silent, and complete. If that stack
+# closed its database (closing.sh), `complete` has the members with the newest mark, which have everything. A member that was away when the
 # database was opened again still has an old mark. So more than half of the members that may have data must have the same mark.
 old='' answering='' silent='' complete=''
 survey() {
-  local member answer id transactions last newest=0 closed=0 possible=0
+  local member answer id transactions last newest=0 closed=0 possible=0 marked=''
   old='' answering='' silent='' complete=''
   for member in $(words "$MEMBERS"); do
     if ! answer=$(value_at "$member" "SELECT ($CLUSTER_OF_DATA), @@global.gtid_executed" 2>/dev/null) || [[ -z $answer ]]; then
@@ -179,10 +179,10 @@ survey() {
     [[ $id != - ]] || continue
     old=${old:-$id} possible=$((possible + 1))
     last=$(mark_in "$transactions")
-    if ((last > newest)); then newest=$last closed=0; fi
-    if ((last == newest)); then closed=$((closed + 1)); fi
+    if ((last > newest)); then newest=$last closed=0 marked=''; fi
+    if ((last == newest)); then closed=$((closed + 1)) marked=$(list_add "$marked" "$member"); fi
   done
-  if is_closed "$newest" && ((closed * 2 > possible)); then complete=1; fi
+  if is_closed "$newest" && ((closed * 2 > possible)); then complete=$marked; fi
 }
 
 # Succeeds when the data of an earlier stack can be taken over. Without the mark of a closed database, every member must answer that is not
@@ -205,7 +205,7 @@ all_answer() { survey && [[ -z $silent ]]; }
 
 # Takes over the data of an earlier stack. A member that has every transaction of all members leads it.
 adopt() { # MEMBER
-  local member
+  local member trusted=''
   # An interrupted job may have started the cluster already. A second primary would be a second cluster.
   ! take_running || return 0
   wait_until "$LATE_SECONDS" 'an answer of every member' all_answer || true
@@ -217,11 +217,15 @@ adopt() { # MEMBER
     [[ $REPLY != - ]] || continue
     [[ $REPLY == "$identity" ]] || refuse "$member holds data of cluster $REPLY, and another one that of $identity"
     holders=$(list_add "$holders" "$member")
+    if is_trusted "$member"; then trusted=$(list_add "$trusted" "$member"); fi
+  done
+  holders=${trusted:-$holders}
+  for member in $(words "$holders"); do
     # Of members with the same transactions, the first one leads.
-    if [[ -z $leader ]] || { ! is_ahead "$leader" "$member" && outranks "$member" "$leader"; }; then leader=$member; fi
+    if [[ -z $leader ]] || { is_ahead "$member" "$leader" && ! is_ahead "$leader" "$member"; }; then leader=$member; fi
   done
   for member in $(words "$(list_drop "$holders" "$leader")"); do
-    is_allowed "${GIVEN_UP:-}" "$member" || is_ahead "$leader" "$member" ||
+    is_ahead "$leader" "$member" ||
       refuse "$leader and $member each have transactions that the other lacks. One of them probably missed a failover." \
         "Compare their data, and give up the transactions of one: $(allow failover MEMBER)"
   done
@@ -236,7 +240,11 @@ adopt() { # MEMBER
   bootstrap "$leader"
   name_leader
 }
-outranks() { is_allowed "${GIVEN_UP:-}" "$2" || is_ahead "$1" "$2"; } # MEMBER OTHER
+# Succeeds when the member keeps its data. Others are copied again: they may have transactions that were given up. A group uses the numbers
+# of those again, so no comparison finds them.
+is_trusted() { # MEMBER
+  if [[ -n $complete ]]; then list_has "$complete" "$1"; else ! list_has "${GIVEN_UP:-}" "$1"; fi
+}
 chosen() { echo "bootstrap=$1"; } # MEMBER
 
 # Succeeds when MEMBER has every transaction of OTHER, including those that OTHER has received and not yet applied. Both must answer.
