@@ -243,7 +243,8 @@ adopt() { # MEMBER
 # Succeeds when the member keeps its data. Others are copied again: they may have transactions that were given up. A group uses the numbers
 # of those again, so no comparison finds them.
 is_trusted() { # MEMBER
-  if [[ -n $complete ]]; then list_has "$complete" "$1"; else ! list_has "${GIVEN_UP:-}" "$1"; fi
+  if [[ -n $complete ]]; then list_has "$complete" "$1"; return; fi
+  ! list_has "${GIVEN_UP:-}" "$1"
 }
 chosen() { echo "bootstrap=$1"; } # MEMBER
 
