@@ -381,30 +381,40 @@ export function conformance(
             },
         );
 
+        /** After a short outage Kubernetes still reports a pod as ready. So this first waits for the new container. */
+        const outage = async (members: readonly string[], seconds: number): Promise<void> => {
+            const began = Date.now();
+            for (const each of members) await power!.off(namespace, each);
+            await sleep(seconds * 1000);
+            for (const each of members) await power!.on(namespace, each);
+            const isNew = (pod: Pod | undefined) =>
+                pod?.status.containerStatuses?.some(
+                    ({ name, state }) =>
+                        name === subject.container &&
+                        Date.parse(state?.running?.startedAt ?? "") > began,
+                );
+            await eventually(`${members.join(", ")} to start again`, 300, async () => {
+                const pods = await namespace.members();
+                return members.every((each) => isNew(pods.get(each)));
+            });
+            await namespace.ready(3, 300);
+        };
+
         testWithPowerSwitch("no acknowledged write is lost when a zone loses power", async () => {
             // Without failover, writes would only wait until the primary has power again. So a replica's zone loses power instead.
             const lost = subject.failsOver ? await leading() : member("b");
             await underLoad(
                 `zone ${subject.failsOver ? "of the primary" : "of a replica"} without power`,
-                async () => {
-                    await power!.off(namespace, lost);
-                    await sleep(subject.failsOver ? 30_000 : 10_000);
-                    await power!.on(namespace, lost);
-                    await namespace.ready(3, 300);
-                },
+                () => outage([lost], subject.failsOver ? 30 : 10),
             );
         });
 
         testWithPowerSwitch(
             "the cluster recovers by itself after all members lost power",
             async () => {
-                await underLoad("outage of all zones", async () => {
-                    const all = ["a", "b", "c"].map(member);
-                    for (const each of all) await power!.off(namespace, each);
-                    await sleep(5000);
-                    for (const each of all) await power!.on(namespace, each);
-                    await namespace.ready(3, 300);
-                });
+                await underLoad("outage of all zones", () =>
+                    outage(["a", "b", "c"].map(member), 5),
+                );
             },
         );
 
