@@ -107,10 +107,15 @@ describe("a member that stops while the whole database is removed", () => {
 });
 
 describe("a stack that takes over the data of an earlier one", () => {
-    const adopt = (executed: Record<string, string>, env: Record<string, string> = {}) =>
+    const adopt = (
+        executed: Record<string, string>,
+        env: Record<string, string> = {},
+        more: Answers = [],
+    ) =>
         play({
             ...{ script: "membership.sh", replication: "group", record: {} },
             answers: [
+                ...more,
                 ...["my-a-0", "my-b-0", "my-c-0"]
                     .filter((member) => !(member in executed))
                     .map((member) => [member, ".", AWAY] as const),
@@ -171,6 +176,31 @@ describe("a stack that takes over the data of an earlier one", () => {
         const { statements, patches } = await adopt(executed, env);
         expect(BEGINS.exec(statements)?.[1]).toBe("my-b-0");
         expect(patches).toContain('"quorum.dev/members":"my-b-0,my-c-0"');
+    });
+
+    const [OLD, NEWER] = [`${ID}:1-9`, `${ID}:1-12`];
+    test.concurrent.each<[string, string, string, Answers, string]>([
+        ["lacks the mark", CLOSED, "", [["*", "GTID_SUBSET", "0"]], "each have transactions"],
+        ["is given up", OLD, "my-a-0", [["my-b-0", "GTID_SUBSET", "0"]], "my-a-0 is given up, but"],
+    ])("does not discard newer data of a member that %s", async (...row) => {
+        const [, others, GIVEN_UP, comparisons, refusal] = row;
+        const executed = { "my-a-0": NEWER, "my-b-0": others };
+        const { statements, log } = await adopt({ ...executed, "my-c-0": others }, { GIVEN_UP }, [
+            ["my-b-0", `GTID_SUBSET.'${OLD}'`, "1"],
+            ["my-a-0", "^SELECT CONCAT_WS", NEWER],
+            ...comparisons,
+        ]);
+        expect(log).toContain(refusal);
+        expect(statements).not.toMatch(BEGINS);
+    });
+
+    test.concurrent("does not count the marks of members that are given up", async () => {
+        const { statements } = await adopt(
+            { "my-a-0": NEWER, "my-b-0": CLOSED, "my-c-0": CLOSED },
+            { GIVEN_UP: "my-b-0,my-c-0" },
+            [["*", "GTID_SUBSET", "0"]],
+        );
+        expect(BEGINS.exec(statements)?.[1]).toBe("my-a-0");
     });
 
     test.concurrent("goes on without a member that is given up", async () => {

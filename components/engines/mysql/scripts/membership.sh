@@ -162,6 +162,8 @@ verb_finish() {
   refuse_changed_settings
 }
 
+is_given_up() { list_has "${GIVEN_UP:-}" "$1"; } # MEMBER
+
 # Asks the members for the data of an earlier stack. Sets old (the cluster whose data it is), answering, silent, and complete. If that stack
 # closed its database (closing.sh), `complete` has the members with the newest mark, which have everything. A member that was away when the
 # database was opened again still has an old mark. So more than half of the members that may have data must have the same mark.
@@ -178,6 +180,7 @@ survey() {
     IFS=$'\t' read -r id transactions <<<"$answer"
     [[ $id != - ]] || continue
     old=${old:-$id} possible=$((possible + 1))
+    if is_given_up "$member"; then continue; fi
     last=$(mark_in "$transactions")
     if ((last > newest)); then newest=$last closed=0 marked=''; fi
     if ((last == newest)); then closed=$((closed + 1)) marked=$(list_add "$marked" "$member"); fi
@@ -219,17 +222,13 @@ adopt() { # MEMBER
     holders=$(list_add "$holders" "$member")
     if is_trusted "$member"; then trusted=$(list_add "$trusted" "$member"); fi
   done
-  holders=${trusted:-$holders}
-  for member in $(words "$holders"); do
+  trusted=${trusted:-$holders}
+  for member in $(words "$trusted"); do
     # Of members with the same transactions, the first one leads.
     if [[ -z $leader ]] || { is_ahead "$member" "$leader" && ! is_ahead "$leader" "$member"; }; then leader=$member; fi
   done
-  for member in $(words "$(list_drop "$holders" "$leader")"); do
-    is_ahead "$leader" "$member" ||
-      refuse "$leader and $member each have transactions that the other lacks. One of them probably missed a failover." \
-        "Compare their data, and give up the transactions of one: $(allow failover MEMBER)"
-  done
-  silent=''
+  for member in $(words "$(list_drop "$holders" "$leader")"); do refuse_if_passed_over "$member"; done
+  holders=$trusted silent=''
   step "$leader has every transaction, and leads"
   record_change chosen "$leader"
   read_record
@@ -242,9 +241,16 @@ adopt() { # MEMBER
 }
 # Succeeds when the member keeps its data. Others are copied again: they may have transactions that were given up. A group uses the numbers
 # of those again, so no comparison finds them.
-is_trusted() { # MEMBER
-  if [[ -n $complete ]]; then list_has "$complete" "$1"; return; fi
-  ! list_has "${GIVEN_UP:-}" "$1"
+is_trusted() { ! is_given_up "$1" && list_has "${complete:-$1}" "$1"; } # MEMBER
+# Ends the job if the member has transactions that the leader lacks, and no person has clearly given them up.
+refuse_if_passed_over() { # MEMBER
+  if is_ahead "$leader" "$1"; then return; fi
+  is_given_up "$1" ||
+    refuse "$leader and $1 each have transactions that the other lacks. One of them probably missed a failover." \
+      "Compare their data, and give up the transactions of one: $(allow failover MEMBER)"
+  ! is_ahead "$1" "$leader" ||
+    refuse "$1 is given up, but it answers and has more transactions than $leader. To keep them, take it out of quorum:allowChanges." \
+      "If the others went on without it in an earlier failover, its data is outdated: empty its disk."
 }
 chosen() { echo "bootstrap=$1"; } # MEMBER
 

@@ -110,7 +110,7 @@ failover() { # OLD-PRIMARY
   is_allowed "${GIVEN_UP:-}" "$1" ||
     refuse "$1 leads and does not answer (or lost its data): what only it had would be lost. To give that up: $(allow failover "$1")"
   for member in $(words "$record_members"); do
-    if [[ $member == "$1" || $member == "$PRIMARY" ]] || list_has "$GIVEN_UP" "$member"; then continue; fi
+    if [[ $member == "$1" || $member == "$PRIMARY" ]] || is_given_up "$member"; then continue; fi
     if reachable "$member" && ! is_ahead "$PRIMARY" "$member"; then
       refuse "$member has transactions that $PRIMARY lacks: name it as quorum:primary." \
         "To give those up too: $(allow failover "$GIVEN_UP" "$member")"
