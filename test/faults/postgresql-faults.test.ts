@@ -12,6 +12,10 @@ import { compare, sleep, Workload } from "../cluster/workload.js";
 
 const ROUNDS = Number(process.env["QUORUM_FAULT_ROUNDS"] ?? 3);
 
+interface Annotated {
+    readonly metadata: { readonly annotations: Partial<Record<string, string>> };
+}
+
 faults(postgresql, ROUNDS, (story) => {
     /** Runs a command that a message contains. */
     const run = (command: string) =>
@@ -96,6 +100,43 @@ faults(postgresql, ROUNDS, (story) => {
             await expectOnAll(ids);
         },
     );
+
+    test("a replica takes over although the preferred one is not in Patroni's failsafe list", async () => {
+        const { namespace } = story;
+        const record = await namespace.get<Annotated>("endpointslice", `${namespace.name}-write`);
+        const preferred = record.metadata.annotations["quorum.dev/preferred"]!;
+        if ((await story.leading()) === preferred) {
+            await scale(preferred, 0);
+            await eventually(
+                "another leader",
+                60,
+                async () => ![undefined, "", preferred].includes(await story.leading()),
+            );
+            await scale(preferred, 1);
+            await allIn();
+        }
+        const [leader, ...replicas] = await roles();
+        const other = replicas.find((name) => name !== preferred)!;
+        const { ids } = await Workload.during(story.client(), story.hosts(), () => sleep(1000));
+        await lose(leader);
+        // The leader leaves this list behind if it stops within seconds after the preferred member has come back.
+        const lock = ["configmap", `${namespace.name}-leader`] as const;
+        const { annotations } = (await namespace.get<Annotated>(...lock)).metadata;
+        const list = {
+            ...(JSON.parse(annotations["failsafe"]!) as object),
+            [`${preferred}-0`]: undefined,
+        };
+        await namespace.kubectl(
+            "annotate",
+            "--overwrite",
+            ...lock,
+            `failsafe=${JSON.stringify(list)}`,
+        );
+        await eventually(`${other} to lead`, 60, async () => (await story.leading()) === other);
+        await scale(leader, 1);
+        await allIn(180);
+        await expectOnAll(ids);
+    });
 
     test("a replica takes over although the lost leader had much WAL that it never acknowledged", async () => {
         const { namespace } = story;
