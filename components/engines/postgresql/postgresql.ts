@@ -95,6 +95,8 @@ const PRIMARY_STOP_SECONDS = 30;
 const MAX_LAG_ON_FAILOVER = MIB;
 /** The most megabytes that a replica may lag and stay in the read Service: one WAL segment. */
 const MAX_LAG_READY_MB = 16;
+/** The same in bytes, for the jobs (`up_to_date` in scripts/cluster.sh). */
+const MAX_LAG = `${MAX_LAG_READY_MB * MIB}`;
 /** How long the primary keeps WAL for a member that is away. After that the member must copy all data. Patroni's default. */
 const MEMBER_SLOTS_TTL = "30min";
 /** Share of the disk for that WAL: a member that is away must not fill the disks of the others. */
@@ -453,7 +455,7 @@ function membership(facts: JobFacts): ContainerPlan {
             ...environment(facts),
             HOME: "/tmp",
             SETTINGS: JSON.stringify(clusterSettings(spec)),
-            MAX_LAG: `${MAX_LAG_READY_MB * MIB}`,
+            MAX_LAG,
             ...(spec.origin && { ORIGIN: "true" }),
             ...(spec.settings && {
                 TUNED: JSON.stringify(spec.settings),
@@ -486,7 +488,7 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
         env: {
             ...environment(facts),
             HOME: "/tmp",
-            MAX_LAG: `${MAX_LAG_READY_MB * MIB}`,
+            MAX_LAG,
             ...(mayLack !== "" && { MAY_LACK: mayLack }),
         },
     };

@@ -102,11 +102,12 @@ function follow(seen: Seen, survey: Survey, remembered: Memory): Decision {
             // A newcomer's data is only a copy, of a primary that was given up since then.
             return { steps: isMember ? stayOut(self, own, primary) : [discard(own)], memory };
         }
-        const following: Step[] = [
-            say(`${self} replicates from ${record.primary}`),
-            { do: "follow", primary: record.primary },
-        ];
-        steps.push(...(isSetUp(seen, own) ? [{ do: "resume replication" } as const] : following));
+        if (isSetUp(seen, own)) {
+            steps.push({ do: "resume replication" });
+        } else {
+            steps.push(say(`${self} replicates from ${record.primary}`));
+            steps.push({ do: "follow", primary: record.primary });
+        }
     }
     if (!isMember && primary) steps.push({ do: "catch up", to: primary.executed }, ...enter(seen));
     return { steps, memory };
