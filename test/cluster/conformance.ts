@@ -8,6 +8,7 @@ import type { Row } from "./conformance-record.js";
 import { describeRow } from "./conformance-rows.js";
 import {
     eventually,
+    hasStartedSince,
     isReady,
     MEMBERS,
     type Namespace,
@@ -387,15 +388,11 @@ export function conformance(
             for (const each of members) await power!.off(namespace, each);
             await sleep(seconds * 1000);
             for (const each of members) await power!.on(namespace, each);
-            const isNew = (pod: Pod | undefined) =>
-                pod?.status.containerStatuses?.some(
-                    ({ name, state }) =>
-                        name === subject.container &&
-                        Date.parse(state?.running?.startedAt ?? "") > began,
-                );
             await eventually(`${members.join(", ")} to start again`, 300, async () => {
                 const pods = await namespace.members();
-                return members.every((each) => isNew(pods.get(each)));
+                return members.every((each) =>
+                    hasStartedSince(pods.get(each), subject.container, began),
+                );
             });
             await namespace.ready(3, 300);
         };

@@ -351,6 +351,14 @@ function wipeLocalDisks(namespace: string): void {
     }
 }
 
+/** Whether a container of a pod has started after this time, in milliseconds. After a short outage, only this shows that `isReady` is current. */
+export function hasStartedSince(pod: Pod | undefined, container: string, time: number): boolean {
+    return (pod?.status.containerStatuses ?? []).some(
+        ({ name, state }) =>
+            name === container && Date.parse(state?.running?.startedAt ?? "") > time,
+    );
+}
+
 /** Whether a pod is ready and not being deleted. */
 export function isReady(pod: Pod): boolean {
     return (

@@ -10,13 +10,15 @@ import {
     setNames,
     stopSandbox,
     THREE_ON_CLOUD,
+    zoneDown,
     ZONES,
+    zoneUp,
     type Sandbox,
 } from "../../sandbox/index.js";
 import { cloudDirectory } from "../../sandbox/places.js";
 import type { Subject } from "./conformance.js";
 import { PROJECT } from "./gke.js";
-import { eventually, isReady, MEMBERS, type Pod } from "./kubernetes.js";
+import { eventually, hasStartedSince, isReady, MEMBERS, type Pod } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";
 import { Stack, succeeded, type Config, type Result } from "./stack.js";
 import { compare, Workload, type EngineClient, type Report } from "./workload.js";
@@ -115,7 +117,7 @@ export class PerZone {
 
     public constructor(
         private readonly ground: Ground,
-        private readonly subject: Pick<Subject, "engine" | "image" | "config">,
+        private readonly subject: Pick<Subject, "engine" | "image" | "config" | "container">,
     ) {}
 
     public async open(): Promise<void> {
@@ -190,17 +192,19 @@ export class PerZone {
         return this.kubectl(this.sandboxOf(zone), ...args, "-o", "jsonpath={.spec.clusterIP}");
     }
 
+    /** The members' pods in one Kubernetes cluster. None if it does not answer. */
+    private async pods(sandbox: Sandbox): Promise<Pod[]> {
+        const args = ["get", "pods", "-l", MEMBERS, "-o", "json"];
+        const text = await this.kubectl(sandbox, ...args).catch(() => '{"items":[]}');
+        return (JSON.parse(text) as { items: Pod[] }).items;
+    }
+
     /** Ready members in all Kubernetes clusters that answer. */
     public async readyMembers(): Promise<string[]> {
-        const found = await Promise.all(
-            SANDBOXES.map(async (sandbox) => {
-                const args = ["get", "pods", "-l", MEMBERS, "-o", "json"];
-                const text = await this.kubectl(sandbox, ...args).catch(() => '{"items":[]}');
-                return (JSON.parse(text) as { items: Pod[] }).items.filter(isReady);
-            }),
-        );
+        const found = await Promise.all(SANDBOXES.map((sandbox) => this.pods(sandbox)));
         return found
             .flat()
+            .filter(isReady)
             .map(({ metadata }) => metadata.labels["quorum.dev/member"]!)
             .sort();
     }
@@ -209,6 +213,19 @@ export class PerZone {
         await eventually("three ready members", 180, async () => {
             return (await this.readyMembers()).length === this.ground.zones.length;
         });
+    }
+
+    /** Runs `meanwhile` while the Kubernetes cluster of a zone has no power. Resolves when its member has started again, and all are ready. */
+    public async outage(zone: string, meanwhile: () => Promise<unknown>): Promise<void> {
+        const began = Date.now();
+        await zoneDown(zone);
+        await meanwhile();
+        await zoneUp(zone);
+        await eventually(`the member in ${zone} to start again`, 180, async () => {
+            const [pod] = await this.pods(this.sandboxOf(zone));
+            return hasStartedSince(pod, this.subject.container, began);
+        });
+        await this.ready();
     }
 
     public async claims(zone: string): Promise<string> {

@@ -2,7 +2,6 @@
 // cluster loses power. Real: Kubernetes, MySQL and its files. Not proven: how the load balancers and the DNS of a cloud behave. Further
 // tests of this layout are in mysql-per-zone.test.ts.
 import { expect, test } from "vitest";
-import { zoneDown, zoneUp } from "../../sandbox/index.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { mysqlClient } from "../cluster/mysql-client.js";
 import { EXISTING, openPerZone } from "../cluster/per-zone.js";
@@ -35,11 +34,10 @@ test("a second update with the same configuration changes nothing", async () => 
 
 test("no acknowledged write is lost when the Kubernetes cluster with the primary and the record loses power", async () => {
     const report = await wide.under(client, "b", async () => {
-        await zoneDown("a");
-        await sleep(5000);
-        expect(await wide.readyMembers()).not.toContain(MEMBERS[0]);
-        await zoneUp("a");
-        await wide.ready();
+        await wide.outage("a", async () => {
+            await sleep(5000);
+            expect(await wide.readyMembers()).not.toContain(MEMBERS[0]);
+        });
         await eventually("writes to continue", 60, async () => {
             const session = await client.connect(await wide.service("b"));
             await session.close();

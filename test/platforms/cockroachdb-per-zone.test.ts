@@ -2,7 +2,6 @@
 // verify each other are created in one cluster and copied to the others. CockroachDB's server is a simulator
 // (sandbox/simulators/cockroachdb). Not proven: how the load balancers and the DNS of a cloud behave.
 import { expect, test } from "vitest";
-import { zoneDown, zoneUp } from "../../sandbox/index.js";
 import { EXISTING, openPerZone } from "../cluster/per-zone.js";
 import { simulatorSqlClient } from "../cluster/simulator-client.js";
 import { cockroachdb } from "../cluster/subjects.js";
@@ -26,17 +25,7 @@ test("a stack creates a member in each Kubernetes cluster, and each member serve
 });
 
 test("no acknowledged write is lost when the Kubernetes cluster with the record loses power", async () => {
-    const report = await wide.under(
-        client,
-        "b",
-        async () => {
-            await zoneDown("a");
-            await sleep(20_000);
-            await zoneUp("a");
-            await wide.ready();
-        },
-        "",
-    );
+    const report = await wide.under(client, "b", () => wide.outage("a", () => sleep(20_000)), "");
     for (const member of wide.members) {
         expect(await wide.missing(client, member, report)).toEqual({ lost: [], doubled: [] });
     }

@@ -2,7 +2,7 @@
 // balancer of its own. Google Cloud is a stand-in (sandbox/cloud). Real: MongoDB, Kubernetes, its nodes' processes and the file
 // systems of the disks.
 import { expect } from "vitest";
-import { SANDBOXES, zoneDown, zoneUp } from "../../sandbox/index.js";
+import { SANDBOXES } from "../../sandbox/index.js";
 import { wideMongodbClient } from "../cluster/mongodb-client.js";
 import { GOOGLE, openPerZone } from "../cluster/per-zone.js";
 import { testUnless } from "../cluster/skipped.js";
@@ -41,17 +41,7 @@ test("a second update with the same configuration changes nothing", async () => 
 });
 
 test("no acknowledged write is lost when the Kubernetes cluster with the primary and the record loses power", async () => {
-    const report = await far.under(
-        client,
-        OTHER,
-        async () => {
-            await zoneDown(HOME);
-            await sleep(20_000);
-            await zoneUp(HOME);
-            await far.ready();
-        },
-        "",
-    );
+    const report = await far.under(client, OTHER, () => far.outage(HOME, () => sleep(20_000)), "");
     for (const member of MEMBERS) {
         expect(await far.missing(client, member, report)).toEqual({ lost: [], doubled: [] });
     }

@@ -1,8 +1,7 @@
 // MongoDB's replica set over three Kubernetes clusters that reach each other only through load balancers. The cluster with the primary and
-// the record loses power. Not proven: how the
-// load balancers and the DNS of a cloud behave.
+// the record loses power. Not proven: how the load balancers and the DNS of a cloud behave.
 import { expect } from "vitest";
-import { SANDBOXES, zoneDown, zoneUp } from "../../sandbox/index.js";
+import { SANDBOXES } from "../../sandbox/index.js";
 import { wideMongodbClient } from "../cluster/mongodb-client.js";
 import { EXISTING, openPerZone } from "../cluster/per-zone.js";
 import { testUnless } from "../cluster/skipped.js";
@@ -36,13 +35,11 @@ test("the other members elect a primary when the Kubernetes cluster with the pri
     const report = await wide.under(
         client,
         "b",
-        async () => {
-            await zoneDown("a");
-            await sleep(30_000);
-            expect(await wide.readyMembers()).toEqual([MEMBERS[1], MEMBERS[2]]);
-            await zoneUp("a");
-            await wide.ready();
-        },
+        () =>
+            wide.outage("a", async () => {
+                await sleep(30_000);
+                expect(await wide.readyMembers()).toEqual([MEMBERS[1], MEMBERS[2]]);
+            }),
         "",
     );
     // An election takes 10 s (electionTimeoutMillis). The client's own time limits are added to that.

@@ -1,7 +1,6 @@
 // Further tests of MySQL with asynchronous replication over three Kubernetes clusters (see cluster-per-zone.test.ts): leadership moves, a
 // replica's Kubernetes cluster loses power, and members leave and join.
 import { beforeAll, expect, test } from "vitest";
-import { zoneDown, zoneUp } from "../../sandbox/index.js";
 import { mysqlClient } from "../cluster/mysql-client.js";
 import { EXISTING, openPerZone } from "../cluster/per-zone.js";
 import { mysqlAsync } from "../cluster/subjects.js";
@@ -30,12 +29,7 @@ test("leadership moves to another Kubernetes cluster, and clients in all cluster
 });
 
 test("the power failure of a replica's Kubernetes cluster stops no write, and the replica catches up", async () => {
-    const report = await wide.under(client, "b", async () => {
-        await zoneDown("c");
-        await sleep(5000);
-        await zoneUp("c");
-        await wide.ready();
-    });
+    const report = await wide.under(client, "b", () => wide.outage("c", () => sleep(5000)));
     expect(report).toMatchObject({ failed: 0, failures: [] });
     for (const member of MEMBERS) {
         expect(await wide.missing(client, member, report)).toEqual({ lost: [], doubled: [] });
