@@ -64,14 +64,17 @@ describe("at the next start of the pod", () => {
         rmSync(lab, { recursive: true });
         return Object.fromEntries(left);
     }
-    const DATA = { "data/table": "rows" };
+    const DATA = { "data/app/table.ibd": "rows" };
     const COPYING = { "seeded-for": "copying -" };
-    const ASIDE = { "data.old/table": "rows", ...COPYING };
-    const EMPTY = { "data/table": "" };
+    const ASIDE = { "data.old/app/table.ibd": "rows", ...COPYING };
+    const EMPTY = { "data/app/table.ibd": "" };
+    const LOG = { "data/binlog.000007": "rows" };
     const [COPY, KEEP] = [{ "copy-anew": "" }, { "keep-data": "" }];
 
     test.each([
         ["a request for a copy sets the data aside", { ...DATA, ...COPY }, {}, ASIDE],
+        ["an emptied data directory is removed", { "data/binlog.index": "" }, {}, {}],
+        ["a binary log alone is kept", LOG, {}, LOG],
         ["a second request leaves that data alone", { ...ASIDE, ...EMPTY, ...COPY }, {}, ASIDE],
         ["a full disk has no room for it", { ...DATA, ...COPY }, { freeMib: 100 }, COPYING],
         ["an old request is dropped", { ...DATA, ...COPY }, { ageSeconds: 700 }, DATA],

@@ -36,8 +36,15 @@ elif [[ -e $KEEP_DATA && -d $OLD ]]; then
   echo "$QUORUM_MEMBER has its previous data again."
 fi
 rm -f "$COPY_ANEW" "$KEEP_DATA"
+# A data directory that was emptied by hand may have small files of a server that failed to start there. Only tablespaces, binary logs and
+# relay logs hold rows.
 if [[ -d $DATA ]]; then
-  exit 0
+  [[ -r $DATA && -x $DATA ]] || exit 0
+  for file in "$DATA"/{,*/}*.ibd* "$DATA"/{ibdata,binlog.[0-9],relay*.[0-9]}*; do
+    [[ ! -e $file ]] || exit 0
+  done
+  echo "The data directory of $QUORUM_MEMBER has no data."
+  rm -rf "$DATA"
 fi
 
 # The error of a failed statement quotes the text at which it failed.
