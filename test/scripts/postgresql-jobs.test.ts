@@ -266,6 +266,22 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/members"]).toContain("orders-c-0");
     });
 
+    test("does not call a member retired that alone has confirmed the last writes", async () => {
+        const members: NonNullable<World["members"]> = { ...healthy };
+        const fallsBehind = {
+            ...follows,
+            get lag() {
+                return members["orders-c-0"] ? 0 : 1e8;
+            },
+        };
+        members["orders-a-0"] = fallsBehind;
+        const of = world({ members });
+        const env = { MEMBERS: "orders-a-0,orders-b-0", TIMEOUT: "40" };
+        const { output } = await membership(of, env);
+        expect(output).toContain("REFUSED: a majority of the members that stay has not caught up");
+        expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
+    });
+
     test("refuses invalid values before it changes anything", async () => {
         const TUNED = '{"work_mem":"lots","random_page_cost":"1.5","work_men":"8MB"}';
         const refusedValues = {

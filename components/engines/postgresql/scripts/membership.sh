@@ -243,6 +243,8 @@ verb_is_out() {
 verb_forget() {
   local member
   for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
+  # The member may have confirmed writes until now.
+  verb_move_away
 }
 
 procedure
