@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { kubectl } from "../../sandbox/index.js";
 import { faults, type FaultStory } from "../cluster/faults.js";
+import { interruptedDestroy } from "../cluster/interrupted-destroy.js";
 import { eventually, type Namespace } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlGroup } from "../cluster/subjects.js";
@@ -40,6 +41,8 @@ faults(mysqlGroup, ROUNDS, (story) => {
         await eventually("every member to have joined", 180, () => mysqlGroup.allIn(namespace, 3));
         await namespace.ready(3);
     });
+
+    interruptedDestroy(story);
 
     test(`${SMALL_LOAD} MiB in small transactions, larger ones and an index fit into the default memory`, async () => {
         await load(story);

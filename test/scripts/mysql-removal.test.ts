@@ -15,6 +15,7 @@ const RECORD = { "cluster-id": ID, primary: "my-b-0", members: "my-a-0,my-b-0,my
 const OWN = "RIGHT JOIN";
 const PEER = "SELECT COALESCE\\(\\(SELECT NULLIF\\(member_state";
 const EXECUTED = "^SELECT @@global.gtid_executed";
+const HELD = "^SELECT CONCAT_WS";
 const AWAY = "ERROR 2003 (HY000): Can't connect";
 
 /** The statements that changed a server, without the queries. */
@@ -106,6 +107,40 @@ describe("a member that stops while the whole database is removed", () => {
     });
 });
 
+describe.each(["group", "async"] as const)(
+    "an update after an interrupted removal (%s)",
+    (replication) => {
+        const update = (away: readonly string[], GIVEN_UP = "") =>
+            play({
+                ...{ script: "membership.sh", replication, record: { ...RECORD, closing: "yes" } },
+                answers: [
+                    ...away.map((member) => [member, ".", AWAY] as const),
+                    ["*", HELD, CLOSED],
+                    ["*", EXECUTED, OPENED],
+                ],
+                env: {
+                    ...{ MEMBERS: RECORD.members, FORMS: "my-a-0", PRIMARY: "my-b-0" },
+                    ...{ RECORD_UID: ID, TIMEOUT: "3", QUORUM_LOST_SECONDS: "0", GIVEN_UP },
+                },
+            });
+        const OPENS = '"quorum.dev/closing":null';
+
+        test.concurrent("marks each member that answers as opened", async () => {
+            const { statements, patches } = await update(["my-a-0"]);
+            expect(statements).toContain(`my-b-0: SET gtid_next='${MARK}:8'`);
+            expect(statements).toContain(`my-c-0: SET gtid_next='${MARK}:8'`);
+            expect(patches).toContain(OPENS);
+        });
+
+        test.concurrent("keeps it closed while most members have the closing mark", async () => {
+            const { log, patches } = await update(["my-a-0", "my-c-0"]);
+            expect(log).toContain("REFUSED: the database stays closed");
+            expect(patches).not.toContain(OPENS);
+            expect((await update(["my-a-0", "my-c-0"], "my-c-0")).patches).toContain(OPENS);
+        });
+    },
+);
+
 describe("a stack that takes over the data of an earlier one", () => {
     const adopt = (
         executed: Record<string, string>,
@@ -128,7 +163,7 @@ describe("a stack that takes over the data of an earlier one", () => {
                 ["*", "table_comment", ID],
                 ["*", "^SELECT 1", "1"],
                 ["*", EXECUTED, CLOSED],
-                ["*", "^SELECT CONCAT_WS", `${ID}:1-9`],
+                ["*", HELD, `${ID}:1-9`],
                 ["*", "GTID_SUBSET", "1"],
                 ["*", "^SELECT @@global.super_read_only", "0"],
             ],
@@ -144,7 +179,10 @@ describe("a stack that takes over the data of an earlier one", () => {
     const BEGINS = /(my-.-0): .*bootstrap_group=ON/;
 
     test.concurrent("does not wait for a member if the others have the mark", async () => {
-        const { statements, patches } = await adopt({ "my-b-0": CLOSED, "my-c-0": CLOSED });
+        const { statements, patches } = await adopt({ "my-b-0": CLOSED, "my-c-0": CLOSED }, {}, [
+            ["my-b-0", HELD, CLOSED],
+            ["my-c-0", HELD, CLOSED],
+        ]);
         expect(BEGINS.exec(statements)?.[1]).toBe("my-b-0");
         expect(patches).toContain('"quorum.dev/members":"my-b-0,my-c-0"');
         // Before the first new write, both members record that the data changes again.
@@ -154,6 +192,18 @@ describe("a stack that takes over the data of an earlier one", () => {
             expect(opened).toBeGreaterThan(0);
             expect(opened).toBeLessThan(begins);
         }
+    });
+
+    test.concurrent("opens a member whose closing mark is still in its relay log", async () => {
+        const earlier = `${ID}:1-8,${MARK}:6`;
+        const executed = { "my-a-0": earlier, "my-b-0": CLOSED, "my-c-0": earlier };
+        const { statements } = await adopt(executed, {}, [
+            ["my-a-0", EXECUTED, earlier],
+            ["*", HELD, `${earlier},${ID}:9,${MARK}:7`],
+        ]);
+        expect(statements).toMatch(
+            new RegExp(`my-a-0: SET gtid_next='${MARK}:8'[^]*my-a-0: .*bootstrap_group=ON`),
+        );
     });
 
     test.concurrent.each([
@@ -187,7 +237,7 @@ describe("a stack that takes over the data of an earlier one", () => {
         const executed = { "my-a-0": NEWER, "my-b-0": others };
         const { statements, log } = await adopt({ ...executed, "my-c-0": others }, { GIVEN_UP }, [
             ["my-b-0", `GTID_SUBSET.'${OLD}'`, "1"],
-            ["my-a-0", "^SELECT CONCAT_WS", NEWER],
+            ["my-a-0", HELD, NEWER],
             ...comparisons,
         ]);
         expect(log).toContain(refusal);

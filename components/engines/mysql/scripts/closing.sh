@@ -16,10 +16,14 @@ last_mark() { # COMMAND...
   executed=$("$@" 2>/dev/null <<<'SELECT @@global.gtid_executed') || return
   mark_in "$executed"
 }
+# A list of executed and received transactions may name marks several times.
 mark_in() { # TRANSACTIONS
-  local numbers=0
-  [[ ! $1 =~ $MARK:([0-9:-]+) ]] || numbers=${BASH_REMATCH[1]}
-  echo "${numbers##*[:-]}"
+  local rest=$1 number last=0
+  while [[ $rest =~ $MARK:([0-9:-]+)(.*) ]]; do
+    number=${BASH_REMATCH[1]##*[:-]} rest=${BASH_REMATCH[2]}
+    last=$((number > last ? number : last))
+  done
+  echo "$last"
 }
 is_closed() { (($1 % 2)); } # NUMBER
 
@@ -38,9 +42,10 @@ mark_closed() { # COMMAND...
   write_mark "$((next > last ? next : last + 1))" "$@"
 }
 
-# Writes the mark of an opened database. Runs before a server accepts writes.
-mark_open() { # COMMAND...
-  local last
-  last=$(last_mark "$@") || return
-  ! is_closed "$last" || write_mark "$((last + 1))" "$@"
+# Writes the mark of an opened database. Runs before a server accepts writes. The closing mark may still be in the relay log.
+mark_open() { # MEMBER
+  local held last
+  held=$(transactions_at "$1") || return
+  last=$(mark_in "$held")
+  ((last == 0)) || write_mark "$((last + last % 2))" sql_at "$(address_of "$1")"
 }

@@ -24,6 +24,28 @@ value_at() { sql_at "$(address_of "$1")" <<<"$2"; } # MEMBER STATEMENT
 # Sets REPLY to the cluster whose data a member holds, "-" for none. Fails when the member does not answer: it may have data.
 read_cluster() { REPLY=$(sql_at "$(address_of "$1")" 2>/dev/null <<<"$CLUSTER_OF_DATA") && [[ -n $REPLY ]]; } # MEMBER
 
+# An interrupted removal has closed the database (closing.sh), and the procedure opens it next. A majority that kept the closing mark would
+# let a later stack adopt the data without the primary and its newer rows.
+verb_prepare() {
+  [[ -z $(annotation closing) ]] ||
+    await "the database stays closed: half of the members must answer (if one is lost for good: $(allow failover MEMBER))" reopen
+}
+reopen() {
+  local member last identity holders leader marked=$record_members surplus=0
+  # A running group replicates the mark.
+  if runs; then marked=$leader; fi
+  for member in $(words "$marked"); do mark_open "$member" || true; done
+  for member in $(words "$record_members"); do
+    if is_given_up "$member"; then continue; fi
+    if last=$(last_mark sql_at "$(address_of "$member")") && ! is_closed "$last"; then
+      surplus=$((surplus + 1))
+    else
+      surplus=$((surplus - 1))
+    fi
+  done
+  ((surplus >= 0))
+}
+
 # --- forming -------------------------------------------------------------------------------------------------------------
 # Succeeds when a cluster is running without a record, because the record was deleted and Pulumi has created an empty one. The members know
 # the primary and the cluster's identity. So nothing is decided here, and the user has to allow nothing.
@@ -234,7 +256,7 @@ adopt() { # MEMBER
   read_record
   # Before new writes, more than half of the members get the mark of an opened database (closing.sh).
   for member in "$leader" $(words "$(list_drop "$holders" "$leader")"); do
-    await "$member does not answer" mark_open sql_at "$(address_of "$member")"
+    await "$member does not answer" mark_open "$member"
   done
   bootstrap "$leader"
   name_leader

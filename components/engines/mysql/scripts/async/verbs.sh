@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # record_* variables come from record.sh; others are for membership.sh
 
 open_for_writes() { # MEMBER
-  await "$1 does not answer" mark_open sql_at "$(address_of "$1")"
+  await "$1 does not answer" mark_open "$1"
   value_at "$1" 'STOP REPLICA; RESET REPLICA ALL; SET GLOBAL super_read_only=OFF; SET GLOBAL read_only=OFF'
 }
 # Makes the member the primary.

@@ -14,7 +14,6 @@ knows_its_state() { REPLY=$(state_at "$1"); [[ -n $REPLY ]]; } # MEMBER
 bootstrap() { # MEMBER
   await "$1 does not answer" knows_its_state "$1"
   if [[ $REPLY != ONLINE ]]; then
-    await "$1 does not answer" mark_open sql_at "$(address_of "$1")"
     sql_at "$(address_of "$1")" --force <<SQL
 $(begin_group "$(address_of "$1")" "$identity")
 SQL
