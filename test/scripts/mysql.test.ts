@@ -60,21 +60,26 @@ describe("at the next start of the pod", () => {
         await execa("bash", [path.join(lab, "initialise.sh")], { env, reject: false });
         const left = readdirSync(disk, { recursive: true, encoding: "utf8" })
             .filter((name) => name !== "quorum-member" && statSync(path.join(disk, name)).isFile())
-            .map((name) => [name, readFileSync(path.join(disk, name), "utf8")] as const);
+            .map(
+                (name) =>
+                    [
+                        name.replace(/-\d+/, ""),
+                        readFileSync(path.join(disk, name), "utf8"),
+                    ] as const,
+            );
         rmSync(lab, { recursive: true });
         return Object.fromEntries(left);
     }
-    const DATA = { "data/app/table.ibd": "rows" };
+    const DATA = { "data/mysql.ibd": "rows" };
     const COPYING = { "seeded-for": "copying -" };
-    const ASIDE = { "data.old/app/table.ibd": "rows", ...COPYING };
-    const EMPTY = { "data/app/table.ibd": "" };
-    const LOG = { "data/binlog.000007": "rows" };
+    const ASIDE = { "data.old/mysql.ibd": "rows", ...COPYING };
+    const EMPTY = { "data/mysql.ibd": "" };
+    const REMAINS = { "data.remains/saved.tar": "rows" };
     const [COPY, KEEP] = [{ "copy-anew": "" }, { "keep-data": "" }];
 
     test.each([
         ["a request for a copy sets the data aside", { ...DATA, ...COPY }, {}, ASIDE],
-        ["an emptied data directory is removed", { "data/binlog.index": "" }, {}, {}],
-        ["a binary log alone is kept", LOG, {}, LOG],
+        ["an emptied data directory is set aside", { "data/saved.tar": "rows" }, {}, REMAINS],
         ["a second request leaves that data alone", { ...ASIDE, ...EMPTY, ...COPY }, {}, ASIDE],
         ["a full disk has no room for it", { ...DATA, ...COPY }, { freeMib: 100 }, COPYING],
         ["an old request is dropped", { ...DATA, ...COPY }, { ageSeconds: 700 }, DATA],

@@ -36,15 +36,12 @@ elif [[ -e $KEEP_DATA && -d $OLD ]]; then
   echo "$QUORUM_MEMBER has its previous data again."
 fi
 rm -f "$COPY_ANEW" "$KEEP_DATA"
-# A data directory that was emptied by hand may have small files of a server that failed to start there. Only tablespaces, binary logs and
-# relay logs hold rows.
+# No server starts without its dictionary, mysql.ibd. A directory that was emptied by hand may still have other files, so it is kept.
 if [[ -d $DATA ]]; then
-  [[ -r $DATA && -x $DATA ]] || exit 0
-  for file in "$DATA"/{,*/}*.ibd* "$DATA"/{ibdata,binlog.[0-9],relay*.[0-9]}*; do
-    [[ ! -e $file ]] || exit 0
-  done
-  echo "The data directory of $QUORUM_MEMBER has no data."
-  rm -rf "$DATA"
+  if [[ ! -r $DATA || ! -x $DATA ]] || compgen -G "$DATA/mysql.ibd*" >/dev/null; then exit 0; fi
+  remains=$DATA.remains-$(date +%s)
+  mv "$DATA" "$remains"
+  echo "The data directory of $QUORUM_MEMBER has no mysql.ibd. It is moved to $remains, and the member starts empty."
 fi
 
 # The error of a failed statement quotes the text at which it failed.
