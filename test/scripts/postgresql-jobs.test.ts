@@ -271,14 +271,14 @@ describe.concurrent("the membership job", () => {
         const fallsBehind = {
             ...follows,
             get lag() {
-                return members["orders-c-0"] ? 0 : 1e8;
+                return members["orders-c-0"] ? 0 : 100;
             },
         };
         members["orders-a-0"] = fallsBehind;
         const of = world({ members });
         const env = { MEMBERS: "orders-a-0,orders-b-0", TIMEOUT: "40" };
         const { output } = await membership(of, env);
-        expect(output).toContain("REFUSED: a majority of the members that stay has not caught up");
+        expect(output).toContain("REFUSED: a majority of the members that stay lacks writes");
         expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
     });
 

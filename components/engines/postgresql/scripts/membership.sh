@@ -137,12 +137,12 @@ may_begin_quorum() {
   config=$(patronis config) && change=$(json change_of "{$mode}" <<<"$config") || return 1
   [[ -z $change ]] || is_majority_up_to_date
 }
-# Counts only the members that stay.
-is_majority_up_to_date() {
-  local member near surplus=0
-  near=$(up_to_date)
+is_majority_up_to_date() { is_majority list_has "$(up_to_date)"; }
+# Succeeds when the command does for more than half of the members that stay.
+is_majority() { # COMMAND... that takes a member
+  local member surplus=0
   for member in $(words "$MEMBERS"); do
-    if list_has "$near" "$member"; then surplus=$((surplus + 1)); else surplus=$((surplus - 1)); fi
+    if "$@" "$member"; then surplus=$((surplus + 1)); else surplus=$((surplus - 1)); fi
   done
   ((surplus > 0))
 }
@@ -241,10 +241,20 @@ verb_is_out() {
   [[ $(sql_at "$primary" postgres <<<"SELECT count(*) FROM pg_stat_replication WHERE application_name = '$1-0'") == 0 ]]
 }
 verb_forget() {
-  local member
+  local member confirmed=''
   for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
-  # The member may have confirmed writes until now.
-  verb_move_away
+  await "a majority of the members that stay lacks writes that $1 may have confirmed" has_majority_all_writes
+}
+# Succeeds when a majority has the WAL that the primary had at the first call. Sets `confirmed`. A new primary may have less.
+has_majority_all_writes() {
+  local primary end
+  primary=$(leader) && [[ -n $primary ]] && end=$(position_of "$primary") && ((end > 0)) || return 1
+  if [[ -z $confirmed ]] || ((end < confirmed)); then confirmed=$end; fi
+  is_majority has_reached "$confirmed"
+}
+has_reached() { # POSITION MEMBER
+  local end
+  end=$(position_of "$2") && ((end >= $1))
 }
 
 procedure

@@ -35,6 +35,12 @@ def replayed(replica):
     return replica.get("xlog", {}).get("replayed_location") or False
 
 
+def position(member):
+    """The end of the WAL that the member has on its disk, in bytes. 0 while its server does not run."""
+    log = member.get("xlog", {})
+    return max(log.get(name) or 0 for name in ("location", "received_location", "replayed_location"))
+
+
 def waits_for_restart(member):
     """Whether a setting takes effect only when the member's server restarts."""
     return member.get("pending_restart") is True
@@ -83,10 +89,6 @@ def has_votes(answers, members, candidate, needed, former, on_disk, births):
     """
     said = {member_of(each["patroni"]["name"]): each for each in answers if each.get("role") == "replica" and each["state"] == "running"}
     own = said.get(candidate)
-
-    def position(member):
-        log = member.get("xlog", {})
-        return max(log.get("received_location") or 0, log.get("replayed_location") or 0)
 
     def votes(member):
         timeline = own.get("timeline") or int(on_disk, 16)
@@ -205,7 +207,7 @@ def prepared_transactions(settings):
 
 
 QUESTIONS = (
-    *(identity, state, replayed, waits_for_restart, followers, members, has_votes),
+    *(identity, state, replayed, position, waits_for_restart, followers, members, has_votes),
     *(lock_owner, lock, last_leader, is_strict, needs_votes, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
