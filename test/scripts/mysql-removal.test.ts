@@ -110,17 +110,18 @@ describe("a member that stops while the whole database is removed", () => {
 describe.each(["group", "async"] as const)(
     "an update after an interrupted removal (%s)",
     (replication) => {
-        const update = (away: readonly string[], GIVEN_UP = "") =>
+        const update = (away: readonly string[], env = {}, more: Answers = []) =>
             play({
                 ...{ script: "membership.sh", replication, record: { ...RECORD, closing: "yes" } },
                 answers: [
                     ...away.map((member) => [member, ".", AWAY] as const),
+                    ...more,
                     ["*", HELD, CLOSED],
                     ["*", EXECUTED, OPENED],
                 ],
                 env: {
                     ...{ MEMBERS: RECORD.members, FORMS: "my-a-0", PRIMARY: "my-b-0" },
-                    ...{ RECORD_UID: ID, TIMEOUT: "3", QUORUM_LOST_SECONDS: "0", GIVEN_UP },
+                    ...{ RECORD_UID: ID, TIMEOUT: "3", QUORUM_LOST_SECONDS: "0", ...env },
                 },
             });
         const OPENS = '"quorum.dev/closing":null';
@@ -136,8 +137,40 @@ describe.each(["group", "async"] as const)(
             const { log, patches } = await update(["my-a-0", "my-c-0"]);
             expect(log).toContain("REFUSED: the database stays closed");
             expect(patches).not.toContain(OPENS);
-            expect((await update(["my-a-0", "my-c-0"], "my-c-0")).patches).toContain(OPENS);
+            const givenUp = await update(["my-a-0", "my-c-0"], { GIVEN_UP: "my-c-0" });
+            expect(givenUp.patches).toContain(OPENS);
         });
+
+        test.concurrent("counts a newcomer that may have data, and no empty member", async () => {
+            const MEMBERS = `${RECORD.members},my-a-1`;
+            const { patches } = await update(["my-a-0", "my-a-1"], { MEMBERS }, [
+                ["my-c-0", "table_comment", "-"],
+            ]);
+            expect(patches).not.toContain(OPENS);
+        });
+
+        test.runIf(replication === "group").concurrent(
+            "marks the members that have left a running group",
+            async () => {
+                const { statements } = await update([], {}, [
+                    ["my-b-0", OWN, "ONLINE\\tPRIMARY\\t1\\t0"],
+                    ["my-b-0", "SELECT member_host", "my-b-0.my\\nmy-a-0.my"],
+                    ["*", "table_comment", ID],
+                ]);
+                expect(statements.match(/my-.-0(?=: SET gtid_next)/g)).toEqual([
+                    "my-b-0",
+                    "my-c-0",
+                ]);
+            },
+        );
+
+        test.runIf(replication === "group").concurrent(
+            "waits for a late member, and does not advise to give it up",
+            async () => {
+                const { log } = await update(["my-a-0"], {}, [["*", PEER, "OFFLINE"]]);
+                expect(log).toContain("REFUSED: my-a-0 does not answer within");
+            },
+        );
     },
 );
 

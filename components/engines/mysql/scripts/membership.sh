@@ -26,17 +26,22 @@ read_cluster() { REPLY=$(sql_at "$(address_of "$1")" 2>/dev/null <<<"$CLUSTER_OF
 
 # An interrupted removal has closed the database (closing.sh), and the procedure opens it next. A majority that kept the closing mark would
 # let a later stack adopt the data without the primary and its newer rows.
+reopened=''
 verb_prepare() {
-  [[ -z $(annotation closing) ]] ||
-    await "the database stays closed: half of the members must answer (if one is lost for good: $(allow failover MEMBER))" reopen
+  [[ -n $(annotation closing) ]] || return 0
+  await "the database stays closed: half of the members must answer (if one is lost for good: $(allow failover MEMBER))" reopen
+  # shellcheck disable=SC2034 # for verbs.sh
+  reopened=yes
 }
+# Counts as `survey` does: every member that may have data.
 reopen() {
-  local member last identity holders leader marked=$record_members surplus=0
-  # A running group replicates the mark.
-  if runs; then marked=$leader; fi
-  for member in $(words "$marked"); do mark_open "$member" || true; done
-  for member in $(words "$record_members"); do
-    if is_given_up "$member"; then continue; fi
+  local member last identity holders leader all=$record_members surplus=0
+  for member in $(words "$MEMBERS"); do all=$(list_add "$all" "$member"); done
+  runs || holders=''
+  for member in $(words "$all"); do
+    if is_given_up "$member" || { read_cluster "$member" && [[ $REPLY == - ]]; }; then continue; fi
+    # The members of a running group get the mark from its primary.
+    if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then mark_open "$member" || true; fi
     if last=$(last_mark sql_at "$(address_of "$member")") && ! is_closed "$last"; then
       surplus=$((surplus + 1))
     else

@@ -69,9 +69,8 @@ no_member_is_missed() {
 }
 # Waits for members that an interrupted removal has stopped, after it had closed the database (closing.sh). This update starts them again.
 await_closed_members() {
-  survey
   # shellcheck disable=SC2046 # one word a member
-  [[ -n $complete ]] && ! is_allowed "${GIVEN_UP:-}" $(words "$silent") && await "$silent does not answer" no_member_is_missed
+  [[ -n $reopened ]] && ! is_allowed "${GIVEN_UP:-}" $(words "$silent") && await "$silent does not answer" no_member_is_missed
 }
 a_member_is_online() {
   local member
