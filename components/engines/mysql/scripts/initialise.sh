@@ -38,7 +38,9 @@ fi
 rm -f "$COPY_ANEW" "$KEEP_DATA"
 # No server starts without its dictionary, mysql.ibd. A directory that was emptied by hand may still have other files, so it is kept.
 if [[ -d $DATA ]]; then
-  if [[ ! -r $DATA || ! -x $DATA ]] || compgen -G "$DATA/mysql.ibd*" >/dev/null; then exit 0; fi
+  # During a copy the file has a suffix.
+  dictionary=("$DATA"/mysql.ibd*)
+  [[ -r $DATA && -x $DATA && ! -e ${dictionary[0]} ]] || exit 0
   remains=$DATA.remains-$(date +%s)
   mv "$DATA" "$remains"
   echo "The data directory of $QUORUM_MEMBER has no mysql.ibd. It is moved to $remains, and the member starts empty."
