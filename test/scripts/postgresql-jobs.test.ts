@@ -282,6 +282,20 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
     });
 
+    test("keeps the disk of a leaving member after a failover", async () => {
+        const members: NonNullable<World["members"]> = { ...healthy };
+        members["orders-b-0"] = {
+            ...healthy["orders-b-0"],
+            get timeline() {
+                return members["orders-c-0"] ? 1 : 2;
+            },
+        };
+        const of = world({ members });
+        const { output } = await membership(of, { MEMBERS: "orders-a-0,orders-b-0" });
+        expect(output).toContain("REFUSED: a failover happened while orders-c-0 was leaving");
+        expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
+    });
+
     test("refuses invalid values before it changes anything", async () => {
         const TUNED = '{"work_mem":"lots","random_page_cost":"1.5","work_men":"8MB"}';
         const refusedValues = {

@@ -7,6 +7,8 @@ export interface PatroniMember {
     readonly role: "leader" | "replica";
     readonly state: string;
     readonly lag?: number | string;
+    /** Default: 1. */
+    readonly timeline?: number;
     readonly identity: string;
 }
 
@@ -229,7 +231,7 @@ function patroni(world: World, name: string, path: string, body?: string): Answe
             return json({
                 state: "running",
                 role: leads ? "primary" : "replica",
-                timeline: 1,
+                timeline: self.timeline ?? 1,
                 xlog: leads
                     ? { location: POSITION }
                     : typeof lag === "number"

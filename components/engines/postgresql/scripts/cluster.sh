@@ -5,7 +5,6 @@
 ask() { rest GET "$(address_of "$1")" "$2"; } # MEMBER PATH
 answers() { ask "$1" liveness >/dev/null 2>&1; } # MEMBER
 identity_of() { ask "$1" patroni 2>/dev/null | json identity; } # MEMBER
-position_of() { ask "$1" patroni 2>/dev/null | json position; } # MEMBER
 
 # Prints MEMBER ROLE STATE LAG PRIORITY of each member that answers. Fails when none answers.
 #

@@ -147,7 +147,13 @@ is_majority() { # COMMAND... that takes a member
   ((surplus > 0))
 }
 # A member that leaves may be the only replica with the last writes.
-verb_move_away() { await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date; }
+first_timeline=''
+verb_move_away() {
+  local timeline position
+  await "the cluster has no leader" find_end_of_wal
+  first_timeline=$timeline
+  await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
+}
 
 # Sets `primary`, and sets `there` to USER DATABASE: 1 or 0 each, for the application's user and its database. Fails without an answer.
 find_application() {
@@ -243,18 +249,32 @@ verb_is_out() {
 verb_forget() {
   local member confirmed=''
   for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
-  await "a majority of the members that stay lacks writes that $1 may have confirmed" has_majority_all_writes
+  await "a majority of the members that stay lacks writes that $1 may have confirmed" has_majority_all_writes "$1"
 }
-# Succeeds when a majority has the WAL that the primary had at the first call. Sets `confirmed`. A new primary may have less.
-has_majority_all_writes() {
-  local primary end
-  primary=$(leader) && [[ -n $primary ]] && end=$(position_of "$primary") && ((end > 0)) || return 1
-  if [[ -z $confirmed ]] || ((end < confirmed)); then confirmed=$end; fi
-  is_majority has_reached "$confirmed"
+# Succeeds when a majority has the WAL that the primary had at the first call, which sets `confirmed`.
+has_majority_all_writes() { # MEMBER that has left
+  local timeline position has_it=1
+  if [[ -z $confirmed ]]; then
+    find_end_of_wal || return
+    confirmed=$position
+  fi
+  is_majority has_reached "$confirmed" || has_it=0
+  # Positions on another timeline say nothing, so this is asked last.
+  find_end_of_wal || return
+  [[ $timeline == "$first_timeline" ]] ||
+    refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
+      "If you need them, take a snapshot of claim $1 now. The next pulumi up deletes its data."
+  ((has_it))
 }
 has_reached() { # POSITION MEMBER
   local end
-  end=$(position_of "$2") && ((end >= $1))
+  end=$(ask "$2" patroni 2>/dev/null | json position) && ((end >= $1))
+}
+# Sets `timeline` and `position` to those of the primary.
+find_end_of_wal() {
+  local primary said
+  primary=$(leader) && [[ -n $primary ]] && said=$(ask "$primary" patroni 2>/dev/null) &&
+    timeline=$(json timeline <<<"$said") && position=$(json position <<<"$said") && ((position > 0))
 }
 
 procedure

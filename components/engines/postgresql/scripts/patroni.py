@@ -38,7 +38,12 @@ def replayed(replica):
 def position(member):
     """The end of the WAL that the member has on its disk, in bytes. 0 while its server does not run."""
     log = member.get("xlog", {})
-    return max(log.get(name) or 0 for name in ("location", "received_location", "replayed_location"))
+    return max(int(log.get(name) or 0) for name in ("location", "received_location", "replayed_location"))
+
+
+def timeline(member):
+    """The member's timeline. Each promotion begins a new one."""
+    return member.get("timeline") or False
 
 
 def waits_for_restart(member):
@@ -91,9 +96,9 @@ def has_votes(answers, members, candidate, needed, former, on_disk, births):
     own = said.get(candidate)
 
     def votes(member):
-        timeline = own.get("timeline") or int(on_disk, 16)
-        newest = max([timeline, *(int(number, 16) for number in re.findall(r"(\w+)=", births))])
-        return member is own or (member.get("timeline") or newest, position(member)) <= (timeline, position(own))
+        current = timeline(own) or int(on_disk, 16)
+        newest = max([current, *(int(number, 16) for number in re.findall(r"(\w+)=", births))])
+        return member is own or (timeline(member) or newest, position(member)) <= (current, position(own))
 
     voters = [name for name in members.split(",") if own and name in said and identity(said[name]) == identity(own) and votes(said[name])]
     return former in voters or len(voters) >= int(needed)
@@ -207,7 +212,7 @@ def prepared_transactions(settings):
 
 
 QUESTIONS = (
-    *(identity, state, replayed, position, waits_for_restart, followers, members, has_votes),
+    *(identity, state, replayed, position, timeline, waits_for_restart, followers, members, has_votes),
     *(lock_owner, lock, last_leader, is_strict, needs_votes, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
