@@ -40,7 +40,7 @@ describe("a member that stops while the whole database is removed", () => {
     const stop = (replication: Scene["replication"], answers: Answers, env = {}) =>
         play({
             ...{ script: "before-stop.sh", replication, answers },
-            record: { ...RECORD, closing: "yes" },
+            record: { ...RECORD, closing: "3" },
             env: { QUORUM_CLOSING_SECONDS: "60", ...env },
         });
 
@@ -58,9 +58,8 @@ describe("a member that stops while the whole database is removed", () => {
             ]);
             const [readOnly, mark, ...left] = changes(statements);
             expect(readOnly).toContain("my-b-0: SET lock_wait_timeout=5; SET GLOBAL super_read");
-            expect(mark).toMatch(
-                new RegExp(`my-b-0: SET gtid_next='${MARK}:\\d+[13579]'; BEGIN; COMMIT`),
-            );
+            // The number comes from the record, so every hook writes the same one.
+            expect(mark).toContain(`my-b-0: SET gtid_next='${MARK}:7'; BEGIN; COMMIT`);
             expect(left.slice(0, 2).sort()).toEqual([
                 "my-a-0: STOP GROUP_REPLICATION",
                 "my-c-0: STOP GROUP_REPLICATION",
@@ -112,7 +111,7 @@ describe.each(["group", "async"] as const)(
     (replication) => {
         const update = (away: readonly string[], env = {}, more: Answers = []) =>
             play({
-                ...{ script: "membership.sh", replication, record: { ...RECORD, closing: "yes" } },
+                ...{ script: "membership.sh", replication, record: { ...RECORD, closing: "3" } },
                 answers: [
                     ...away.map((member) => [member, ".", AWAY] as const),
                     ...more,
@@ -141,6 +140,11 @@ describe.each(["group", "async"] as const)(
             expect(givenUp.patches).toContain(OPENS);
         });
 
+        test.concurrent("needs half of the members that stay", async () => {
+            const { patches } = await update(["my-b-0"], { MEMBERS: "my-b-0" });
+            expect(patches).not.toContain(OPENS);
+        });
+
         test.concurrent("counts a newcomer that may have data, and no empty member", async () => {
             const MEMBERS = `${RECORD.members},my-a-1`;
             const { patches } = await update(["my-a-0", "my-a-1"], { MEMBERS }, [
@@ -152,7 +156,7 @@ describe.each(["group", "async"] as const)(
         test.runIf(replication === "group").concurrent(
             "marks the members that have left a running group",
             async () => {
-                const { statements } = await update([], {}, [
+                const { statements } = await update([], { GIVEN_UP: "my-b-0" }, [
                     ["my-b-0", OWN, "ONLINE\\tPRIMARY\\t1\\t0"],
                     ["my-b-0", "SELECT member_host", "my-b-0.my\\nmy-a-0.my"],
                     ["*", "table_comment", ID],

@@ -170,7 +170,7 @@ describe("a member stops at once, and takes no turn,", () => {
             { statefulSet: '{"metadata":{"deletionTimestamp":"2026-12-20T00:00:00Z"}}' },
         ],
         ["it is scaled to zero", { statefulSet: '{"metadata":{},"spec":{"replicas":0,"x":1}}' }],
-        ["the database is closed", { annotations: { closing: "yes" } }],
+        ["the database is closed", { annotations: { closing: "3" } }],
     ])("if nothing starts it again: %s", async (_, scene) => {
         const steps = `${HURRIED}; await_turn`;
         const { exitCode, log, turn } = await play({ ...away, ...scene, steps });

@@ -30,12 +30,16 @@ is_being_removed() {
 is_closing() { [[ -n $(annotation closing) ]]; }
 
 # Marks the database in the record as closed, and removes the address of the write Service. Until it is opened, no member writes an address.
+# Sets closed_at: the time in seconds since 1970, which is the same for all members.
 close_database() {
   local attempt
   for attempt in 1 2 3 4 5; do
     if record_read; then
+      # Shell arithmetic would run commands in any other text.
+      closed_at=$(annotation closing)
+      [[ $closed_at =~ ^[1-9][0-9]*$ ]] || closed_at=$(date +%s)
       if is_closing; then return 0; fi
-      if record_write closing=yes address=; then
+      if record_write "closing=$closed_at" address=; then
         log "the whole database is being removed: $QUORUM_MEMBER closes it for writes"
         return 0
       fi

@@ -33,7 +33,7 @@ close_primary() { # MEMBER
     sql_at "$host" <<<"$CLIENTS" | sql_at "$host" --force 2>/dev/null
     return 1
   fi
-  mark_closed sql_at "$host"
+  mark_closed "$closed_at" sql_at "$host"
 }
 
 # Closes the primary for writes, and ends replication when every member that answers has all transactions. Each member that is being removed

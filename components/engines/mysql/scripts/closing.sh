@@ -32,13 +32,13 @@ write_mark() { # NUMBER COMMAND...
   "${@:2}" <<<"SET gtid_next='$MARK:$1'; BEGIN; COMMIT; SET gtid_next='AUTOMATIC'"
 }
 
-# Writes the mark of a closed database. Its number comes from the clock, so each closing has another one, even if a member has missed the
-# last.
-mark_closed() { # COMMAND...
-  local last next
+# Writes the mark of a closed database. Its number comes from the time of the closing. So hooks that run at once write the same one, and each
+# closing has another one, even if a member has missed the last.
+mark_closed() { # TIME COMMAND...
+  local last next=$(($1 * 2 + 1))
+  shift
   last=$(last_mark "$@") || return
   ! is_closed "$last" || return 0
-  next=$(($(date +%s) * 2 + 1))
   write_mark "$((next > last ? next : last + 1))" "$@"
 }
 

@@ -33,15 +33,22 @@ verb_prepare() {
   # shellcheck disable=SC2034 # for verbs.sh
   reopened=yes
 }
-# Counts as `survey` does: every member that may have data.
 reopen() {
-  local member last identity holders leader all=$record_members surplus=0
+  local member identity holders leader all=$record_members
   for member in $(words "$MEMBERS"); do all=$(list_add "$all" "$member"); done
   runs || holders=''
   for member in $(words "$all"); do
-    if is_given_up "$member" || { read_cluster "$member" && [[ $REPLY == - ]]; }; then continue; fi
     # The members of a running group get the mark from its primary.
     if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then mark_open "$member" || true; fi
+  done
+  # A later stack may plan the members of before this update, or those after it.
+  is_half_open "$record_members" && is_half_open "$MEMBERS"
+}
+# Counts as `survey` does: every member that may have data.
+is_half_open() { # MEMBERS
+  local member last surplus=0
+  for member in $(words "$1"); do
+    if is_given_up "$member" || { read_cluster "$member" && [[ $REPLY == - ]]; }; then continue; fi
     if last=$(last_mark sql_at "$(address_of "$member")") && ! is_closed "$last"; then
       surplus=$((surplus + 1))
     else
