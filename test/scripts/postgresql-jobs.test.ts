@@ -296,6 +296,14 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
     });
 
+    test("says once that a failover has happened since an earlier job told a member to leave", async () => {
+        const leaving = { "quorum.dev/leaving": "orders-c-0", "quorum.dev/left-on": "7" };
+        const of = world({ annotations: { ...FORMED, ...leaving }, members: { ...healthy } });
+        const env = { MEMBERS: "orders-a-0,orders-b-0" };
+        expect((await membership(of, env)).output).toContain("REFUSED: a failover happened");
+        expect((await membership(of, env)).output).toContain("orders-c-0 is retired");
+    });
+
     test("refuses invalid values before it changes anything", async () => {
         const TUNED = '{"work_mem":"lots","random_page_cost":"1.5","work_men":"8MB"}';
         const refusedValues = {

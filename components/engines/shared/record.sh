@@ -14,7 +14,7 @@
 #   quorum.dev/adopting     set until the data of an earlier stack is taken over: members with an empty disk report that too
 #   quorum.dev/full         members whose disk is full: they must not lead (disk.sh)
 #   quorum.dev/forming      the member on which the cluster is being formed, until that is done
-#   quorum.dev/closing      set while the whole database is being removed: no member accepts writes (removal.sh)
+#   quorum.dev/closing      since when the whole database is being removed: no member accepts writes (removal.sh)
 #   quorum.dev/turn         the member that is about to stop, until it has started again: no other member stops before that (turns.sh)
 #   quorum.dev/plan         the input of the newest update's membership job (Pulumi writes it)
 #   quorum.dev/rotate       the number of the passwords that the newest update asks for (Pulumi writes it)
@@ -31,6 +31,7 @@
 #   quorum.dev/positions    PostgreSQL: MEMBER=POSITION, how far the data of each member goes, while no member leads (election.sh)
 #   quorum.dev/elected      PostgreSQL: the member with the newest data, until it leads
 #   quorum.dev/timelines    PostgreSQL: NUMBER=BIRTH of the leader's newest timelines (history.sh)
+#   quorum.dev/left-on      PostgreSQL: the timeline on which members began to leave
 #   quorum.dev/copying      PostgreSQL: the member that could not follow the leader and is copied again (follow.sh)
 #   quorum.dev/caches       KaiwuDB: the sizes that its caches were given last
 # Sourced by other scripts. Needs QUORUM_NAMESPACE, QUORUM_RECORD and the token of the pod's service account. In a Kubernetes cluster

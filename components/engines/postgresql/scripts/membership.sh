@@ -147,11 +147,11 @@ is_majority() { # COMMAND... that takes a member
   ((surplus > 0))
 }
 # A member that leaves may be the only replica with the last writes.
-first_timeline=''
 verb_move_away() {
   local timeline position
   await "the cluster has no leader" find_end_of_wal
-  first_timeline=$timeline
+  # A member that an earlier job has told to leave keeps its timeline.
+  [[ -n $record_leaving ]] || record_change echo "left-on=$timeline"
   await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
 }
 
@@ -248,8 +248,8 @@ verb_is_out() {
 }
 verb_forget() {
   local member confirmed=''
-  for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
   await "a majority of the members that stay lacks writes that $1 may have confirmed" has_majority_all_writes "$1"
+  for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
 }
 # Succeeds when a majority has the WAL that the primary had at the first call, which sets `confirmed`.
 has_majority_all_writes() { # MEMBER that has left
@@ -260,10 +260,12 @@ has_majority_all_writes() { # MEMBER that has left
   fi
   is_majority has_reached "$confirmed" || has_it=0
   # Positions on another timeline say nothing, so this is asked last.
-  find_end_of_wal || return
-  [[ $timeline == "$first_timeline" ]] ||
+  find_end_of_wal && record_read || return
+  if [[ $(annotation left-on) != "$timeline" ]]; then
+    record_change echo "left-on=$timeline"
     refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
       "If you need them, take a snapshot of claim $1 now. The next pulumi up deletes its data."
+  fi
   ((has_it))
 }
 has_reached() { # POSITION MEMBER
