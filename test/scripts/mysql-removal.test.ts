@@ -129,14 +129,16 @@ describe.each(["group", "async"] as const)(
             const { statements, patches } = await update(["my-a-0"]);
             expect(statements).toContain(`my-b-0: SET gtid_next='${MARK}:8'`);
             expect(statements).toContain(`my-c-0: SET gtid_next='${MARK}:8'`);
-            expect(patches).toContain(OPENS);
+            // A group that has stopped needs the mark on every member.
+            expect(patches.includes(OPENS)).toBe(replication === "async");
+            expect((await update([])).patches).toContain(OPENS);
         });
 
         test.concurrent("keeps it closed while most members have the closing mark", async () => {
             const { log, patches } = await update(["my-a-0", "my-c-0"]);
             expect(log).toContain("REFUSED: the database stays closed");
             expect(patches).not.toContain(OPENS);
-            const givenUp = await update(["my-a-0", "my-c-0"], { GIVEN_UP: "my-c-0" });
+            const givenUp = await update(["my-a-0", "my-c-0"], { GIVEN_UP: "my-a-0,my-c-0" });
             expect(givenUp.patches).toContain(OPENS);
         });
 
@@ -165,14 +167,6 @@ describe.each(["group", "async"] as const)(
                     "my-b-0",
                     "my-c-0",
                 ]);
-            },
-        );
-
-        test.runIf(replication === "group").concurrent(
-            "waits for a late member, and does not advise to give it up",
-            async () => {
-                const { log } = await update(["my-a-0"], {}, [["*", PEER, "OFFLINE"]]);
-                expect(log).toContain("REFUSED: my-a-0 does not answer within");
             },
         );
     },

@@ -26,25 +26,28 @@ read_cluster() { REPLY=$(sql_at "$(address_of "$1")" 2>/dev/null <<<"$CLUSTER_OF
 
 # An interrupted removal has closed the database (closing.sh), and the procedure opens it next. A majority that kept the closing mark would
 # let a later stack adopt the data without the primary and its newer rows.
-reopened=''
 verb_prepare() {
   [[ -n $(annotation closing) ]] || return 0
-  await "the database stays closed: half of the members must answer (if one is lost for good: $(allow failover MEMBER))" reopen
-  # shellcheck disable=SC2034 # for verbs.sh
-  reopened=yes
+  local remedy
+  remedy="if one is lost for good, and its disk will not return: $(allow failover MEMBER)"
+  await "the database stays closed: too few members answer ($remedy)" reopen
 }
 reopen() {
-  local member identity holders leader all=$record_members
+  # A statement waits while the member's disk is full.
+  local member identity holders leader all=$record_members unmarked='' SQL_SECONDS=15
   for member in $(words "$MEMBERS"); do all=$(list_add "$all" "$member"); done
   runs || holders=''
   for member in $(words "$all"); do
     # The members of a running group get the mark from its primary.
-    if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then mark_open "$member" || true; fi
+    if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then
+      mark_open "$member" || is_given_up "$member" || ! list_has "$record_members" "$member" || unmarked=$(list_add "$unmarked" "$member")
+    fi
   done
+  [[ -z $unmarked ]] || opens_without_some || return
   # A later stack may plan the members of before this update, or those after it.
   is_half_open "$record_members" && is_half_open "$MEMBERS"
 }
-# Counts as `survey` does: every member that may have data.
+# Counts every member that may have data and is not given up.
 is_half_open() { # MEMBERS
   local member last surplus=0
   for member in $(words "$1"); do

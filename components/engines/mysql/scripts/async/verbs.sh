@@ -12,6 +12,9 @@ bootstrap() { # MEMBER
   open_for_writes "$1"
 }
 
+# A closed database may open although some members lack the opening mark (membership.sh, `reopen`): they get it from the primary.
+opens_without_some() { :; }
+
 # Starts replication on a member that may have restarted. Its agent does not, while the primary is away or leadership moves. The statement
 # fails on a server that has no source.
 resume() { value_at "$1" "START REPLICA ${2:-} FOR CHANNEL ''" 2>/dev/null || true; } # MEMBER [THREAD]

@@ -43,6 +43,10 @@ runs() {
   return 1
 }
 
+# Succeeds when a closed database may open although some members lack the opening mark (membership.sh, `reopen`). A group that has stopped
+# starts only on a member that has all transactions of the others, marks included.
+opens_without_some() { [[ -n $holders ]]; }
+
 # How long the job waits for a member that is online, or for an answer of every member, in seconds.
 readonly LOST_SECONDS=${QUORUM_LOST_SECONDS:-60}
 # After an outage of all members, the agents start the group again when every member answers that may have been in it. They would wait for
@@ -53,7 +57,7 @@ verb_gather() {
   record_change preferred
   read_record
   wait_until "$LOST_SECONDS" "a member that is online, or an answer of every member" no_member_is_missed ||
-    await_closed_members || go_on_without_the_silent
+    go_on_without_the_silent
   await "none of $answering brings the group back" a_member_is_online
 }
 # Succeeds when a member is online, or all members answer. Sets answering and silent.
@@ -66,11 +70,6 @@ no_member_is_missed() {
     if [[ -n $state ]]; then answering=$(list_add "$answering" "$member"); else silent=$(list_add "$silent" "$member"); fi
   done
   [[ -z $silent ]]
-}
-# Waits for members that an interrupted removal has stopped, after it had closed the database (closing.sh). This update starts them again.
-await_closed_members() {
-  # shellcheck disable=SC2046 # one word a member
-  [[ -n $reopened ]] && ! is_allowed "${GIVEN_UP:-}" $(words "$silent") && await "$silent does not answer" no_member_is_missed
 }
 a_member_is_online() {
   local member
