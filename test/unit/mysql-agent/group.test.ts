@@ -113,6 +113,11 @@ describe("a member that is out of its group", () => {
         ]);
     });
 
+    test("ends the state ERROR while the database is closed", () => {
+        const place = { state: "ERROR", view: [] } as const;
+        expect(done(decide({ place, record: { isClosing: true } }))).toEqual(["leave the group"]);
+    });
+
     test("stays closed with the data of another cluster", () => {
         expect(told(decide({ own: { ...SERVER, cluster: "other" } }))).toEqual([
             `"holds data of cluster other, this is cluster ${ID}: it stays closed"`,

@@ -28,22 +28,23 @@ read_cluster() { REPLY=$(sql_at "$(address_of "$1")" 2>/dev/null <<<"$CLUSTER_OF
 # let a later stack adopt the data without the primary and its newer rows.
 verb_prepare() {
   [[ -n $(annotation closing) ]] || return 0
-  local remedy
+  local remedy silent=''
   remedy="if one is lost for good, and its disk will not return: $(allow failover MEMBER)"
   await "the database stays closed: too few members answer ($remedy)" reopen
 }
 reopen() {
   # A statement waits while the member's disk is full.
-  local member identity holders leader all=$record_members unmarked='' SQL_SECONDS=15
+  local member identity holders leader all=$record_members SQL_SECONDS=15
+  silent=''
   for member in $(words "$MEMBERS"); do all=$(list_add "$all" "$member"); done
   runs || holders=''
   for member in $(words "$all"); do
     # The members of a running group get the mark from its primary.
     if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then
-      mark_open "$member" || is_given_up "$member" || ! list_has "$record_members" "$member" || unmarked=$(list_add "$unmarked" "$member")
+      mark_open "$member" || is_given_up "$member" || ! list_has "$record_members" "$member" || silent=$(list_add "$silent" "$member")
     fi
   done
-  [[ -z $unmarked ]] || opens_without_some || return
+  [[ -z $silent ]] || opens_without_some || return
   # A later stack may plan the members of before this update, or those after it.
   is_half_open "$record_members" && is_half_open "$MEMBERS"
 }

@@ -175,7 +175,11 @@ function outside(seen: GroupSeen, remembered: Memory): Outcome {
     if (record.bootstrap === self) {
         return { steps: [{ do: "leave the group" }, write({ bootstrap: "" })], memory };
     }
-    if (record.isClosing) return { steps: [staysClosed(self)], memory };
+    if (record.isClosing) {
+        // In the state ERROR the server refuses every commit, also the job's opening mark.
+        const leaving: Step[] = seen.place.state === "ERROR" ? [{ do: "leave the group" }] : [];
+        return { steps: [staysClosed(self), ...leaving], memory };
+    }
     const excluded = exclusion(seen);
     if (excluded !== undefined) return { steps: [say(excluded)], memory };
     if (!survey) return NEEDS_SURVEY;
