@@ -304,6 +304,22 @@ describe.concurrent("the membership job", () => {
         expect((await membership(of, env)).output).toContain("orders-c-0 is retired");
     });
 
+    test("does not empty a leaving member that is taken back after a failover", async () => {
+        const leaving = { "quorum.dev/leaving": "orders-c-0", "quorum.dev/left-on": "7" };
+        const members = { ...healthy, "orders-c-0": null };
+        const { output } = await membership(
+            world({ annotations: { ...FORMED, ...leaving }, members }),
+        );
+        expect(output).toContain("REFUSED: a failover happened while orders-c-0 was leaving");
+    });
+
+    test("retires a newcomer that never joined, long after another member has left", async () => {
+        const planned = `${FORMED["quorum.dev/members"]},orders-a-1`;
+        const annotations = { ...FORMED, "quorum.dev/planned": planned, "quorum.dev/left-on": "7" };
+        const { output } = await membership(world({ annotations, members: { ...healthy } }));
+        expect(output).toContain("orders-a-1 is retired");
+    });
+
     test("refuses invalid values before it changes anything", async () => {
         const TUNED = '{"work_mem":"lots","random_page_cost":"1.5","work_men":"8MB"}';
         const refusedValues = {

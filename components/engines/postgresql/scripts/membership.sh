@@ -27,7 +27,9 @@ verb_prepare() {
   refuse_bad_settings
   password_file "$PASSWORDS" quorum admin-password
   refuse_fewer_prepared
+  record_change all_have_left
 }
+all_have_left() { [[ -n $record_leaving || -z $(annotation left-on) ]] || echo left-on=; }
 
 # Finds a running database cluster whose record was deleted. One member leads, and more than half of the planned members have the same
 # identity of the database as the leader.
@@ -150,8 +152,7 @@ is_majority() { # COMMAND... that takes a member
 verb_move_away() {
   local timeline position
   await "the cluster has no leader" find_end_of_wal
-  # A member that an earlier job has told to leave keeps its timeline.
-  [[ -n $record_leaving ]] || record_change echo "left-on=$timeline"
+  [[ -n $(annotation left-on) ]] || record_change echo "left-on=$timeline"
   await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
 }
 
@@ -260,13 +261,18 @@ has_majority_all_writes() { # MEMBER that has left
   fi
   is_majority has_reached "$confirmed" || has_it=0
   # Positions on another timeline say nothing, so this is asked last.
-  find_end_of_wal && record_read || return
-  if [[ $(annotation left-on) != "$timeline" ]]; then
-    record_change echo "left-on=$timeline"
-    refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
-      "If you need them, take a snapshot of claim $1 now. The next pulumi up deletes its data."
-  fi
+  verb_may_empty "$1"
   ((has_it))
+}
+# Refuses once after a failover.
+verb_may_empty() { # MEMBER
+  local timeline position
+  await "the cluster has no leader" find_end_of_wal
+  read_record
+  [[ -n $(annotation left-on) && $(annotation left-on) != "$timeline" ]] || return 0
+  record_change echo "left-on=$timeline"
+  refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
+    "If you need them, take a snapshot of claim $1 now. The next pulumi up deletes its data."
 }
 has_reached() { # POSITION MEMBER
   local end
