@@ -41,7 +41,8 @@ reopen() {
   for member in $(words "$all"); do
     # The members of a running group get the mark from its primary.
     if ! list_has "$holders" "$member" || [[ $member == "$leader" ]]; then
-      mark_open "$member" || is_given_up "$member" || ! list_has "$record_members" "$member" || silent=$(list_add "$silent" "$member")
+      mark_open "$member" || is_allowed "${GIVEN_UP:-}" "$member" || ! list_has "$record_members" "$member" ||
+        silent=$(list_add "$silent" "$member")
     fi
   done
   [[ -z $silent ]] || opens_without_some || return
@@ -52,7 +53,7 @@ reopen() {
 is_half_open() { # MEMBERS
   local member last surplus=0
   for member in $(words "$1"); do
-    if is_given_up "$member" || { read_cluster "$member" && [[ $REPLY == - ]]; }; then continue; fi
+    if is_allowed "${GIVEN_UP:-}" "$member" || { read_cluster "$member" && [[ $REPLY == - ]]; }; then continue; fi
     if last=$(last_mark sql_at "$(address_of "$member")") && ! is_closed "$last"; then
       surplus=$((surplus + 1))
     else

@@ -112,6 +112,8 @@ failover() { # OLD-PRIMARY
   local member
   is_allowed "${GIVEN_UP:-}" "$1" ||
     refuse "$1 leads and does not answer (or lost its data): what only it had would be lost. To give that up: $(allow failover "$1")"
+  # After an interrupted removal, others may have only the opening mark more.
+  await "$PRIMARY does not answer" mark_open "$PRIMARY"
   for member in $(words "$record_members"); do
     if [[ $member == "$1" || $member == "$PRIMARY" ]] || is_given_up "$member"; then continue; fi
     if reachable "$member" && ! is_ahead "$PRIMARY" "$member"; then
