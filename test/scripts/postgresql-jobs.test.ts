@@ -296,12 +296,14 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
     });
 
-    test("says once that a failover has happened since an earlier job told a member to leave", async () => {
+    test("keeps that disk in later jobs too, until the leaving member is given up", async () => {
         const leaving = { "quorum.dev/leaving": "orders-c-0", "quorum.dev/left-on": "7" };
         const of = world({ annotations: { ...FORMED, ...leaving }, members: { ...healthy } });
         const env = { MEMBERS: "orders-a-0,orders-b-0" };
         expect((await membership(of, env)).output).toContain("REFUSED: a failover happened");
-        expect((await membership(of, env)).output).toContain("orders-c-0 is retired");
+        expect((await membership(of, env)).output).toContain('["failover:orders-c-0"]');
+        const allowed = { ...env, GIVEN_UP: "orders-c-0" };
+        expect((await membership(of, allowed)).output).toContain("orders-c-0 is retired");
     });
 
     test("does not empty a leaving member that is taken back after a failover", async () => {

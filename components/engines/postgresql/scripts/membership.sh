@@ -27,9 +27,9 @@ verb_prepare() {
   refuse_bad_settings
   password_file "$PASSWORDS" quorum admin-password
   refuse_fewer_prepared
-  record_change all_have_left
+  [[ -n $record_leaving ]] || record_change no_timeline
 }
-all_have_left() { [[ -n $record_leaving || -z $(annotation left-on) ]] || echo left-on=; }
+no_timeline() { [[ -z $(annotation left-on) ]] || echo left-on=; }
 
 # Finds a running database cluster whose record was deleted. One member leads, and more than half of the planned members have the same
 # identity of the database as the leader.
@@ -150,9 +150,7 @@ is_majority() { # COMMAND... that takes a member
 }
 # A member that leaves may be the only replica with the last writes.
 verb_move_away() {
-  local timeline position
-  await "the cluster has no leader" find_end_of_wal
-  [[ -n $(annotation left-on) ]] || record_change echo "left-on=$timeline"
+  note_timeline
   await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
 }
 
@@ -197,8 +195,12 @@ verb_lead() {
   fi
   step "move leadership from $(leader) to $PRIMARY"
   await_room "$PRIMARY"
+  # A switchover loses no write, but it begins a new timeline too. So earlier failovers are looked for now.
+  read_record
+  for member in $(words "$record_leaving"); do verb_may_empty "$member"; done
   wait_until "$PREFERENCE_SECONDS" "not every member prefers $PRIMARY yet" is_preferred "$PRIMARY" || true
   await "$PRIMARY could not take over the leadership" move_leadership
+  record_change no_timeline
   for member in $(words "$MEMBERS"); do await "$member does not stream from the new primary" streams "$member"; done
   resume_pooler "$POOLED_READS"
   await "the write Service does not reach the primary" is_served
@@ -264,15 +266,21 @@ has_majority_all_writes() { # MEMBER that has left
   verb_may_empty "$1"
   ((has_it))
 }
-# Refuses once after a failover.
 verb_may_empty() { # MEMBER
+  local timeline position
+  read_record
+  [[ -n $(annotation left-on) ]] || return 0
+  await "the cluster has no leader" find_end_of_wal
+  [[ $(annotation left-on) == "$timeline" ]] || is_allowed "${GIVEN_UP:-}" "$1" ||
+    refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
+      "If you need them, take a snapshot of claim $1. Then give the disk up: $(allow failover "$1")"
+}
+# Notes the timeline on which members begin to leave. That of an interrupted job stays.
+note_timeline() {
   local timeline position
   await "the cluster has no leader" find_end_of_wal
   read_record
-  [[ -n $(annotation left-on) && $(annotation left-on) != "$timeline" ]] || return 0
-  record_change echo "left-on=$timeline"
-  refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
-    "If you need them, take a snapshot of claim $1 now. The next pulumi up deletes its data."
+  [[ -n $(annotation left-on) ]] || record_change echo "left-on=$timeline"
 }
 has_reached() { # POSITION MEMBER
   local end
