@@ -44,6 +44,7 @@ if [[ -d $DATA ]]; then
   remains=$DATA.remains-$(date +%s)
   mv "$DATA" "$remains"
   echo "The data directory of $QUORUM_MEMBER has no mysql.ibd. It is moved to $remains, and the member starts empty."
+  echo "Delete that directory if the disk has no room for a second copy of the data."
 fi
 
 # The error of a failed statement quotes the text at which it failed.
