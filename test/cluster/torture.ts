@@ -264,17 +264,10 @@ export class Victim {
 
     /** Condition 1: runs updates until there is nothing to do. Resolves to their number. */
     private async converge(): Promise<number> {
-        const allowChanges: string[] = [];
         for (let attempt = 1; ; attempt++) {
             // Members that are down recover by themselves. Until then, no update may restart another member.
             await this.namespace.settled();
-            const { exitCode, output } = await this.stack.up({
-                ...this.config,
-                ...(allowChanges.length > 0 && { allowChanges }),
-            });
-            // PostgreSQL keeps the disk of a member that was leaving during a failover. The later check shows that no row was only there.
-            const kept = /a failover happened while (\S+) was leaving/.exec(output)?.[1];
-            if (kept) allowChanges.push(`failover:${kept}`);
+            const { exitCode, output } = await this.stack.up(this.config);
             if (exitCode === 0 && /Resources:\s+\d+ unchanged/.test(output)) {
                 return attempt;
             }

@@ -266,60 +266,23 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/members"]).toContain("orders-c-0");
     });
 
-    test("does not call a member retired that alone has confirmed the last writes", async () => {
-        const members: NonNullable<World["members"]> = { ...healthy };
-        const fallsBehind = {
-            ...follows,
-            get lag() {
-                return members["orders-c-0"] ? 0 : 100;
-            },
-        };
-        members["orders-a-0"] = fallsBehind;
-        const of = world({ members });
-        const env = { MEMBERS: "orders-a-0,orders-b-0", TIMEOUT: "40" };
-        const { output } = await membership(of, env);
+    test.each([
+        ["a member that stays lacks a few bytes", { "orders-a-0": { ...follows, lag: 100 } }],
+        ["it still confirms writes", { "orders-c-0": { ...follows, ignoresTags: true } }],
+    ])("does not stop a leaving member while %s", async (_, changed) => {
+        const of = world({ members: { ...healthy, ...changed } });
+        const { output } = await membership(of, {
+            MEMBERS: "orders-a-0,orders-b-0",
+            TIMEOUT: "20",
+        });
         expect(output).toContain("REFUSED: a majority of the members that stay lacks writes");
-        expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
+        expect(of.annotations["quorum.dev/members"]).toContain("orders-c-0");
+        expect(of.annotations["quorum.dev/draining"]).toBe("orders-c-0");
     });
 
-    test("keeps the disk of a leaving member after a failover", async () => {
-        const members: NonNullable<World["members"]> = { ...healthy };
-        members["orders-b-0"] = {
-            ...healthy["orders-b-0"],
-            get timeline() {
-                return members["orders-c-0"] ? 1 : 2;
-            },
-        };
-        const of = world({ members });
-        const { output } = await membership(of, { MEMBERS: "orders-a-0,orders-b-0" });
-        expect(output).toContain("REFUSED: a failover happened while orders-c-0 was leaving");
-        expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
-    });
-
-    test("keeps that disk in later jobs too, until the leaving member is given up", async () => {
-        const leaving = { "quorum.dev/leaving": "orders-c-0", "quorum.dev/left-on": "7" };
-        const of = world({ annotations: { ...FORMED, ...leaving }, members: { ...healthy } });
-        const env = { MEMBERS: "orders-a-0,orders-b-0" };
-        expect((await membership(of, env)).output).toContain("REFUSED: a failover happened");
-        expect((await membership(of, env)).output).toContain('["failover:orders-c-0"]');
-        const allowed = { ...env, GIVEN_UP: "orders-c-0" };
-        expect((await membership(of, allowed)).output).toContain("orders-c-0 is retired");
-    });
-
-    test("does not empty a leaving member that is taken back after a failover", async () => {
-        const leaving = { "quorum.dev/leaving": "orders-c-0", "quorum.dev/left-on": "7" };
-        const members = { ...healthy, "orders-c-0": null };
-        const { output } = await membership(
-            world({ annotations: { ...FORMED, ...leaving }, members }),
-        );
-        expect(output).toContain("REFUSED: a failover happened while orders-c-0 was leaving");
-    });
-
-    test("retires a newcomer that never joined, long after another member has left", async () => {
-        const planned = `${FORMED["quorum.dev/members"]},orders-a-1`;
-        const annotations = { ...FORMED, "quorum.dev/planned": planned, "quorum.dev/left-on": "7" };
-        const { output } = await membership(world({ annotations, members: { ...healthy } }));
-        expect(output).toContain("orders-a-1 is retired");
+    test("lets a leaving member confirm writes again when it is planned again", async () => {
+        const of = world({ annotations: { ...FORMED, "quorum.dev/draining": "orders-c-0" } });
+        expect((await membership(of)).world.annotations).toEqual(FORMED);
     });
 
     test("refuses invalid values before it changes anything", async () => {

@@ -7,8 +7,8 @@ export interface PatroniMember {
     readonly role: "leader" | "replica";
     readonly state: string;
     readonly lag?: number | string;
-    /** Default: 1. */
-    readonly timeline?: number;
+    /** The member has not reloaded its tags. */
+    readonly ignoresTags?: boolean;
     readonly identity: string;
 }
 
@@ -228,10 +228,13 @@ function patroni(world: World, name: string, path: string, body?: string): Answe
         case "/patroni": {
             const leads = self.role === "leader";
             const { lag = 0 } = self;
+            const draining = world.annotations["quorum.dev/draining"]?.split(",") ?? [];
+            const confirms = (member: string) =>
+                !draining.includes(member) || members[member]?.ignoresTags;
             return json({
                 state: "running",
                 role: leads ? "primary" : "replica",
-                timeline: self.timeline ?? 1,
+                timeline: 1,
                 xlog: leads
                     ? { location: POSITION }
                     : typeof lag === "number"
@@ -240,7 +243,14 @@ function patroni(world: World, name: string, path: string, body?: string): Answe
                 ...(!leads && { replication_state: self.state }),
                 ...(leads && {
                     replication: Object.entries(members).flatMap(([each, other]) =>
-                        other?.role === "replica" ? [{ application_name: `${each}-0` }] : [],
+                        other?.role === "replica"
+                            ? [
+                                  {
+                                      application_name: `${each}-0`,
+                                      sync_state: confirms(each) ? "quorum" : "async",
+                                  },
+                              ]
+                            : [],
                     ),
                 }),
                 ...(name === preferred && { tags: { failover_priority: 2 } }),

@@ -48,8 +48,6 @@ verb_move_away() { :; } # MEMBER...
 verb_shut_out() { restart_pod "$1"; } # MEMBER
 # Runs when the member is out: removes what the database still stores about it, and waits until the next member may leave.
 verb_forget() { :; } # MEMBER
-# Ends the job if the disk of a member that was leaving must not be emptied.
-verb_may_empty() { :; } # MEMBER
 # Runs last, when only planned members are left.
 verb_finish() { :; }
 
@@ -164,7 +162,6 @@ take_back() {
       record_change stays "$member"
     elif list_has "$leaving,$record_retired" "$member"; then
       await "no member takes part, and the disk of $member may be the last one that has the data: it is not emptied" a_member_has_data
-      if list_has "$leaving" "$member"; then verb_may_empty "$member"; fi
       log "$member was retired: it comes back with an empty disk"
       # An earlier job may have deleted the claim, which Kubernetes removes together with the pod. So the pod must go before new data is
       # stored.

@@ -31,7 +31,7 @@
 #   quorum.dev/positions    PostgreSQL: MEMBER=POSITION, how far the data of each member goes, while no member leads (election.sh)
 #   quorum.dev/elected      PostgreSQL: the member with the newest data, until it leads
 #   quorum.dev/timelines    PostgreSQL: NUMBER=BIRTH of the leader's newest timelines (history.sh)
-#   quorum.dev/left-on      PostgreSQL: the timeline on which members began to leave
+#   quorum.dev/draining     PostgreSQL: members that are about to leave, and must confirm no more writes (preference.sh)
 #   quorum.dev/copying      PostgreSQL: the member that could not follow the leader and is copied again (follow.sh)
 #   quorum.dev/caches       KaiwuDB: the sizes that its caches were given last
 # Sourced by other scripts. Needs QUORUM_NAMESPACE, QUORUM_RECORD and the token of the pod's service account. In a Kubernetes cluster

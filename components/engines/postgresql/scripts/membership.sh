@@ -27,9 +27,15 @@ verb_prepare() {
   refuse_bad_settings
   password_file "$PASSWORDS" quorum admin-password
   refuse_fewer_prepared
-  [[ -n $record_leaving ]] || record_change no_timeline
+  record_change still_draining
 }
-no_timeline() { [[ -z $(annotation left-on) ]] || echo left-on=; }
+# Members that are planned again confirm writes again.
+still_draining() {
+  local member draining
+  draining=$(annotation draining)
+  for member in $(words "$MEMBERS"); do draining=$(list_drop "$draining" "$member"); done
+  [[ $draining == "$(annotation draining)" ]] || echo "draining=$draining"
+}
 
 # Finds a running database cluster whose record was deleted. One member leads, and more than half of the planned members have the same
 # identity of the database as the leader.
@@ -148,11 +154,25 @@ is_majority() { # COMMAND... that takes a member
   done
   ((surplus > 0))
 }
-# A member that leaves may be the only replica with the last writes.
-verb_move_away() {
-  note_timeline
+
+# A member that leaves may be the only replica with the last writes. So it first stops confirming writes, while it still votes in a failover.
+# Then a majority of the others must have all WAL up to that moment.
+verb_move_away() { # MEMBER...
+  local leavers drained_at=''
+  leavers=$(IFS=, && echo "$*")
+  # Commits would wait for replicas that are far behind.
   await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
+  record_change echo "draining=$leavers"
+  await "a majority of the members that stay lacks writes that $leavers may have confirmed" is_drained "$leavers"
 }
+# Keeps in `drained_at` the primary's first timeline and position at which these members confirmed nothing.
+is_drained() { # MEMBERS
+  local primary now
+  primary=$(leader) && [[ -n $primary ]] && now=$(ask "$primary" patroni 2>/dev/null | json end_without "$1") || now=''
+  [[ ${now% *} == "${drained_at% *}" ]] || drained_at=$now
+  [[ -n $drained_at ]] && is_majority has_reached "${drained_at#* }"
+}
+has_reached() { ask "$2" patroni 2>/dev/null | json has_reached "$1"; } # POSITION MEMBER
 
 # Sets `primary`, and sets `there` to USER DATABASE: 1 or 0 each, for the application's user and its database. Fails without an answer.
 find_application() {
@@ -195,12 +215,8 @@ verb_lead() {
   fi
   step "move leadership from $(leader) to $PRIMARY"
   await_room "$PRIMARY"
-  # A switchover loses no write, but it begins a new timeline too. So earlier failovers are looked for now.
-  read_record
-  for member in $(words "$record_leaving"); do verb_may_empty "$member"; done
   wait_until "$PREFERENCE_SECONDS" "not every member prefers $PRIMARY yet" is_preferred "$PRIMARY" || true
   await "$PRIMARY could not take over the leadership" move_leadership
-  record_change no_timeline
   for member in $(words "$MEMBERS"); do await "$member does not stream from the new primary" streams "$member"; done
   resume_pooler "$POOLED_READS"
   await "the write Service does not reach the primary" is_served
@@ -250,47 +266,9 @@ verb_is_out() {
   [[ $(sql_at "$primary" postgres <<<"SELECT count(*) FROM pg_stat_replication WHERE application_name = '$1-0'") == 0 ]]
 }
 verb_forget() {
-  local member confirmed=''
-  await "a majority of the members that stay lacks writes that $1 may have confirmed" has_majority_all_writes "$1"
+  local member
   for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
 }
-# Succeeds when a majority has the WAL that the primary had at the first call, which sets `confirmed`.
-has_majority_all_writes() { # MEMBER that has left
-  local timeline position has_it=1
-  if [[ -z $confirmed ]]; then
-    find_end_of_wal || return
-    confirmed=$position
-  fi
-  is_majority has_reached "$confirmed" || has_it=0
-  # Positions on another timeline say nothing, so this is asked last.
-  verb_may_empty "$1"
-  ((has_it))
-}
-verb_may_empty() { # MEMBER
-  local timeline position
-  read_record
-  [[ -n $(annotation left-on) ]] || return 0
-  await "the cluster has no leader" find_end_of_wal
-  [[ $(annotation left-on) == "$timeline" ]] || is_allowed "${GIVEN_UP:-}" "$1" ||
-    refuse "a failover happened while $1 was leaving. Its disk may have acknowledged writes that the new primary lacks, so it is kept." \
-      "If you need them, take a snapshot of claim $1. Then give the disk up: $(allow failover "$1")"
-}
-# Notes the timeline on which members begin to leave. That of an interrupted job stays.
-note_timeline() {
-  local timeline position
-  await "the cluster has no leader" find_end_of_wal
-  read_record
-  [[ -n $(annotation left-on) ]] || record_change echo "left-on=$timeline"
-}
-has_reached() { # POSITION MEMBER
-  local end
-  end=$(ask "$2" patroni 2>/dev/null | json position) && ((end >= $1))
-}
-# Sets `timeline` and `position` to those of the primary.
-find_end_of_wal() {
-  local primary said
-  primary=$(leader) && [[ -n $primary ]] && said=$(ask "$primary" patroni 2>/dev/null) &&
-    timeline=$(json timeline <<<"$said") && position=$(json position <<<"$said") && ((position > 0))
-}
+verb_finish() { [[ -z $(annotation draining) ]] || record_change echo draining=; }
 
 procedure

@@ -38,12 +38,18 @@ def replayed(replica):
 def position(member):
     """The end of the WAL that the member has on its disk, in bytes. 0 while its server does not run."""
     log = member.get("xlog", {})
-    return max(int(log.get(name) or 0) for name in ("location", "received_location", "replayed_location"))
+    return max(log.get(name) or 0 for name in ("location", "received_location", "replayed_location"))
 
 
-def timeline(member):
-    """The member's timeline. Each promotion begins a new one."""
-    return member.get("timeline") or False
+def end_without(leader, members):
+    """TIMELINE POSITION of the leader's WAL. Fails while one of these members may confirm writes."""
+    confirming = {member_of(each["application_name"]) for each in leader.get("replication") or [] if each.get("sync_state") != "async"}
+    return confirming.isdisjoint(members.split(",")) and position(leader) > 0 and f"{leader['timeline']} {position(leader)}"
+
+
+def has_reached(member, end):
+    """Whether the member leads or follows, and has the WAL up to this position."""
+    return (member.get("role") == "primary" or member.get("replication_state") == "streaming") and position(member) >= int(end)
 
 
 def waits_for_restart(member):
@@ -96,9 +102,9 @@ def has_votes(answers, members, candidate, needed, former, on_disk, births):
     own = said.get(candidate)
 
     def votes(member):
-        current = timeline(own) or int(on_disk, 16)
-        newest = max([current, *(int(number, 16) for number in re.findall(r"(\w+)=", births))])
-        return member is own or (timeline(member) or newest, position(member)) <= (current, position(own))
+        timeline = own.get("timeline") or int(on_disk, 16)
+        newest = max([timeline, *(int(number, 16) for number in re.findall(r"(\w+)=", births))])
+        return member is own or (member.get("timeline") or newest, position(member)) <= (timeline, position(own))
 
     voters = [name for name in members.split(",") if own and name in said and identity(said[name]) == identity(own) and votes(said[name])]
     return former in voters or len(voters) >= int(needed)
@@ -212,7 +218,8 @@ def prepared_transactions(settings):
 
 
 QUESTIONS = (
-    *(identity, state, replayed, position, timeline, waits_for_restart, followers, members, has_votes),
+    *(identity, state, replayed, waits_for_restart, followers, members, has_votes),
+    *(end_without, has_reached),
     *(lock_owner, lock, last_leader, is_strict, needs_votes, with_voters, change_of),
     *(names, options, own_options, prepared_transactions),
 )
