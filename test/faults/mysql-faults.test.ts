@@ -14,6 +14,8 @@ const ROUNDS = Number(process.env["QUORUM_FAULT_ROUNDS"] ?? 3);
 const SMALL_LOAD = Number(process.env["QUORUM_FAULT_LOAD"] ?? 1024);
 
 faults(mysqlGroup, ROUNDS, (story) => {
+    interruptedDestroy(story);
+
     test("the next update restores a deleted cluster record, and writes continue", async () => {
         const { namespace } = story;
         await kubectl(["-n", namespace.name, "delete", "endpointslice", `${namespace.name}-write`]);
@@ -41,8 +43,6 @@ faults(mysqlGroup, ROUNDS, (story) => {
         await eventually("every member to have joined", 180, () => mysqlGroup.allIn(namespace, 3));
         await namespace.ready(3);
     });
-
-    interruptedDestroy(story);
 
     test(`${SMALL_LOAD} MiB in small transactions, larger ones and an index fit into the default memory`, async () => {
         await load(story);
