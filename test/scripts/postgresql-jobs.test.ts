@@ -280,6 +280,23 @@ describe.concurrent("the membership job", () => {
         expect(of.annotations["quorum.dev/draining"]).toBe("orders-c-0");
     });
 
+    test("does not retire a member that has confirmed writes while it stopped", async () => {
+        const members: NonNullable<World["members"]> = { ...healthy };
+        members["orders-a-0"] = {
+            ...follows,
+            get lag() {
+                return members["orders-c-0"] ? 0 : 100;
+            },
+        };
+        const of = world({ members });
+        const { output } = await membership(of, {
+            MEMBERS: "orders-a-0,orders-b-0",
+            TIMEOUT: "20",
+        });
+        expect(output).toContain("REFUSED: a majority of the members that stay lacks writes");
+        expect(of.annotations["quorum.dev/leaving"]).toBe("orders-c-0");
+    });
+
     test("lets a leaving member confirm writes again when it is planned again", async () => {
         const of = world({ annotations: { ...FORMED, "quorum.dev/draining": "orders-c-0" } });
         expect((await membership(of)).world.annotations).toEqual(FORMED);

@@ -158,12 +158,18 @@ is_majority() { # COMMAND... that takes a member
 # A member that leaves may be the only replica with the last writes. So it first stops confirming writes, while it still votes in a failover.
 # Then a majority of the others must have all WAL up to that moment.
 verb_move_away() { # MEMBER...
-  local leavers drained_at=''
+  local leavers
   leavers=$(IFS=, && echo "$*")
   # Commits would wait for replicas that are far behind.
   await "a majority of the members that stay has not caught up with the primary" is_majority_up_to_date
   record_change echo "draining=$leavers"
-  await "a majority of the members that stay lacks writes that $leavers may have confirmed" is_drained "$leavers"
+  await_drained "$leavers"
+  # One of them may have been elected meanwhile.
+  verb_may_leave "$@"
+}
+await_drained() { # MEMBERS
+  local drained_at=''
+  await "a majority of the members that stay lacks writes that $1 may have confirmed (if it still confirms writes, delete its pod)" is_drained "$1"
 }
 # Keeps in `drained_at` the primary's first timeline and position at which these members confirmed nothing.
 is_drained() { # MEMBERS
@@ -268,6 +274,8 @@ verb_is_out() {
 verb_forget() {
   local member
   for member in $(words "$MEMBERS"); do await "$member does not stream from the primary" streams "$member"; done
+  # While no other replica streams, Patroni lets any member confirm writes, whatever its tags say.
+  await_drained "$1"
 }
 verb_finish() { [[ -z $(annotation draining) ]] || record_change echo draining=; }
 
