@@ -36,7 +36,7 @@ def replayed(replica):
 
 
 def position(member):
-    """The end of the WAL that the member has on its disk, in bytes. 0 while its server does not run."""
+    """The end of the WAL that the member has written, in bytes. 0 while its server does not run."""
     log = member.get("xlog", {})
     return max(log.get(name) or 0 for name in ("location", "received_location", "replayed_location"))
 
