@@ -4,8 +4,10 @@ import { kubectl } from "../sandbox/index.js";
 import { BenchCluster, CLUSTER } from "./cluster.js";
 import { load, median, type Run, type Section } from "./measure.js";
 
-/** kubelet measures containers about every 10 s. */
+/** kubelet measures containers about every 10 s, and quiet ones less often. */
 const INTERVAL_MILLISECONDS = 10_000;
+/** The most samples that are added until every container has two different measurements. */
+const EXTRA_SAMPLES = 12;
 /** The container of the database; the others in a member's pod are agents. */
 const DATABASE = "mysql";
 const MIB = 1024 * 1024;
@@ -62,7 +64,15 @@ export const rest: Section = {
         const samples: Sample[][] = [];
         // The first measurement must be from after the start.
         await sleep(2 * INTERVAL_MILLISECONDS, undefined, { signal: run.signal });
-        while (samples.length < 2 * run.rounds + 1) {
+        const wanted = 2 * run.rounds + 1;
+        const isMeasured = () =>
+            samples[0]!.every((first) => Number.isFinite(millicores(first, samples.at(-1)!)));
+        while (samples.length < wanted || !isMeasured()) {
+            if (samples.length === wanted + EXTRA_SAMPLES) {
+                throw new Error(
+                    "kubelet has not measured the processor time of every container twice",
+                );
+            }
             await sleep(INTERVAL_MILLISECONDS, undefined, { signal: run.signal });
             samples.push(await sample(members));
         }
