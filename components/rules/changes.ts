@@ -265,6 +265,9 @@ function versionRefusal(engine: Engine, from: string, to: string): string | unde
     );
 }
 
+/** An image without a digest whose tag is a word such as `latest`, or only the first number of a version. */
+const MOVING_TAG = /^[^@]*:(latest|lts|stable|innovation|\d)$/;
+
 const versionRule: Rule = (old, wanted, { isSet }) => {
     if (old.engine !== wanted.engine) {
         return [];
@@ -308,11 +311,16 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         engine.upgradeRefusal(to, from) !== undefined
             ? ` There is no way back to ${from}.`
             : "";
+    const moving = [image.new, image.old].find((each) => MOVING_TAG.test(each));
+    const unchecked = moving
+        ? ` The tag of ${moving} can move to another version, which is not checked: this may be an upgrade without a way back, or a ` +
+          "downgrade."
+        : "";
     return [
         {
             ...(from === to ? image : version),
             severity: "announced",
-            reason: `${restartText(wanted)}.${oneWay}`,
+            reason: `${restartText(wanted)}.${oneWay}${unchecked}`,
             restarts: true,
         },
     ];

@@ -337,6 +337,12 @@ describe("versions and images", () => {
             "announced: members are restarted one after the other, orders-a-0 last. There is no way back to 8.4.10.",
         ]);
     });
+    test("a change to or from a moving tag says that its version is not checked", () => {
+        const [exact, moving] = [mysql("8.4.10"), { ...mysql("8.4.10"), image: "mysql:latest" }];
+        for (const reasons of [reasonsOf(exact, moving), reasonsOf(moving, exact)]) {
+            expect(reasons.join()).toContain("The tag of mysql:latest can move to another version");
+        }
+    });
     test("versions are compared as far as both are given", () => {
         const older = (one: string, other: string) => compareVersions(one, other) < 0;
         expect(older("9.7.4", "9.7.10")).toBe(true);
