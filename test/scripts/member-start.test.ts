@@ -37,3 +37,23 @@ test.concurrent("another member's disk is reported once, and stays as it is", as
     expect(said).toBe("orders-a-0 was given the disk of orders/orders-b-0: it is not started");
     expect(readFileSync(path.join(disk, "quorum-member"), "utf8")).toBe("orders/orders-b-0");
 });
+
+test.concurrent("an owner's file that a full disk has left empty locks no member out", async () => {
+    const disk = path.join(lab, "was-full");
+    mkdirSync(disk);
+    writeFileSync(path.join(disk, "quorum-member"), "");
+    expect(await check(disk, () => undefined)).toBe("started");
+    expect(readFileSync(path.join(disk, "quorum-member"), "utf8")).toBe("orders/orders-a-0");
+});
+
+test.concurrent("an empty history file gives PostgreSQL's data no newer timeline", async () => {
+    const wal = path.join(lab, "pgdata/pg_wal");
+    mkdirSync(wal, { recursive: true });
+    for (const [timeline, history] of Object.entries({ 2: "1\t0/3000000", 3: "" })) {
+        writeFileSync(path.join(wal, `0000000${timeline}.history`), history);
+        writeFileSync(path.join(wal, `0000000${timeline}0000000000000003`), "");
+    }
+    const source = path.join(MEMBER, "../../postgresql/scripts/history.sh");
+    const script = `PGDATA=${lab}/pgdata; source ${source}; from_control() { echo 1; }; newest_timeline`;
+    expect((await execa("bash", ["-c", script])).stdout).toBe("00000002");
+});

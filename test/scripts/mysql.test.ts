@@ -80,6 +80,12 @@ describe("at the next start of the pod", () => {
     test.each([
         ["a request for a copy sets the data aside", { ...DATA, ...COPY }, {}, ASIDE],
         ["an emptied data directory is set aside", { "data/saved.tar": "rows" }, {}, REMAINS],
+        [
+            "an empty owner's file locks nobody out",
+            { ...DATA, ...COPY, "quorum-member": "" },
+            {},
+            ASIDE,
+        ],
         ["a second request leaves that data alone", { ...ASIDE, ...EMPTY, ...COPY }, {}, ASIDE],
         ["a full disk has no room for it", { ...DATA, ...COPY }, { freeMib: 100 }, COPYING],
         ["an old request is dropped", { ...DATA, ...COPY }, { ageSeconds: 700 }, DATA],

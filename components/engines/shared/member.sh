@@ -17,13 +17,14 @@ wait_because() { # WHY...
   pause 1
 }
 
-# A disk belongs to the first member that used it. From the script: OWNER (a file on the disk).
+# A disk belongs to the first member that used it. From the script: OWNER (a file on the disk). The file is not truncated: on a
+# full disk it would stay empty. An empty one is from a first start that failed.
 check_owner() {
-  while [[ -e $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; do
+  while [[ -s $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; do
     wait_because "was given the disk of $(<"$OWNER"): it is not started"
   done
-  until { printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" >"$OWNER"; } 2>/dev/null; do
-    wait_because "cannot write to its disk: if another engine used it before, its files belong to another user. It is not started"
+  until { printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" 1<>"$OWNER"; } 2>/dev/null; do
+    wait_because "cannot write to its disk: it is full, or another engine used it before, whose files belong to another user. It is not started"
   done
 }
 

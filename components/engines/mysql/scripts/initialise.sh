@@ -8,11 +8,12 @@ source "${BASH_SOURCE%/*}/disk.sh"
 
 readonly DISK=/var/lib/mysql DATA=/var/lib/mysql/data NEW=/var/lib/mysql/data.new OWNER=/var/lib/mysql/quorum-member
 
-if [[ -e $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; then
+if [[ -s $OWNER && $(<"$OWNER") != "$QUORUM_CLUSTER/$QUORUM_MEMBER" ]]; then
   echo "This disk belongs to $(<"$OWNER"), and this is $QUORUM_CLUSTER/$QUORUM_MEMBER: not started." >&2
   exit 1
 fi
-printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" >"$OWNER"
+# The file is written only once: on a full disk it would stay empty.
+[[ -s $OWNER ]] || printf '%s' "$QUORUM_CLUSTER/$QUORUM_MEMBER" >"$OWNER"
 
 # The requests of `agent.js copy-anew` and `agent.js keep-data`. Their files are removed last, so after an interruption the work continues.
 readonly COPY_ANEW=/var/lib/mysql/copy-anew KEEP_DATA=/var/lib/mysql/keep-data OLD=/var/lib/mysql/data.old SEEDED=/var/lib/mysql/seeded-for

@@ -25,7 +25,8 @@ newest_timeline() {
   printf -v newest %08X "$(from_control "Latest checkpoint's TimeLineID")"
   for file in "$PGDATA"/pg_wal/*.history; do
     number=$(basename "$file" .history)
-    if [[ $number > $newest ]] && compgen -G "$PGDATA/pg_wal/$number????????????????" >/dev/null; then newest=$number; fi
+    # A power cut can leave an empty history file.
+    if [[ -s $file && $number > $newest ]] && compgen -G "$PGDATA/pg_wal/$number????????????????" >/dev/null; then newest=$number; fi
   done
   echo "$newest"
 }
