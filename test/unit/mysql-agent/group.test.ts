@@ -114,7 +114,7 @@ describe("a member that is out of its group", () => {
     });
 
     test("ends the state ERROR while the database is closed", () => {
-        const place = { state: "ERROR", view: [] } as const;
+        const place = { state: "ERROR", view: [], isPrimary: false, isReadOnly: true } as const;
         expect(done(decide({ place, record: { isClosing: true } }))).toEqual(["leave the group"]);
     });
 
