@@ -25,7 +25,7 @@ newest_timeline() {
   printf -v newest %08X "$(from_control "Latest checkpoint's TimeLineID")"
   for file in "$PGDATA"/pg_wal/*.history; do
     number=$(basename "$file" .history)
-    # A power cut can leave an empty history file.
+    # An empty history file is damaged, and does not say where its timeline begins.
     if [[ -s $file && $number > $newest ]] && compgen -G "$PGDATA/pg_wal/$number????????????????" >/dev/null; then newest=$number; fi
   done
   echo "$newest"
