@@ -6,7 +6,7 @@ runtime:
   options:
     # Replaces Pulumi's TypeScript loader, which takes twice as long.
     typescript: false
-    nodeargs: --require ./load-typescript.cjs
+    nodeargs: --require ./scripts/load-typescript.cjs
 requiredPulumiVersion: ">=3.238.0"
 # Values that all stacks share. A stack's own file takes precedence, key by key. No key has a type or a default here: Pulumi would then
 # stop at the first wrong value, while the program lists all problems.

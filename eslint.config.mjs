@@ -4,6 +4,7 @@ import tseslint from "typescript-eslint";
 const ORDER = [
     "specification",
     "plan",
+    "pod",
     "engines",
     "running",
     "rules",
@@ -16,7 +17,7 @@ const ORDER = [
 
 /** What a file of a folder may not import, at each depth that folders have. */
 const noImportsUpwards = ORDER.slice(0, -1).flatMap((folder, index) =>
-    [0, 1, 2, 3].map((depth) => ({
+    [0, 1, 2, 3, 4].map((depth) => ({
         files: [`components/${folder}/${"*/".repeat(depth)}*.ts`],
         rules: {
             "no-restricted-imports": [

@@ -30,7 +30,7 @@ export interface Workspace {
 function project(): ProjectSettings {
     const folder = installedFolder();
     const isCompiled = existsSync(join(folder, "index.js"));
-    const loader = { nodeargs: `--require "${join(folder, "load-typescript.cjs")}"` };
+    const loader = { nodeargs: `--require "${join(folder, "scripts/load-typescript.cjs")}"` };
     return {
         name: "quorum",
         main: join(folder, isCompiled ? "index.js" : "index.ts"),

@@ -1,5 +1,5 @@
 // Benchmark: how long the comparison of a migration takes, and how long its cutover stops writes.
-import type { Progress } from "../components/engines/archive/migration/progress.js";
+import type { Progress } from "../components/pod/backup/migration/progress.js";
 import { PlainServer } from "../test/cluster/plain-server.js";
 import { succeeded } from "../test/servers/container.js";
 import { startWriters, WRITTEN } from "../test/servers/drivers.js";

@@ -14,7 +14,7 @@ import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
 import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
-import { layFoundation } from "./objects/foundation";
+import { registerBase } from "./objects/base";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
 import { type MemberArgs, MemberResource } from "./objects/member";
@@ -58,13 +58,13 @@ export async function registerDatabase(request: Request, { parent, children, gua
     );
     const holder = await registerHolder(request, parent, guard);
     const connection = new Connection(kubernetes.client);
-    const keeper = spec.adopt ? kubernetes.keeper?.() : undefined;
+    const adoptingProvider = spec.adopt ? kubernetes.adoptingProvider?.() : undefined;
     // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.
     const cluster = clusterOf({
         ...request.parts,
         instance: name,
         parent,
-        keeper,
+        adoptingProvider,
         connection,
         isProtected: isProtected(parent),
     });
@@ -108,12 +108,12 @@ function registerResources(
 ) {
     const { engine, facts, spec, connection } = cluster;
     const { kubernetes, running, stack, input } = request;
-    const { founded, places, record, ...foundation } = layFoundation(cluster, request);
-    const served = { record: uidOf(record), connection };
-    const origin = registerOrigin(founded, running, served);
-    const filled = founded.after(origin ? [origin.first] : []);
+    const { afterBase, places, record, ...base } = registerBase(cluster, request);
+    const addOnArgs = { record: uidOf(record), connection };
+    const origin = registerOrigin(afterBase, running, addOnArgs);
+    const afterOrigin = afterBase.after(origin ? [origin.first] : []);
     const watch = new MembershipWatch(cluster, running, guard);
-    const membership: Membership = new Membership(filled, {
+    const membership: Membership = new Membership(afterOrigin, {
         record,
         running,
         hooks: watch.hooks,
@@ -123,7 +123,7 @@ function registerResources(
     const hooks = memberHooks(cluster, { guard, check: membership.check[0] });
     const job = watch.watch(membership.job);
     const members = registerMembers(
-        filled,
+        afterOrigin,
         places,
         { check: membership.check, hooks, accepted: job.started },
         request,
@@ -132,16 +132,16 @@ function registerResources(
     // Everything that uses a password is registered after the job that changes passwords.
     const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
     const formed = [membership, ...members.values(), ...loaded];
-    const rotation = registerRotation(founded.after(formed), running?.hasPasswords === false);
+    const rotation = registerRotation(afterBase.after(formed), running?.hasPasswords === false);
     const database = [...formed, ...(rotation ? [rotation] : [])];
-    const passwords = rotation?.values ?? foundation.passwords;
+    const passwords = rotation?.values ?? base.passwords;
     kubernetes.vault?.keep(passwords, cluster);
-    const binding = bindingOf(cluster, passwords, foundation.authority);
+    const binding = bindingOf(cluster, passwords, base.authority);
     const bindings = places.map((place) => registerBinding(place.cluster.after(database), binding));
-    const client = new ClientPod(founded.after(database));
+    const client = new ClientPod(afterBase.after(database));
     const listed = facts.members.map((member) => members.get(member)!);
     registerReached(
-        founded.after([...database, client]),
+        afterBase.after([...database, client]),
         {
             stack,
             asked: input,
@@ -150,16 +150,16 @@ function registerResources(
         },
         reachedHooks(cluster, guard, listed, membership.job),
     );
-    registerFollower(founded, { ...served, database });
+    registerFollower(afterBase, { ...addOnArgs, database });
     const addons: AddonOutputs = Object.fromEntries(
-        spec.addons.map((addon) => [addon, ADDONS[addon](founded, { ...served, database })]),
+        spec.addons.map((addon) => [addon, ADDONS[addon](afterBase, { ...addOnArgs, database })]),
     );
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
     const parts = [membership.job, ...loaded, ...listed.map(({ statefulSet }) => statefulSet)];
     const ready = pulumi.all(parts.map(({ id }) => id));
     const memberDetails = ready.apply(() => memberOutputs(listed, places));
-    const addresses = () => endpointsOf(cluster, foundation.access);
+    const addresses = () => endpointsOf(cluster, base.access);
     // A new job does not change the addresses. If a preview did not know them, it would plan to replace what uses them.
     const endpoints =
         pulumi.runtime.isDryRun() && running?.reached
@@ -198,12 +198,12 @@ const after = (resources: readonly pulumi.Resource[]) =>
 
 /** Registers the members in the order in which an update changes them. */
 function registerMembers(
-    founded: Cluster,
+    afterBase: Cluster,
     places: readonly Place[],
     { check, ...args }: Pick<Membership, "check"> & Pick<MemberArgs, "hooks" | "accepted">,
     { kubernetes, running }: Request,
 ): ReadonlyMap<Member, MemberResource> {
-    const { facts } = founded;
+    const { facts } = afterBase;
     const members = new Map<Member, MemberResource>();
     const storages = new Map(places.map((place) => [place, openStorage(place.cluster)]));
     // If Kubernetes does not say what runs, assume that every member runs.
@@ -212,9 +212,9 @@ function registerMembers(
     for (const member of facts.chain) {
         const place = placeOf(member, places);
         const needed = [
-            ...founded.options.dependsOn,
+            ...afterBase.options.dependsOn,
             ...check,
-            ...place.foundation,
+            ...place.base,
             ...kubernetes.machinesOf(member.zone),
         ];
         const resource = new MemberResource(place.cluster.after(needed), member, {

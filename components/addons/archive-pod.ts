@@ -1,12 +1,12 @@
-// The pods that back up and restore. Each has the program (engines/archive) in one container, and the database's own tools in another. Only
+// The pods that back up and restore. Each has the program (pod/backup) in one container, and the database's own tools in another. Only
 // the program may read Secrets, so the keys of the object store are in no container of the database's image.
 
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
-import { ARCHIVE_FILE, runnerScript } from "../engines/archive/bundle";
-import { partBytes } from "../engines/archive/store";
+import { ARCHIVE_FILE, runnerScript } from "../engines/backup-program";
+import { partBytes } from "../pod/backup/store";
 import {
     FOLDERS,
     guestRole,
@@ -14,7 +14,7 @@ import {
     type Reference,
     type Role,
     type Task,
-} from "../engines/archive/task";
+} from "../pod/backup/task";
 import type { AccessRule, ContainerPlan } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
@@ -62,7 +62,7 @@ export const askingCommand = (
     `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- ${programCommand(role).join(" ")}`;
 
 /** What the pods of the add-on, or of the origin, have in common. */
-export interface Crew {
+export interface ArchivePods {
     readonly cluster: Cluster;
     /** Value of the label `app.kubernetes.io/component`. */
     readonly component: string;
@@ -99,7 +99,7 @@ const reading = (resource: string, names: readonly string[], apiGroup = ""): Acc
     verbs: ["get"],
 });
 
-/** What a pod reads to connect to a cluster (engines/archive/cluster.ts). */
+/** What a pod reads to connect to a cluster (pod/backup/cluster.ts). */
 export function clientAccess(cluster: Reference): AccessRule[] {
     const { credentials, certificates, reached, record } = objectNames(cluster);
     return [
@@ -109,9 +109,9 @@ export function clientAccess(cluster: Reference): AccessRule[] {
     ];
 }
 
-/** Gives the crew's account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
+/** Gives the pods' account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
 export function registerGuest(
-    { cluster, component, account }: Pick<Crew, "cluster" | "component" | "account">,
+    { cluster, component, account }: Pick<ArchivePods, "cluster" | "component" | "account">,
     namespace: string,
     rules: (role: string) => readonly AccessRule[],
 ): pulumi.Resource {
@@ -132,13 +132,13 @@ export function registerGuest(
     return registerRole(cluster, `${own}-guest`, metadata, account, granted, hooks);
 }
 
-/** Lets the crew's account read a Secret of the user. */
+/** Lets the pods' account read a Secret of the user. */
 export const registerSecretAccess = (
-    crew: Pick<Crew, "cluster" | "component" | "account">,
+    pods: Pick<ArchivePods, "cluster" | "component" | "account">,
     secret: Reference | undefined,
 ): pulumi.Resource[] =>
     secret
-        ? [registerGuest(crew, secret.namespace, () => [reading("secrets", [secret.name])])]
+        ? [registerGuest(pods, secret.namespace, () => [reading("secrets", [secret.name])])]
         : [];
 
 export interface ArchivePod {
@@ -151,8 +151,11 @@ export interface ArchivePod {
     readonly spec?: Partial<PodSpec>;
 }
 
-export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1.PodTemplateSpec {
-    const { cluster, component, account, program, task } = crew;
+export function archivePod(
+    pods: ArchivePods,
+    pod: ArchivePod,
+): k8s.types.input.core.v1.PodTemplateSpec {
+    const { cluster, component, account, program, task } = pods;
     const { engine, spec } = cluster;
     const { own, tools } = plansOf(cluster, pod.role);
     const shared = [
@@ -198,7 +201,7 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
                     ...main,
                     ...LAST_WORDS,
                     resources: resources(spec, PROGRAM_REQUESTS, `${Math.ceil(limit / MIB)}Mi`),
-                    env: [...(main.env as []), ...environmentOf(crew)],
+                    env: [...(main.env as []), ...environmentOf(pods)],
                 },
             ],
             volumes: [
@@ -273,7 +276,7 @@ const mounting = (
     volumeMounts: [...(plain.volumeMounts as []), ...mounts],
 });
 
-function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
+function environmentOf({ cluster: { engine, spec }, task, record }: ArchivePods) {
     const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
     const stored = engine.choices.settings?.stored ?? {};
     const cluster = {

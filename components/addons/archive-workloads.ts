@@ -7,7 +7,7 @@ import type { Connection } from "../running/connection";
 import { progressHooks } from "../running/progress";
 import type { Cluster, Metadata } from "../objects/cluster";
 import { REPLACED_WHEN_FAILED, rolloutSeconds, waiting } from "../objects/pod";
-import { type ArchivePod, archivePod, type Crew, LONGEST_SECONDS } from "./archive-pod";
+import { type ArchivePod, archivePod, type ArchivePods, LONGEST_SECONDS } from "./archive-pod";
 
 /** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
 export function scratchOf({ engine, spec }: Cluster): NonNullable<ArchivePod["work"]> {
@@ -28,12 +28,12 @@ export function scratchOf({ engine, spec }: Cluster): NonNullable<ArchivePod["wo
 
 /** Registers a job that `pulumi up` waits for. Its log is shown meanwhile. */
 export function registerArchiveJob(
-    crew: Crew,
+    pods: ArchivePods,
     name: string,
     pod: ArchivePod,
     connection: Connection | undefined,
 ): k8s.batch.v1.Job {
-    const { cluster, component } = crew;
+    const { cluster, component } = pods;
     const { namespace } = cluster.spec;
     const labels = cluster.labels(component);
     const hooks =
@@ -52,7 +52,7 @@ export function registerArchiveJob(
             spec: {
                 backoffLimit: 0,
                 activeDeadlineSeconds: LONGEST_SECONDS,
-                template: archivePod(crew, pod),
+                template: archivePod(pods, pod),
             },
         },
         {
@@ -65,8 +65,13 @@ export function registerArchiveJob(
     );
 }
 
-export function registerDeployment(crew: Crew, name: string, replicas: number, pod: ArchivePod) {
-    const { cluster, component } = crew;
+export function registerDeployment(
+    pods: ArchivePods,
+    name: string,
+    replicas: number,
+    pod: ArchivePod,
+) {
+    const { cluster, component } = pods;
     const matchLabels = {
         "app.kubernetes.io/instance": cluster.spec.name,
         "quorum.dev/task": pod.role,
@@ -87,7 +92,7 @@ export function registerDeployment(crew: Crew, name: string, replicas: number, p
                     rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
                 },
                 selector: { matchLabels },
-                template: archivePod(crew, { ...pod, spec: { restartPolicy: "Always" } }),
+                template: archivePod(pods, { ...pod, spec: { restartPolicy: "Always" } }),
             },
         },
         { ...cluster.options, ...waiting(rolloutSeconds(cluster.spec)) },

@@ -1,11 +1,11 @@
 // The add-on backup: a receiver that archives the log, and jobs that take bases, verify the archive and raise alarms. An engine with dumps
-// has a watcher in place of the receiver. Members keep their pods. engines/archive has the program that all of them run.
+// has a watcher in place of the receiver. Members keep their pods. pod/backup has the program that all of them run.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { periodOf, storeOf } from "../plan/backup";
-import { runNow } from "../engines/archive/status";
-import { backupNames, type Reference, urlOf } from "../engines/archive/task";
+import { runNow } from "../pod/backup/status";
+import { backupNames, type Reference, urlOf } from "../pod/backup/task";
 import type { AccessRule } from "../engines/engine";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
@@ -20,12 +20,12 @@ import {
     archivePod,
     askingCommand,
     clientAccess,
-    type Crew,
+    type ArchivePods,
     LONGEST_SECONDS,
     registerProgram,
     registerSecretAccess,
 } from "./archive-pod";
-import type { Served } from "./instances";
+import type { AddOnArgs } from "./instances";
 
 const COMPONENT = "backup";
 
@@ -49,7 +49,7 @@ export class Backup extends pulumi.ComponentResource {
     /** The outputs are known once the archive can be restored. */
     public readonly output: BackupOutput;
 
-    public constructor(cluster: Cluster, running: Served) {
+    public constructor(cluster: Cluster, running: AddOnArgs) {
         const name = `${cluster.spec.name}-${COMPONENT}`;
         super("quorum:index:Backup", cluster.named(name), {}, { parent: cluster.parent });
         this.output = registerBackup(cluster.below(this), running);
@@ -57,25 +57,28 @@ export class Backup extends pulumi.ComponentResource {
     }
 }
 
-function registerBackup(cluster: Cluster, { database, record, connection }: Served): BackupOutput {
+function registerBackup(
+    cluster: Cluster,
+    { database, record, connection }: AddOnArgs,
+): BackupOutput {
     const { spec } = cluster;
     const settings = spec.backup!;
     const names = backupNames(spec.name);
-    const { crew, verifier } = registerCrew(cluster, { database, record });
+    const { pods, verifier } = registerPods(cluster, { database, record });
     const work = scratchOf(cluster);
     // The receiver needs no right to create a job for a base out of turn: it scales this Deployment, and nothing else.
-    const extra = registerDeployment(crew, names.extraBase, 0, { role: "extra-base", work });
-    const receiving = { ...crew, cluster: crew.cluster.after([extra]) };
+    const extra = registerDeployment(pods, names.extraBase, 0, { role: "extra-base", work });
+    const receiving = { ...pods, cluster: pods.cluster.after([extra]) };
     const { name, pod } = keeperOf(cluster);
     const receiver = registerDeployment(receiving, name, 1, pod);
-    const waiting = { ...crew, cluster: crew.cluster.after([receiver]) };
+    const waiting = { ...pods, cluster: pods.cluster.after([receiver]) };
     const first = registerArchiveJob(
         waiting,
         `${names.check}-first`,
         { role: "first-check" },
         connection,
     );
-    const scheduled = { ...crew, cluster: crew.cluster.after([first]) };
+    const scheduled = { ...pods, cluster: pods.cluster.after([first]) };
     registerSchedule(scheduled, names.base, settings.schedule, { role: "base", work });
     const verifying = {
         ...scheduled,
@@ -99,7 +102,7 @@ function keeperOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } 
         : { name: names.receiver, pod: { role: "receive", work: { emptyDir: {} } } };
 }
 
-function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "connection">) {
+function registerPods(cluster: Cluster, { database, record }: Omit<AddOnArgs, "connection">) {
     const { spec } = cluster;
     const { schedule, keepDays, verify } = spec.backup!;
     const names = backupNames(spec.name);
@@ -118,7 +121,7 @@ function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "conn
     ]);
     const access = registerSecretAccess({ cluster, component: COMPONENT, account }, store.secret);
     const periods = { base: periodOf(schedule)!, verification: periodOf(verify.schedule)! };
-    const crew: Crew = {
+    const pods: ArchivePods = {
         cluster: cluster.after([...database, status.resource, ...account.dependencies, ...access]),
         component: COMPONENT,
         task: { backup: { store, keepDays, periods, query: verify.query } },
@@ -126,7 +129,7 @@ function registerCrew(cluster: Cluster, { database, record }: Omit<Served, "conn
         record,
         program: registerProgram(cluster, COMPONENT),
     };
-    return { crew, verifier: registerVerifier(cluster, status.access, store.secret) };
+    return { pods, verifier: registerVerifier(cluster, status.access, store.secret) };
 }
 
 /** A verification runs code of the database's owner. So it has an account of its own, which cannot read the cluster's passwords. */
@@ -140,8 +143,13 @@ function registerVerifier(cluster: Cluster, status: AccessRule, secret: Referenc
     return { account, needs: [...account.dependencies, ...access] };
 }
 
-function registerSchedule(crew: Crew, name: string, schedule: string, pod: ArchivePod): void {
-    const { cluster } = crew;
+function registerSchedule(
+    pods: ArchivePods,
+    name: string,
+    schedule: string,
+    pod: ArchivePod,
+): void {
+    const { cluster } = pods;
     const metadata = cluster.metadata(name, COMPONENT);
     new k8s.batch.v1.CronJob(
         cluster.named(name),
@@ -162,7 +170,7 @@ function registerSchedule(crew: Crew, name: string, schedule: string, pod: Archi
                         backoffLimit: pod.role === "base" ? 2 : 0,
                         activeDeadlineSeconds: pod.work ? LONGEST_SECONDS : LATE_SECONDS,
                         ttlSecondsAfterFinished: FAILED_SECONDS,
-                        template: archivePod(crew, pod),
+                        template: archivePod(pods, pod),
                     },
                 },
             },

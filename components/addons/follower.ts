@@ -1,27 +1,27 @@
-// With `origin.server`: the follower, which keeps the cluster replicating from that server until the cutover (engines/archive/migration).
+// With `origin.server`: the follower, which keeps the cluster replicating from that server until the cutover (pod/backup/migration).
 
 import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
-import type { ServerOrigin } from "../engines/archive/task";
+import type { ServerOrigin } from "../pod/backup/task";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import { askingCommand, clientAccess, registerProgram, registerSecretAccess } from "./archive-pod";
 import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
-import type { Served } from "./instances";
+import type { AddOnArgs } from "./instances";
 
 const COMPONENT = "follower";
 
 /** Registers the follower, if the cluster's origin is a server. */
-export function registerFollower(cluster: Cluster, served: Served): void {
+export function registerFollower(cluster: Cluster, addOnArgs: AddOnArgs): void {
     const origin = originOf(cluster.spec);
-    if (origin?.from === "server") new Follower(cluster, origin, served);
+    if (origin?.from === "server") new Follower(cluster, origin, addOnArgs);
 }
 
 class Follower extends pulumi.ComponentResource {
     public constructor(
         parent: Cluster,
         origin: ServerOrigin,
-        { database, record, connection }: Served,
+        { database, record, connection }: AddOnArgs,
     ) {
         const name = `${parent.spec.name}-${COMPONENT}`;
         super("quorum:index:Follower", parent.named(name), {}, { parent: parent.parent });
@@ -34,7 +34,7 @@ class Follower extends pulumi.ComponentResource {
         ]);
         const guest = { cluster, component: COMPONENT, account };
         const access = registerSecretAccess(guest, origin.secret);
-        const crew = {
+        const pods = {
             ...guest,
             cluster: cluster.after([
                 ...database,
@@ -47,12 +47,12 @@ class Follower extends pulumi.ComponentResource {
             program: registerProgram(cluster, COMPONENT),
         };
         // The job asks for the cutover. The follower keeps its pod.
-        const following = { ...crew, task: { origin: { ...origin, cutover: false } } };
+        const following = { ...pods, task: { origin: { ...origin, cutover: false } } };
         const follower = registerDeployment(following, name, 1, {
             role: "follow",
             work: { emptyDir: {} },
         });
-        const waiting = { ...crew, cluster: crew.cluster.after([follower]) };
+        const waiting = { ...pods, cluster: pods.cluster.after([follower]) };
         registerArchiveJob(waiting, `${name}-check`, { role: "await-follower" }, connection);
         this.registerOutputs();
     }

@@ -3,16 +3,16 @@
 import type { AddonName } from "../specification/spec";
 import type { Cluster } from "../objects/cluster";
 import { Backup, type BackupOutput } from "./backup";
-import type { Served } from "./instances";
+import type { AddOnArgs } from "./instances";
 import { Kine, type KineOutput } from "./kine";
 import { Pooler, type PoolerOutput } from "./pooler";
 
 /** Registers an add-on of a cluster. The outputs are known once the add-on is ready. */
-type Register<Output> = (cluster: Cluster, served: Served) => Output;
+type Register<Output> = (cluster: Cluster, addOnArgs: AddOnArgs) => Output;
 
 /** The add-ons by their names in a specification. */
 export const ADDONS = {
-    backup: (cluster, served): BackupOutput => new Backup(cluster, served).output,
+    backup: (cluster, addOnArgs): BackupOutput => new Backup(cluster, addOnArgs).output,
     kine: (cluster, { database }): KineOutput => new Kine(cluster, database).output,
     pooler: (cluster, { database }): PoolerOutput => new Pooler(cluster, database).output,
 } satisfies Readonly<Record<AddonName, Register<unknown>>>;

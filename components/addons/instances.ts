@@ -22,7 +22,7 @@ import {
 const NOBODY = 65534;
 
 /** The database cluster that an add-on serves. */
-export interface Served {
+export interface AddOnArgs {
     /** The resources of the running database. */
     readonly database: readonly pulumi.Resource[];
     /** The UID of the cluster record. */

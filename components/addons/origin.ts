@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
 import { HOST_LABEL, oneMemberSelector } from "../plan/names";
 import { ANY_ZONE } from "../plan/topology";
-import { originStatus, type OriginTask, type Reference } from "../engines/archive/task";
+import { originStatus, type OriginTask, type Reference } from "../pod/backup/task";
 import type { Running } from "../running/running";
 import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "../objects/account";
@@ -16,16 +16,16 @@ import { registerArchiveJob, registerStatus, scratchOf } from "./archive-workloa
 import {
     type ArchivePod,
     clientAccess,
-    type Crew,
+    type ArchivePods,
     registerGuest,
     registerProgram,
     registerSecretAccess,
 } from "./archive-pod";
-import type { Served } from "./instances";
+import type { AddOnArgs } from "./instances";
 
 const COMPONENT = "origin";
 
-type OriginArgs = Omit<Served, "database">;
+type OriginArgs = Omit<AddOnArgs, "database">;
 
 /** Registers the origin, unless the cluster has none or has its data. */
 export function registerOrigin(
@@ -50,11 +50,11 @@ class Origin extends pulumi.ComponentResource {
         super("quorum:index:Origin", database.named(name), {}, { parent: database.parent });
         const cluster = database.below(this);
         const { dumps } = cluster.engine.backup!;
-        const crew = registerCrew(cluster, origin, record);
+        const pods = registerPods(cluster, origin, record);
         const pod: ArchivePod = dumps ? { role: "find" } : onFirstDisk(cluster);
-        this.first = registerArchiveJob(crew, name, pod, connection);
+        this.first = registerArchiveJob(pods, name, pod, connection);
         this.registerLoad = (formed) => {
-            const late = { ...crew, cluster: crew.cluster.after([this.first, ...formed]) };
+            const late = { ...pods, cluster: pods.cluster.after([this.first, ...formed]) };
             const loading: ArchivePod = { role: "load", work: scratchOf(cluster) };
             return dumps ? [registerArchiveJob(late, `${name}-load`, loading, connection)] : [];
         };
@@ -62,7 +62,11 @@ class Origin extends pulumi.ComponentResource {
     }
 }
 
-function registerCrew(cluster: Cluster, origin: OriginTask, record: Crew["record"]): Crew {
+function registerPods(
+    cluster: Cluster,
+    origin: OriginTask,
+    record: ArchivePods["record"],
+): ArchivePods {
     const metadata = cluster.metadata(originStatus(cluster.spec).name, COMPONENT);
     const status = cluster.engine.backup!.dumps ? [registerStatus(cluster, metadata)] : [];
     const account = registerAccount(cluster, metadata, [

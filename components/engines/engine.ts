@@ -177,7 +177,7 @@ export const KINE_USER = "kine";
 
 /** How an engine is backed up and restored: the add-on backup, and `origin`. */
 export interface BackupPart {
-    /** The text of the program: engines/archive, with the engine's own folder `archive`. */
+    /** The text of the program: pod/backup, with the engine's own folder `archive`. */
     readonly program: () => string;
     /** What the container needs in which that program runs the database's tools. */
     readonly tools: (

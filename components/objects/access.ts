@@ -13,7 +13,7 @@ import { registerNetworkPolicy, registerWayOut } from "./network-policy";
 /** Access in Pulumi's tree. */
 export class Access extends pulumi.ComponentResource {
     /** The objects that members need before they start. */
-    public readonly foundation: readonly pulumi.Resource[];
+    public readonly base: readonly pulumi.Resource[];
     /** Addresses of the clients' Services outside of Kubernetes, by the endpoint's name; empty unless `access.clients` is open. */
     public readonly endpoints: Readonly<Record<string, pulumi.Output<string>>>;
     /** Addresses of the members outside of Kubernetes; empty unless `access.members` is open. */
@@ -48,7 +48,7 @@ export class Access extends pulumi.ComponentResource {
                     outsideOf(registerExternalService(cluster.ofMember(member), member)),
                 ]),
         );
-        this.foundation = [registerWayOut(cluster), peers, ...services];
+        this.base = [registerWayOut(cluster), peers, ...services];
         this.registerOutputs();
     }
 }

@@ -41,12 +41,12 @@ function registerCertificates(
     part: CertificatesPart,
     copies: Copies,
 ): pulumi.Output<string> {
-    const { facts, spec, surroundings, keeper } = cluster;
+    const { facts, spec, surroundings, adoptingProvider } = cluster;
     const { certificates: name, authority } = objectNames(spec);
     const component = "certificates";
     const metadata = cluster.metadata(name, component);
     // The CA is kept with the data. So clients still trust it after another stack has taken the data over (`adopt`).
-    const kept = { retainOnDelete: isKept(spec), provider: keeper };
+    const kept = { retainOnDelete: isKept(spec), provider: adoptingProvider };
     const secrets = registerSecrets(cluster, metadata, authority, kept);
     // The certificates that clients may read (scripts: shared/show-authority.sh).
     const shown = new k8s.core.v1.ConfigMap(

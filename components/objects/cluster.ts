@@ -28,7 +28,7 @@ export interface ClusterParts {
     /** The member that the objects belong to. Left out for objects of the whole cluster. */
     readonly member?: Member;
     /** With `adopt`: the provider for objects that an earlier stack may have kept. It takes existing ones over. */
-    readonly keeper?: pulumi.ProviderResource;
+    readonly adoptingProvider?: pulumi.ProviderResource;
     /** Whether the database has the option `protect`. Default: false. */
     readonly isProtected?: boolean;
     /** The lock and the namespace, which every object waits for. Left out before they are registered. */

@@ -28,7 +28,7 @@ export function inNamespace(
 
 /** With a `lock`, the namespace exists, and is taken over once the stack has that lock. */
 function registerNamespace(
-    { spec, named, labels, parent, keeper }: Cluster,
+    { spec, named, labels, parent, adoptingProvider }: Cluster,
     { id }: Holder,
     lock?: pulumi.CustomResource,
 ): pulumi.Resource {
@@ -50,7 +50,7 @@ function registerNamespace(
             parent,
             retainOnDelete: isKept(spec),
             // No dependency in the state: after the adoption, the lock depends on the namespace.
-            ...(lock && { provider: keeper, dependsOn: whenCreated(spec, lock) }),
+            ...(lock && { provider: adoptingProvider, dependsOn: whenCreated(spec, lock) }),
         },
     );
 }

@@ -23,7 +23,7 @@ export interface OnKubernetes {
     /** Options of a component whose objects belong there. */
     readonly options: pulumi.ComponentResourceOptions;
     /** Returns the provider that takes over existing objects (`adopt`): only for those that an earlier stack kept (`storage.onDelete: keep`). */
-    readonly keeper?: () => pulumi.ProviderResource;
+    readonly adoptingProvider?: () => pulumi.ProviderResource;
 }
 
 /** One of several Kubernetes clusters of a database (layout `cluster-per-zone`). */

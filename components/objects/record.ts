@@ -94,7 +94,7 @@ function registerSlice(
  * later stack that takes the data over.
  */
 export function registerReached(
-    { spec, named, metadata, options, keeper }: Cluster,
+    { spec, named, metadata, options, adoptingProvider }: Cluster,
     reached: Reached & { readonly holder: pulumi.Output<string> },
     hooks?: pulumi.ResourceHookBinding,
 ): void {
@@ -108,6 +108,6 @@ export function registerReached(
             },
             data: writeReached(reached),
         },
-        { ...options, retainOnDelete: isKept(spec), provider: keeper, hooks },
+        { ...options, retainOnDelete: isKept(spec), provider: adoptingProvider, hooks },
     );
 }

@@ -25,7 +25,7 @@ export interface Place {
     readonly cluster: Cluster;
     readonly access: Access;
     /** What members need there before they start, in addition to what all members need. */
-    readonly foundation: readonly pulumi.Resource[];
+    readonly base: readonly pulumi.Resource[];
 }
 
 export const placeOf = (member: Member, places: readonly Place[]): Place =>
@@ -35,7 +35,7 @@ export const placeOf = (member: Member, places: readonly Place[]): Place =>
 export class RemoteCluster extends pulumi.ComponentResource implements Place {
     public readonly cluster: Cluster;
     public readonly access: Access;
-    public readonly foundation: readonly pulumi.Resource[];
+    public readonly base: readonly pulumi.Resource[];
     /** The account with which the jobs access this Kubernetes cluster. */
     public readonly token: AccountToken;
     /** The Secrets that the job for certificates fills. */
@@ -50,11 +50,11 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
     ) {
         const { engine, spec, parent } = home;
         const onZone = clusters[zone]!.options;
-        const keeper = spec.adopt ? clusters[zone]!.keeper?.() : undefined;
+        const adoptingProvider = spec.adopt ? clusters[zone]!.adoptingProvider?.() : undefined;
         const name = home.named(`${spec.name}-${zone}`);
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);
-        const parts = { ...home, parent: this, dependsOn: [], zone, keeper };
+        const parts = { ...home, parent: this, dependsOn: [], zone, adoptingProvider };
         const cluster = inNamespace(clusterOf(parts), holder);
         const { named, metadata, options } = cluster;
         const access = new Access(cluster);
@@ -83,11 +83,11 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         this.access = access;
         this.certificates = certificates ?? [];
         this.token = registerJobsToken(cluster);
-        this.foundation = [
+        this.base = [
             copyCredentials(cluster, credentials),
             ...registerFiles(cluster),
             ...registerMirror(cluster.below(access)),
-            ...access.foundation,
+            ...access.base,
             ...this.certificates,
             recordAccess,
         ];
@@ -112,18 +112,18 @@ export function registerRemoteClusters(
     home: Cluster,
     credentials: Passwords,
     { kubernetes, holder }: { readonly kubernetes: Platform; readonly holder: Holder },
-): { clusters: RemoteCluster[]; foundation: pulumi.Resource[] } {
+): { clusters: RemoteCluster[]; base: pulumi.Resource[] } {
     const { facts } = home;
     // These include zones without members, where the membership job removes what retired members have left.
     const zones = facts.remoteZones;
     if (zones.length === 0) {
-        return { clusters: [], foundation: [] };
+        return { clusters: [], base: [] };
     }
     const clusters = kubernetes.clusters!;
     const remotes = zones.map(
         (zone) => new RemoteCluster(home, zone, clusters, credentials, holder),
     );
-    return { clusters: remotes, foundation: [registerRemotes(home, remotes, clusters)] };
+    return { clusters: remotes, base: [registerRemotes(home, remotes, clusters)] };
 }
 
 /** An account beside the cluster record, with which the members of a zone access the record. */

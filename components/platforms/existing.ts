@@ -52,8 +52,14 @@ export function existingPlatforms(name: string, { clusters }: ExistingPlatformsA
                     { ...openCluster(`${name}-${zone}`, { kubeconfig, context }), server },
                 ] as const,
         );
-    const { client, options, keeper } = opened[0]![1];
-    return { client, options, keeper, clusters: Object.fromEntries(opened), machinesOf: () => [] };
+    const { client, options, adoptingProvider } = opened[0]![1];
+    return {
+        client,
+        options,
+        adoptingProvider,
+        clusters: Object.fromEntries(opened),
+        machinesOf: () => [],
+    };
 }
 
 /** The settings of a provider that say how it reaches Kubernetes. */
@@ -101,7 +107,7 @@ export function openCluster(
         // The change rules recognise another Kubernetes cluster by its identity.
         clusterIdentifier: "existing",
     } as k8s.ProviderArgs;
-    let keeper: k8s.Provider | undefined;
+    let adoptingProvider: k8s.Provider | undefined;
     return {
         client: pulumi.output({ kubeconfig: text, context, cluster }),
         options: {
@@ -109,8 +115,8 @@ export function openCluster(
         },
         // This provider overwrites an object that exists already. So it is not used for StatefulSets, Services and the cluster record: if
         // one of them exists and is not in the state, it belongs to another database cluster and must stop the update.
-        keeper: () =>
-            (keeper ??= new k8s.Provider(
+        adoptingProvider: () =>
+            (adoptingProvider ??= new k8s.Provider(
                 `${name}-kept`,
                 { ...args, upsertExistingObjects: true },
                 opts,

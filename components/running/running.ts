@@ -25,8 +25,8 @@ import {
     selectorText,
 } from "../plan/names";
 import { foreignReadsOf, fullName } from "../plan/reads";
-import { readStatus, type Status } from "../engines/archive/status";
-import { backupNames, followerStatus } from "../engines/archive/task";
+import { readStatus, type Status } from "../pod/backup/status";
+import { backupNames, followerStatus } from "../pod/backup/task";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";

@@ -37,7 +37,7 @@ export interface BoundVolume {
 
 /** Registers the volume and the claim. They name each other by plain text, so neither is replaced if another resource is recreated. */
 export function registerBoundVolume(
-    { spec, named, labels, metadata, parent, options, keeper }: Cluster,
+    { spec, named, labels, metadata, parent, options, adoptingProvider }: Cluster,
     member: Member,
     disk: BoundVolume,
 ): Disk {
@@ -86,7 +86,7 @@ export function registerBoundVolume(
             parent,
             dependsOn: [...options.dependsOn, volume],
             ignoreChanges: CLAIM_FOR_EVER,
-            provider: keeper,
+            provider: adoptingProvider,
         },
     );
     return { claim, place: disk.place };

@@ -10,7 +10,7 @@ import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../obje
 const FORCED = { "pulumi.com/patchForce": "true" };
 
 export function openDynamic(cluster: Cluster): Storage {
-    const { spec, keeper, isProtected } = cluster;
+    const { spec, adoptingProvider, isProtected } = cluster;
     const { storage } = spec;
     const made = registerClass(cluster);
     // Plain text: if the StorageClass is recreated, the claims stay.
@@ -42,7 +42,7 @@ export function openDynamic(cluster: Cluster): Storage {
                     retainOnDelete:
                         spec.createNamespace || storage.onDelete === "keep" || isProtected,
                     ignoreChanges: CLAIM_FOR_EVER,
-                    provider: keeper,
+                    provider: adoptingProvider,
                 },
             );
             return {

@@ -34,7 +34,7 @@ export function openLocal(cluster: Cluster): Storage {
     );
     // The pods that prepare directories mount paths of their node, which the restricted profile of the cluster's own namespace forbids.
     // No pod keeps running in this namespace.
-    const workshop = new k8s.core.v1.Namespace(
+    const namespace = new k8s.core.v1.Namespace(
         named(`${spec.name}-storage`),
         {
             metadata: {
@@ -49,7 +49,7 @@ export function openLocal(cluster: Cluster): Storage {
             const own = cluster.ofMember(member).below(component);
             const node = storage.nodes![member.zone]![member.index]!;
             const directory = `${storage.path}/${spec.namespace}/${member.name}`;
-            const prepared = registerDirectory(own, member, { node, directory, workshop });
+            const prepared = registerDirectory(own, member, { node, directory, namespace });
             return registerBoundVolume(own, member, {
                 source: { local: { path: directory } },
                 dependsOn: [storageClass, prepared],
@@ -69,8 +69,8 @@ function registerDirectory(
     {
         node,
         directory,
-        workshop,
-    }: { readonly node: string; readonly directory: string; readonly workshop: pulumi.Resource },
+        namespace,
+    }: { readonly node: string; readonly directory: string; readonly namespace: pulumi.Resource },
 ): pulumi.Resource {
     const deadline = withPulls(spec, 300);
     const container = {
@@ -116,7 +116,7 @@ function registerDirectory(
         },
         {
             parent,
-            dependsOn: [workshop],
+            dependsOn: [namespace],
             ...waiting(deadline),
             // A new image or release does not run the job again.
             ignoreChanges: ["image", "terminationMessagePolicy"].map(

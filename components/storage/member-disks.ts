@@ -55,7 +55,7 @@ export class MemberDisks extends pulumi.ComponentResource {
                 instance: name,
                 parent: this,
                 dependsOn: [namespace],
-                keeper: spec.adopt ? kubernetes?.keeper?.() : undefined,
+                adoptingProvider: spec.adopt ? kubernetes?.adoptingProvider?.() : undefined,
             }),
         );
         this.claims = Object.fromEntries(

@@ -5,7 +5,7 @@ runtime:
   name: nodejs
   options:
     typescript: false
-    nodeargs: --require ../../load-typescript.cjs
+    nodeargs: --require ../../scripts/load-typescript.cjs
 config:
   databaseStack:
     type: string

@@ -5,4 +5,4 @@ runtime:
   name: nodejs
   options:
     typescript: false
-    nodeargs: --require ../../load-typescript.cjs
+    nodeargs: --require ../../scripts/load-typescript.cjs

@@ -9,7 +9,7 @@ import type { StackIdentity } from "./urn.js";
 import type { Project } from "./project.js";
 
 /** The TypeScript loader of this repository, for programs that leave the loading to Pulumi. */
-const LOADER = fileURLToPath(new URL("../../load-typescript.cjs", import.meta.url));
+const LOADER = fileURLToPath(new URL("../../scripts/load-typescript.cjs", import.meta.url));
 
 /** How long a program may take to notice that its engine has shut down. */
 const NOTICE_MILLISECONDS = 1000;

@@ -14,7 +14,7 @@ import {
 import { Bench, LocalCluster } from "../servers/pods.js";
 
 const PROGRAM = `
-import { main } from "../../components/engines/archive/dumps/main";
+import { main } from "../../components/pod/backup/dumps/main";
 const show = ({ runner, folder }) => runner.run(["cat", folder + "/dump"]);
 main({
     make: ({ runner, folder }) => runner.run(["sh", "-c", "date +%s >" + folder + "/dump"]),

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Manifest, piecesIn } from "../../components/engines/archive/catalogue.js";
+import { type Manifest, piecesIn } from "../../components/pod/backup/catalogue.js";
 import { engineOf } from "../../components/engines/index.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { Archived, type ObjectStore, startStore } from "../servers/archives.js";

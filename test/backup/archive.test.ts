@@ -5,8 +5,8 @@ import { createHmac } from "node:crypto";
 import { cpSync, rmSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Manifest, piecesIn, stemOf } from "../../components/engines/archive/catalogue.js";
-import { checksumKeyOf, sealed, unsealed } from "../../components/engines/archive/checksums.js";
+import { type Manifest, piecesIn, stemOf } from "../../components/pod/backup/catalogue.js";
+import { checksumKeyOf, sealed, unsealed } from "../../components/pod/backup/checksums.js";
 import { engineOf } from "../../components/engines/index.js";
 import {
     Archived,

@@ -4,9 +4,12 @@ import { MongoClient, type Timestamp } from "mongodb";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished } from "vitest";
-import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
-import { Runner } from "../../components/engines/archive/runner.js";
-import { dumper, refuseUnbuiltIndexes } from "../../components/engines/mongodb/archive/dumper.js";
+import type { Dump } from "../../components/pod/backup/dumps/dumper.js";
+import { Runner } from "../../components/pod/runner.js";
+import {
+    dumper,
+    refuseUnbuiltIndexes,
+} from "../../components/engines/mongodb/pod/backup/dumper.js";
 import { freePort } from "../../sandbox/cluster/bare-control-plane.js";
 import { mongodb, mongodbPrograms } from "../../sandbox/images/mongodb.js";
 import { programDirectory } from "../../sandbox/places.js";
@@ -24,7 +27,7 @@ async function openServer() {
     const QUORUM_PROGRAMS = mongodbPrograms()
         .map((folder) => root + folder)
         .join(":");
-    const tools = execa("bash", [`${programDirectory}/components/engines/archive/runner.sh`], {
+    const tools = execa("bash", [`${programDirectory}/components/pod/scripts/runner.sh`], {
         env: { QUORUM_RUN: home, HOME: home, QUORUM_PROGRAMS },
         detached: true,
         reject: false,

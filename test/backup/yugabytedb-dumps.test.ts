@@ -3,8 +3,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
-import { dumper } from "../../components/engines/yugabytedb/archive/dumper.js";
+import type { Dump } from "../../components/pod/backup/dumps/dumper.js";
+import { dumper } from "../../components/engines/yugabytedb/pod/backup/dumper.js";
 import { startYugabytedbSql, type YugabytedbSql } from "../../sandbox/simulators/yugabytedb-sql.js";
 
 const PROGRAMS: Record<string, string> = {

@@ -3,7 +3,7 @@ import { execa } from "execa";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import pg from "pg";
-import { readStatus, type Status } from "../../components/engines/archive/status.js";
+import { readStatus, type Status } from "../../components/pod/backup/status.js";
 import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../sandbox/index.js";
 import { binary } from "../../sandbox/tools.js";
 import type { Subject } from "./conformance.js";

@@ -1,9 +1,9 @@
 // The work of MySQL's agents that no other test on pods reaches: scheduled events, a member that lacks a row, binary logs, a server that
 // was killed or hangs, an agent that hangs, and requests for new copies.
 import { describe, expect, test } from "vitest";
-import { boundBinaryLogs } from "../../components/engines/mysql/agent/chores.js";
-import type { Sql } from "../../components/engines/mysql/agent/connection.js";
-import { serverOf } from "../../components/engines/mysql/agent/queries.js";
+import { boundBinaryLogs } from "../../components/engines/mysql/pod/agent/chores.js";
+import type { Sql } from "../../components/engines/mysql/pod/agent/connection.js";
+import { serverOf } from "../../components/engines/mysql/pod/agent/queries.js";
 import { eventually, processesOf, signalPod } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlAsync, mysqlGroup } from "../cluster/subjects.js";

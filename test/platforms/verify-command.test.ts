@@ -12,26 +12,26 @@ import { gather } from "../verify/evidence.js";
 import { missingImages } from "../verify/images.js";
 import { SCALING } from "../verify/place.js";
 import { isLeftBehind, removeAll } from "../verify/removal.js";
-import { kubeconfigOf, sandboxPulumi, type Workplace } from "../verify/workplace.js";
+import { kubeconfigOf, sandboxPulumi, type Workspace } from "../verify/workspace.js";
 import { startControlPlane, type ControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 
 let controlPlane: ControlPlane;
-let workplace: Workplace;
+let workspace: Workspace;
 let kubectl: Kubectl;
 beforeAll(async () => {
     controlPlane = await startControlPlane();
     const directory = mkdtempSync(path.join(tmpdir(), "quorum-verify-"));
-    workplace = { directory, stack: "test-verify-removal", runner: () => sandboxPulumi(directory) };
-    writeFileSync(kubeconfigOf(workplace), controlPlane.kubeconfig, { mode: 0o600 });
+    workspace = { directory, stack: "test-verify-removal", runner: () => sandboxPulumi(directory) };
+    writeFileSync(kubeconfigOf(workspace), controlPlane.kubeconfig, { mode: 0o600 });
     kubectl = async (args, input) => {
         const options = input === undefined ? { stdin: "ignore" as const } : { input };
-        const env = { KUBECONFIG: kubeconfigOf(workplace) };
+        const env = { KUBECONFIG: kubeconfigOf(workspace) };
         return (await execa(binary("kubernetes", "kubectl"), args, { env, ...options })).stdout;
     };
 });
 afterAll(async () => {
     await controlPlane.stop();
-    rmSync(workplace.directory, { recursive: true });
+    rmSync(workspace.directory, { recursive: true });
 });
 
 const apply = (...items: object[]) =>
@@ -197,7 +197,7 @@ test("everything is removed, including retained disks, and nothing else", async 
         await letGo("persistentvolume", "ours");
         await kubectl(["delete", "persistentvolume", "ours"]);
     });
-    expect(await removeAll(workplace, kubectl)).toEqual([]);
+    expect(await removeAll(workspace, kubectl)).toEqual([]);
     await provisioner;
     expect(await isLeftBehind(kubectl)).toBe(false);
     expect(await kubectl(["get", "persistentvolumes", "-o", "name"])).toBe(

@@ -16,7 +16,7 @@ import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { specSchema } from "../../components/specification/spec.js";
-import type { Part } from "../../describe-keys.js";
+import type { Part } from "../../scripts/describe-keys.js";
 import { runProgram } from "../../sandbox/pulumi-engine/index.js";
 import { installPackage } from "../library/package.js";
 

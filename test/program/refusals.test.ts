@@ -129,7 +129,7 @@ test("a refusal takes only seconds, with the program's own loader", async () => 
 
 test("an error of the program takes only seconds too, and names the line in its source", async () => {
     const program = mkdtempSync(join(tmpdir(), "quorum-fault-"));
-    const loader = resolve(import.meta.dirname, "../../load-typescript.cjs");
+    const loader = resolve(import.meta.dirname, "../../scripts/load-typescript.cjs");
     const options = { typescript: false, nodeargs: `--require ${loader}` };
     const project = { name: "fault", main: "index.ts", runtime: { name: "nodejs", options } };
     writeFileSync(join(program, "Pulumi.yaml"), JSON.stringify(project));

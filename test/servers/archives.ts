@@ -3,8 +3,8 @@
 import { execa } from "execa";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { readStatus, type Status } from "../../components/engines/archive/status.js";
-import type { BackupTask, OriginTask, Role } from "../../components/engines/archive/task.js";
+import { readStatus, type Status } from "../../components/pod/backup/status.js";
+import type { BackupTask, OriginTask, Role } from "../../components/pod/backup/task.js";
 import type { Engine } from "../../components/engines/engine.js";
 import { backup } from "../../sandbox/images/backup.js";
 import { ensureRoot } from "../../sandbox/roots.js";

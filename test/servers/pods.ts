@@ -4,13 +4,8 @@ import { randomInt, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ARCHIVE_FILE } from "../../components/engines/archive/bundle.js";
-import {
-    FOLDERS,
-    NODE_FLAGS,
-    type Role,
-    type Task,
-} from "../../components/engines/archive/task.js";
+import { ARCHIVE_FILE } from "../../components/engines/backup-program.js";
+import { FOLDERS, NODE_FLAGS, type Role, type Task } from "../../components/pod/backup/task.js";
 import { type Engine, PATHS } from "../../components/engines/engine.js";
 import { scriptsOf } from "../../components/objects/files.js";
 import { objectNames } from "../../components/plan/names.js";
@@ -114,7 +109,7 @@ export class LocalCluster {
         const program = {
             [ARCHIVE_FILE]: engine.backup!.program(),
             "runner.sh": fs.readFileSync(
-                join(programDirectory, "components/engines/archive/runner.sh"),
+                join(programDirectory, "components/pod/scripts/runner.sh"),
                 "utf8",
             ),
         };

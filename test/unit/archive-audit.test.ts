@@ -6,8 +6,8 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { Archive } from "../../components/engines/archive/archive.js";
-import { Auditor } from "../../components/engines/archive/audit.js";
+import { Archive } from "../../components/pod/backup/archive.js";
+import { Auditor } from "../../components/pod/backup/audit.js";
 import {
     type Base,
     dataOf,
@@ -17,14 +17,14 @@ import {
     piecePath,
     piecesIn,
     stemOf,
-} from "../../components/engines/archive/catalogue.js";
-import { sealed } from "../../components/engines/archive/checksums.js";
-import { dumpOf } from "../../components/engines/archive/dumps/take.js";
-import { expire } from "../../components/engines/archive/expiry.js";
-import type { Pod, Workplace } from "../../components/engines/archive/pod.js";
-import { restore } from "../../components/engines/archive/restore.js";
-import type { Store } from "../../components/engines/archive/store.js";
-import { DAY, formatTime } from "../../components/engines/archive/time.js";
+} from "../../components/pod/backup/catalogue.js";
+import { sealed } from "../../components/pod/backup/checksums.js";
+import { dumpOf } from "../../components/pod/backup/dumps/take.js";
+import { expire } from "../../components/pod/backup/expiry.js";
+import type { Pod, TaskContext } from "../../components/pod/backup/pod.js";
+import { restore } from "../../components/pod/backup/restore.js";
+import type { Store } from "../../components/pod/backup/store.js";
+import { DAY, formatTime } from "../../components/pod/backup/time.js";
 
 const idOf = (day: number) => formatTime(day * DAY).replaceAll(":", "");
 
@@ -180,7 +180,7 @@ test("a backup that is ahead of the store's clock is refused", async () => {
 test("a database that writes to the store by itself is refused with an encryption key", async () => {
     const store = { login: () => Promise.resolve({ url: "", encryptionKey: "key" }) };
     const dump = dumpOf(
-        { task: {}, cluster: {} } as unknown as Workplace,
+        { task: {}, cluster: {} } as unknown as TaskContext,
         new Archive(store as unknown as Store),
         "",
     );

@@ -4,10 +4,10 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import * as files from "../../components/engines/archive/files.js";
-import { writePiece } from "../../components/engines/archive/pieces.js";
-import { Runner } from "../../components/engines/archive/runner.js";
-import { librariesIn } from "../../components/engines/postgresql/archive/recover.js";
+import * as files from "../../components/pod/shared-files.js";
+import { writePiece } from "../../components/pod/backup/pieces.js";
+import { Runner } from "../../components/pod/runner.js";
+import { librariesIn } from "../../components/engines/postgresql/pod/backup/recover.js";
 
 describe.runIf(process.platform === "linux")("in a shared folder", () => {
     let [root, shared, token] = ["", "", ""];

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, describe, expect, test } from "vitest";
-import { reportOn } from "../../components/engines/archive/audit.js";
+import { reportOn } from "../../components/pod/backup/audit.js";
 import {
     type Base,
     type Catalogue,
@@ -25,32 +25,28 @@ import {
     rangesOf,
     timeAt,
     wayTo,
-} from "../../components/engines/archive/catalogue.js";
-import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
-import {
-    chooseDump,
-    type Load,
-    mustChoose,
-} from "../../components/engines/archive/dumps/origin.js";
-import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
-import { expiredPaths, keptBases } from "../../components/engines/archive/expiry.js";
-import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
+} from "../../components/pod/backup/catalogue.js";
+import { sealed, unsealed } from "../../components/pod/backup/checksums.js";
+import { chooseDump, type Load, mustChoose } from "../../components/pod/backup/dumps/origin.js";
+import { reportOf as reportOfDumps } from "../../components/pod/backup/dumps/status.js";
+import { expiredPaths, keptBases } from "../../components/pod/backup/expiry.js";
+import { readPiece, writePiece } from "../../components/pod/backup/pieces.js";
 import {
     alarmsOf,
     type DamageReport,
     LISTED_DAMAGE,
     readStatus,
     type Status,
-} from "../../components/engines/archive/status.js";
-import { decryptedBytes, partBytes } from "../../components/engines/archive/store.js";
+} from "../../components/pod/backup/status.js";
+import { decryptedBytes, partBytes } from "../../components/pod/backup/store.js";
 import {
     describeDamage,
     type Evidence,
     surveyOf,
     type Survey,
     wayToEnd as wayWithPositions,
-} from "../../components/engines/archive/survey.js";
-import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/engines/archive/time.js";
+} from "../../components/pod/backup/survey.js";
+import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/pod/backup/time.js";
 
 /** Pieces of a chain, numbered from 0, that reach these times. `undefined` is a missing one. */
 const chainOf = (chain: number, ...times: readonly (number | undefined)[]) =>

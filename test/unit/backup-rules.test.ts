@@ -1,6 +1,6 @@
 // What preview accepts, refuses and announces about `backup` and `origin`.
 import { describe, expect, test } from "vitest";
-import { DAY, HOUR, now } from "../../components/engines/archive/time.js";
+import { DAY, HOUR, now } from "../../components/pod/backup/time.js";
 import { periodOf } from "../../components/plan/backup.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges } from "../../components/rules/changes.js";

@@ -1,6 +1,6 @@
 // The text of docs/configuration.md and docs/changes.md, made from the schema and the change rules.
 import { OVERRIDES } from "../../components/specification/allowances.js";
-import { describeKeys } from "../../describe-keys.js";
+import { describeKeys } from "../../scripts/describe-keys.js";
 
 const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     backup: "an upgrade to this version or image without a base backup of the last day, or fewer days that can be restored",

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { specSchema } from "../../components/specification/spec.js";
-import { describeKeys, type Part } from "../../describe-keys.js";
+import { describeKeys, type Part } from "../../scripts/describe-keys.js";
 
 const TIMEOUT = 300_000;
 

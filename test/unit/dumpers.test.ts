@@ -1,10 +1,10 @@
 // The dumps of CockroachDB and YugabyteDB, against transcripts of the real programs. The tests show which statements are sent and how the
 // answers are read. They do not prove that the databases accept the statements.
 import { describe, expect, test } from "vitest";
-import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
-import type { Login } from "../../components/engines/archive/store.js";
-import { dumper, urlOf } from "../../components/engines/cockroachdb/archive/dumper.js";
-import { newRoles } from "../../components/engines/yugabytedb/archive/dumper.js";
+import type { Dump } from "../../components/pod/backup/dumps/dumper.js";
+import type { Login } from "../../components/pod/backup/store.js";
+import { dumper, urlOf } from "../../components/engines/cockroachdb/pod/backup/dumper.js";
+import { newRoles } from "../../components/engines/yugabytedb/pod/backup/dumper.js";
 import { transcript } from "../../sandbox/simulators/transcripts.js";
 
 const bodyOf = (name: string): string => transcript(name).split("\n").slice(4).join("\n");

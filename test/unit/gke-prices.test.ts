@@ -191,7 +191,7 @@ describe("npm run prices", { timeout: 60_000 }, () => {
         const prices = Object.fromEntries(elsewhere);
         writeFileSync(list!, JSON.stringify({ ...shipped, machines: {}, prices }));
         const commit = /blob\/([0-9a-f]{40})\//.exec(shipped.sources.catalogue!.from)![1]!;
-        const script = ["--import", "tsx", "renew-prices.ts", from!, "--commit", commit];
+        const script = ["--import", "tsx", "scripts/renew-prices.ts", from!, "--commit", commit];
         await execa("node", [...script, "--list", list!], { cwd: ROOT });
         return JSON.parse(readFileSync(list!, "utf8")) as PriceList;
     }

@@ -1,11 +1,11 @@
 // The parts of a migration that all engines share, on a link whose answers the test writes. test/migration has real servers.
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
-import { Checksum } from "../../components/engines/archive/migration/checksum.js";
-import { cutOver } from "../../components/engines/archive/migration/cutover.js";
-import { differencesIn } from "../../components/engines/archive/migration/differences.js";
-import type { Link } from "../../components/engines/archive/migration/link.js";
-import { endState } from "../../components/engines/postgresql/archive/migration/state.js";
+import { Checksum } from "../../components/pod/backup/migration/checksum.js";
+import { cutOver } from "../../components/pod/backup/migration/cutover.js";
+import { differencesIn } from "../../components/pod/backup/migration/differences.js";
+import type { Link } from "../../components/pod/backup/migration/link.js";
+import { endState } from "../../components/engines/postgresql/pod/backup/migration/state.js";
 
 function checksumOf(rows: readonly string[]): Checksum {
     const checksum = new Checksum();

@@ -1,7 +1,7 @@
 // The settings that MySQL's stored data depends on. test/migration/mysql/settings.test.ts shows their effect on real servers.
 import { expect, test } from "vitest";
-import { refuseOtherKind } from "../../components/engines/archive/origin.js";
-import type { Task } from "../../components/engines/archive/task.js";
+import { refuseOtherKind } from "../../components/pod/backup/origin.js";
+import type { Task } from "../../components/pod/backup/task.js";
 import { mysql } from "../../components/engines/mysql/mysql.js";
 
 type Settings = Record<string, string>;

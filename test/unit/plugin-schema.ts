@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { z } from "zod";
 import { LATE_KEYS } from "../../components/specification/late.js";
 import { specSchema } from "../../components/specification/spec.js";
-import { describeKeys, type Part } from "../../describe-keys.js";
+import { describeKeys, type Part } from "../../scripts/describe-keys.js";
 
 const ROOT = resolve(import.meta.dirname, "../..");
 

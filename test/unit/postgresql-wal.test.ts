@@ -1,6 +1,6 @@
 // Positions in PostgreSQL's WAL across failovers, and the files that the archive takes from pg_receivewal.
 import { expect, test } from "vitest";
-import * as wal from "../../components/engines/postgresql/archive/wal.js";
+import * as wal from "../../components/engines/postgresql/pod/backup/wal.js";
 
 const { SEGMENT } = wal;
 /** Timeline 2 began 100 bytes into the sixth file. */

@@ -52,18 +52,18 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "cockroachdb/scripts/family.sh": 'ask "$1" sql ask "$1" sql',
     "mongodb/scripts/replica-set.js": "new Mongo(",
     // The ways of the programs.
-    "postgresql/archive/clients.ts": "psql",
-    "mysql/agent/connection.ts": "mysql2",
-    "mysql/archive/servers.ts": "mysql",
-    "yugabytedb/archive/dumper.ts": "ysqlsh ysql_dump ysql_dumpall",
-    "cockroachdb/archive/dumper.ts": "client.sh",
-    "mongodb/archive/dumper.ts": "mongorestore mongosh mongodump",
+    "postgresql/pod/backup/clients.ts": "psql",
+    "mysql/pod/agent/connection.ts": "mysql2",
+    "mysql/pod/backup/servers.ts": "mysql",
+    "yugabytedb/pod/backup/dumper.ts": "ysqlsh ysql_dump ysql_dumpall",
+    "cockroachdb/pod/backup/dumper.ts": "client.sh",
+    "mongodb/pod/backup/dumper.ts": "mongorestore mongosh mongodump",
     // It sets its own search_path, and runs index expressions as the table's owner.
-    "postgresql/archive/recover.ts": "pg_amcheck",
+    "postgresql/pod/backup/recover.ts": "pg_amcheck",
     // No privileged session in a database: PgBouncer's console, a login as Kine's user, and the driver's function that quotes values.
     "postgresql/scripts/pooler.sh": "psql",
     "mysql/kine/database.sh": "mysql",
-    "mysql/agent/perform.ts": "mysql2",
+    "mysql/pod/agent/perform.ts": "mysql2",
     // Clients for people.
     "postgresql/scripts/client.sh": "psql",
     "mysql/scripts/client.sh": "mysql mysql",
@@ -73,7 +73,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
 };
 
 /** A migration may run the vendor's programs for dumps from any file of its folder. Its sessions come from one file. */
-const MIGRATION = /^(postgresql|mysql)\/archive\/migration\//;
+const MIGRATION = /^(postgresql|mysql)\/pod\/backup\/migration\//;
 const DUMPS = ["pg_dump", "pg_restore"];
 
 const found = readdirSync(COMPONENTS, { recursive: true, encoding: "utf8" })

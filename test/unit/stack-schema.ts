@@ -2,7 +2,7 @@
 // complete the keys with it and mark errors.
 import { z } from "zod";
 import { specSchema } from "../../components/specification/spec.js";
-import { describeKeys, type Part } from "../../describe-keys.js";
+import { describeKeys, type Part } from "../../scripts/describe-keys.js";
 
 type Schema = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,7 @@
 import type { Subject } from "../cluster/conformance.js";
 import type { List } from "../verify/list.js";
 import type { Remedy } from "../verify/verification.js";
-import type { Workplace } from "../verify/workplace.js";
+import type { Workspace } from "../verify/workspace.js";
 
 /** Name of the database. The names of all created resources contain it. */
 export const NAME = "quorum-verify";
@@ -16,7 +16,7 @@ export const ENGINES = ["postgresql", "mysql"] as const;
 export type CloudEngine = (typeof ENGINES)[number];
 
 /** A cloud. Each project has a directory of its own. */
-export interface GoogleCloud extends Workplace {
+export interface GoogleCloud extends Workspace {
     /** Name of the cloud in the output. */
     readonly title: string;
     readonly project: string;

@@ -4,7 +4,7 @@ import type { Subject } from "../cluster/conformance.js";
 import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { hear, missingPrograms, PULUMI, type Program } from "../verify/programs.js";
 import type { Remedy } from "../verify/verification.js";
-import { ownPulumi } from "../verify/workplace.js";
+import { ownPulumi } from "../verify/workspace.js";
 import { NAME, STACK, type CloudEngine, type GoogleCloud } from "./cloud.js";
 
 const linesOf = (text: string | undefined): string[] => (text ?? "").split("\n").filter(Boolean);

@@ -1,7 +1,7 @@
 // `make verify-gke`: shows the price, and runs the conformance tests on Google Cloud.
 import { Command } from "commander";
 import { plainly, remedies, Refusal, verify, type Wishes } from "../verify/verification.js";
-import { kubectlOf } from "../verify/workplace.js";
+import { kubectlOf } from "../verify/workspace.js";
 import { announcement } from "./announcement.js";
 import { ENGINES, LIST, NAME, type CloudEngine } from "./cloud.js";
 import { isLeftBehind, removeAll } from "./removal.js";
@@ -67,7 +67,7 @@ async function main(options: Options): Promise<void> {
     const { title, image } = cloud.subjectOf(trial.engine);
     await verify(
         {
-            workplace: cloud,
+            workspace: cloud,
             trial,
             lists: [LIST],
             namespace: NAME,

@@ -6,7 +6,7 @@ import { rebuilt, type Place } from "../cluster/place.js";
 import { succeeded } from "../cluster/stack.js";
 import { clientBeside } from "../verify/client-pod.js";
 import { keepRows } from "../verify/rows.js";
-import { kubeconfigOf, kubectlOf, openForList } from "../verify/workplace.js";
+import { kubeconfigOf, kubectlOf, openForList } from "../verify/workspace.js";
 import { NAME, type GoogleCloud } from "./cloud.js";
 import { BOOT_DISK, cloudOf, configOf, type Trial } from "./trial.js";
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import type { Result, Stack, StackState, StateResource } from "../cluster/stack.js";
 import type { Remedy } from "../verify/verification.js";
-import { openStack } from "../verify/workplace.js";
+import { openStack } from "../verify/workspace.js";
 import type { GoogleCloud } from "./cloud.js";
 import { keptFileOf } from "./place.js";
 

@@ -6,7 +6,7 @@ import { ensureSandbox, ON_CLOUD } from "../../sandbox/index.js";
 import { cloudDirectory, stateDirectory } from "../../sandbox/places.js";
 import type { Subject } from "../cluster/conformance.js";
 import { mysqlGroup, postgresql } from "../cluster/subjects.js";
-import { sandboxPulumi } from "../verify/workplace.js";
+import { sandboxPulumi } from "../verify/workspace.js";
 import { NAME, STACK, type CloudEngine, type GoogleCloud } from "./cloud.js";
 
 const SUBJECTS: Readonly<Record<CloudEngine, Subject>> = {

@@ -14,7 +14,7 @@ import { missingPrograms, PULUMI } from "./programs.js";
 import { IN_SANDBOX, NAME, realSubject, RESOURCES } from "./subjects.js";
 import { roomOn, usable, type Node, type Room } from "./survey.js";
 import { Refusal, remedies } from "./verification.js";
-import { kubeconfigOf, ownPulumi, sandboxPulumi, type Workplace } from "./workplace.js";
+import { kubeconfigOf, ownPulumi, sandboxPulumi, type Workspace } from "./workspace.js";
 
 /** The parameters of a run. Plain values only, because its lists run in separate processes. */
 export interface ClusterTrial extends Trial, Room {
@@ -164,7 +164,7 @@ export const SANDBOX: Found = {
     },
 };
 
-export const workplaceOf = (trial: ClusterTrial): Workplace => ({
+export const workspaceOf = (trial: ClusterTrial): Workspace => ({
     directory: trial.directory,
     stack: "test-verify",
     runner: async () => {

@@ -10,7 +10,7 @@ import { TRIAL_VARIABLE, type List, type Trial } from "./list.js";
 import { CONFIG } from "./promises.js";
 import { listResult, type ListResult, type Report } from "./result.js";
 import { readRows, rowsFileOf } from "./rows.js";
-import { isAlive, runningPulumi, type Workplace } from "./workplace.js";
+import { isAlive, runningPulumi, type Workspace } from "./workspace.js";
 
 /** How long a list may take to end by itself after its update was cancelled. */
 const PATIENCE = 60_000;
@@ -41,11 +41,11 @@ export class End {
 }
 
 /** Interrupts every Pulumi command that the list still starts. Kills the list if it has not ended one minute after the last command. */
-async function endGently(list: number, workplace: Workplace): Promise<void> {
+async function endGently(list: number, workspace: Workspace): Promise<void> {
     const told = new Set<number>();
     let quietSince = Date.now();
     while (isAlive(list) && Date.now() - quietSince < PATIENCE) {
-        const pulumi = runningPulumi(workplace);
+        const pulumi = runningPulumi(workspace);
         if (pulumi !== undefined) {
             // After one signal Pulumi finishes the steps in progress. After a second one it drops them.
             if (!told.has(pulumi)) process.kill(pulumi, "SIGINT");
@@ -60,11 +60,11 @@ async function endGently(list: number, workplace: Workplace): Promise<void> {
 export async function runList(
     list: List,
     trial: Trial,
-    workplace: Workplace,
+    workspace: Workspace,
     end: AbortSignal,
 ): Promise<ListResult> {
-    const report = path.join(workplace.directory, "report.json");
-    for (const file of [report, rowsFileOf(workplace)]) rmSync(file, { force: true });
+    const report = path.join(workspace.directory, "report.json");
+    for (const file of [report, rowsFileOf(workspace)]) rmSync(file, { force: true });
     const running = execa(
         process.execPath,
         [
@@ -80,12 +80,12 @@ export async function runList(
         },
     );
     const endings: Promise<void>[] = [];
-    end.addEventListener("abort", () => endings.push(endGently(running.pid!, workplace)));
+    end.addEventListener("abort", () => endings.push(endGently(running.pid!, workspace)));
     await running;
     await Promise.all(endings);
     // A killed list has left no report.
     const said = existsSync(report)
         ? (JSON.parse(readFileSync(report, "utf8")) as Report)
         : undefined;
-    return listResult(list, said, readRows(workplace));
+    return listResult(list, said, readRows(workspace));
 }

@@ -10,7 +10,7 @@ import {
     SANDBOX,
     specOf,
     subjectOf,
-    workplaceOf,
+    workspaceOf,
     type ClusterTrial,
     type Found,
 } from "./cluster.js";
@@ -20,7 +20,7 @@ import { promisesOf } from "./promises.js";
 import { isLeftBehind, removeAll } from "./removal.js";
 import { IN_SANDBOX, NAME } from "./subjects.js";
 import { plainly, Refusal, verify, type Wishes } from "./verification.js";
-import { kubeconfigOf, kubectlOf } from "./workplace.js";
+import { kubeconfigOf, kubectlOf } from "./workspace.js";
 
 /** The options from make. An option that was not given is empty. */
 interface Options extends Wishes {
@@ -145,13 +145,13 @@ async function main(options: Options): Promise<void> {
         ...(options.image !== "" && { image: options.image }),
     };
     const lists = listsOf(trial);
-    const workplace = workplaceOf(trial);
-    const kubectl = kubectlOf(workplace);
+    const workspace = workspaceOf(trial);
+    const kubectl = kubectlOf(workspace);
     const subject = subjectOf(trial);
     const command = `make verify ENGINE=${engine}${isSandbox ? " CLUSTER=sandbox" : ""}`;
     await verify(
         {
-            workplace,
+            workspace,
             trial,
             lists,
             namespace: NAME,
@@ -159,7 +159,7 @@ async function main(options: Options): Promise<void> {
             announcement: () => announcement(trial, found, lists),
             start: async (report) => {
                 const text = await found.start(engine, report);
-                writeFileSync(kubeconfigOf(workplace), text, { mode: 0o600 });
+                writeFileSync(kubeconfigOf(workspace), text, { mode: 0o600 });
             },
             isLeftBehind: () => isLeftBehind(kubectl),
             // The sandbox builds its own images.
@@ -167,7 +167,7 @@ async function main(options: Options): Promise<void> {
                 lacks: (end) =>
                     missingImages(kubectl, imagesOf(trial), specOf(trial).imagePullPolicy, end),
             }),
-            removeAll: () => removeAll(workplace, kubectl),
+            removeAll: () => removeAll(workspace, kubectl),
             removal: `${command} REMOVE=1`,
             consequence: "stays until it is removed",
             page: {

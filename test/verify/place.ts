@@ -3,11 +3,11 @@ import { eventually, Namespace } from "../cluster/kubernetes.js";
 import { destroyAndKeep, rebuilt, type Place, type PowerSwitch } from "../cluster/place.js";
 import { sleep } from "../cluster/workload.js";
 import { clientBeside } from "./client-pod.js";
-import { configOf, subjectOf, workplaceOf, type ClusterTrial } from "./cluster.js";
+import { configOf, subjectOf, workspaceOf, type ClusterTrial } from "./cluster.js";
 import { byDigest, otherVersion } from "./images.js";
 import { keepRows } from "./rows.js";
 import { NAME } from "./subjects.js";
-import { kubectlOf, openForList } from "./workplace.js";
+import { kubectlOf, openForList } from "./workspace.js";
 
 /** Names of the StatefulSets of all roles that have the zone and index of a member: `-a-0`. */
 const besides = async (namespace: Namespace, member: string): Promise<string[]> =>
@@ -36,8 +36,8 @@ export const SCALING: PowerSwitch = {
 };
 
 export function clusterPlace(trial: ClusterTrial): Place {
-    const workplace = workplaceOf(trial);
-    const kubectl = kubectlOf(workplace);
+    const workspace = workspaceOf(trial);
+    const kubectl = kubectlOf(workspace);
     const namespace = new Namespace(NAME, kubectl);
     const { engine, isSandbox, zones, room, clientImage } = trial;
     const subject = subjectOf(trial);
@@ -49,7 +49,7 @@ export function clusterPlace(trial: ClusterTrial): Place {
         isReal: subject.simulator !== true,
         config: configOf(trial),
         power: SCALING,
-        open: () => openForList(workplace, trial.startedBy),
+        open: () => openForList(workspace, trial.startedBy),
         namespaceOf: () => namespace,
         clientOf: (subject, password) =>
             clientBeside(kubectl, namespace, clientImage, subject, password),
@@ -66,7 +66,7 @@ export function clusterPlace(trial: ClusterTrial): Place {
         }),
         fewer: (replicas) => [{ replicas }],
         destroyKeepingData: (stack) => destroyAndKeep(stack, namespace),
-        keep: keepRows(workplace),
+        keep: keepRows(workspace),
         // The process that started the list removes the cluster, after it has read the logs of a failure.
         leave: () => Promise.resolve(),
     };

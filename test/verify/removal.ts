@@ -3,7 +3,7 @@ import { eventually, Namespace, type Kubectl } from "../cluster/kubernetes.js";
 import { CLIENT_NAMESPACE } from "./client-pod.js";
 import { NAME } from "./subjects.js";
 import { Refusal, type Remedy } from "./verification.js";
-import { openStack, type Workplace } from "./workplace.js";
+import { openStack, type Workspace } from "./workspace.js";
 
 const NAMESPACES = [NAME, CLIENT_NAMESPACE] as const;
 
@@ -50,7 +50,7 @@ export const isLeftBehind = async (kubectl: Kubectl): Promise<boolean> =>
     (await namespaces(kubectl)).length > 0 || (await volumes(kubectl)).length > 0;
 
 /** Removes everything. Resolves to what is still there. */
-export async function removeAll(workplace: Workplace, kubectl: Kubectl): Promise<Remedy[]> {
+export async function removeAll(workspace: Workspace, kubectl: Kubectl): Promise<Remedy[]> {
     const own = await namespaces(kubectl);
     // These disks are deleted even if their class would keep them.
     for (const { metadata, spec } of await volumes(kubectl)) {
@@ -71,7 +71,7 @@ export async function removeAll(workplace: Workplace, kubectl: Kubectl): Promise
         DISK_SECONDS,
         async () => (await volumes(kubectl)).length === 0,
     ).catch(() => undefined);
-    await (await openStack(workplace)).remove();
+    await (await openStack(workspace)).remove();
     return [
         ...(await namespaces(kubectl)).map((name) => ({
             what: `namespace ${name}`,

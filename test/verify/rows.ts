@@ -4,21 +4,21 @@ import path from "node:path";
 import type { Row } from "../cluster/conformance-record.js";
 import { tableOfRows } from "../cluster/conformance-rows.js";
 import type { Place } from "../cluster/place.js";
-import type { Workplace } from "./workplace.js";
+import type { Workspace } from "./workspace.js";
 
-export const rowsFileOf = ({ directory }: Workplace): string => path.join(directory, "rows.json");
+export const rowsFileOf = ({ directory }: Workspace): string => path.join(directory, "rows.json");
 
 /** Prints the counts, and stores them for the page. */
 export const keepRows =
-    (workplace: Workplace): Place["keep"] =>
+    (workspace: Workspace): Place["keep"] =>
     ({ title }, { rows }) => {
         console.log(`\n${title}\n${tableOfRows(rows)}`);
-        writeFileSync(rowsFileOf(workplace), JSON.stringify(rows));
+        writeFileSync(rowsFileOf(workspace), JSON.stringify(rows));
         return Promise.resolve();
     };
 
 /** The stored counts; empty if no client ran. */
-export function readRows(workplace: Workplace): Row[] {
-    const file = rowsFileOf(workplace);
+export function readRows(workspace: Workspace): Row[] {
+    const file = rowsFileOf(workspace);
     return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Row[]) : [];
 }

@@ -14,7 +14,7 @@ import { End, runList } from "./list-run.js";
 import type { List, Trial } from "./list.js";
 import { pageOf, type Page } from "./page.js";
 import { counts, hasFailed, type Result } from "./result.js";
-import { isAlive, kubeconfigOf, runningPulumi, type Workplace } from "./workplace.js";
+import { isAlive, kubeconfigOf, runningPulumi, type Workspace } from "./workspace.js";
 
 /** A problem, and the command that solves it. */
 export interface Remedy {
@@ -38,7 +38,7 @@ export async function plainly(work: () => Promise<void>): Promise<void> {
 
 /** The parameters of a run. This file does not know on which cluster it runs. */
 export interface Verification {
-    readonly workplace: Workplace;
+    readonly workspace: Workspace;
     readonly trial: Trial;
     readonly lists: readonly List[];
     /** Namespace of the database. */
@@ -99,10 +99,10 @@ async function remove(verification: Verification): Promise<boolean> {
 
 /** Writes the page with the results so far, so that it exists even if the rest fails. */
 async function writePage(
-    { page, lists, workplace }: Verification,
+    { page, lists, workspace }: Verification,
     results: Page["lists"],
 ): Promise<void> {
-    const { pulumi } = await workplace.runner();
+    const { pulumi } = await workspace.runner();
     const version = await execa(pulumi.pulumi, ["version"], { env: pulumi.env, reject: false });
     const { file, facts, notes, ...rest } = page;
     const missing = lists.slice(results.length).map(({ title }) => `Not run: ${title}.`);
@@ -121,8 +121,8 @@ async function writePage(
  * Reserves the cluster, because two runs would remove each other's objects. Files that only this run needs, like the kubeconfig, are
  * deleted when it ends.
  */
-function claim(workplace: Workplace): void {
-    const { directory } = workplace;
+function claim(workspace: Workspace): void {
+    const { directory } = workspace;
     const file = path.join(directory, "run.pid");
     const other = existsSync(file) ? Number(readFileSync(file, "utf8")) : undefined;
     if (other !== undefined && isAlive(other)) {
@@ -134,7 +134,7 @@ function claim(workplace: Workplace): void {
     mkdirSync(directory, { recursive: true });
     writeFileSync(file, `${process.pid}`);
     process.on("exit", () => {
-        for (const each of [file, kubeconfigOf(workplace)]) rmSync(each, { force: true });
+        for (const each of [file, kubeconfigOf(workspace)]) rmSync(each, { force: true });
     });
 }
 
@@ -145,7 +145,7 @@ export interface Wishes {
 }
 
 export async function verify(verification: Verification, wishes: Wishes): Promise<void> {
-    const { workplace, consequence, removal } = verification;
+    const { workspace, consequence, removal } = verification;
     const onlyRemoves = wishes.remove !== "";
     if (!onlyRemoves) {
         say(await verification.announcement());
@@ -154,10 +154,10 @@ export async function verify(verification: Verification, wishes: Wishes): Promis
             return;
         }
     }
-    claim(workplace);
+    claim(workspace);
     const { signal } = new End(`What is left ${consequence}: ${removal}`);
     await verification.start(say);
-    while (runningPulumi(workplace) !== undefined) {
+    while (runningPulumi(workspace) !== undefined) {
         say("An earlier run is still finishing its update.");
         await sleep(5000);
     }
@@ -186,13 +186,13 @@ async function requireAll(verification: Verification, end: AbortSignal): Promise
 }
 
 async function run(verification: Verification, end: AbortSignal): Promise<void> {
-    const { workplace, trial, lists, kubectl, namespace, page } = verification;
+    const { workspace, trial, lists, kubectl, namespace, page } = verification;
     const results: Page["lists"][number][] = [];
     const isStopped = () => end.aborted;
     let isGone = true;
     for (const list of lists) {
         if (isStopped() || !isGone) break;
-        const result = await runList(list, trial, workplace, end);
+        const result = await runList(list, trial, workspace, end);
         // The results of a list that was stopped in the middle say nothing about the database.
         if (!isStopped()) {
             const evidence = await gather(kubectl, namespace, hasFailed(result));

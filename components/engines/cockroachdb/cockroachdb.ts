@@ -5,7 +5,7 @@ import type { Problem } from "../../specification/problems";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
-import { archiveProgram } from "../archive/bundle";
+import { archiveProgram } from "../backup-program";
 import { familyEngine, memoryFlags, rootClient } from "./family";
 
 /** The newest regular release in the documentation of 2026-06-12. */

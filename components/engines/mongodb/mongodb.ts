@@ -7,7 +7,7 @@ import { seriesOf } from "../../specification/series";
 import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../archive/bundle";
+import { archiveProgram } from "../backup-program";
 import {
     type ContainerPlan,
     type Engine,
@@ -22,7 +22,7 @@ import {
     membersCertificates,
     recordAccess,
     SHARED_SCRIPTS,
-    SPEAKER,
+    CLIENT_MOUNTS,
 } from "../shared";
 
 const MONGODB: Port = { name: "mongodb", port: 27017, scope: "client" };
@@ -247,7 +247,7 @@ function job(facts: PodFacts, name: string, env: Record<string, string>): Contai
     return {
         name,
         command: script(`${name}.sh`),
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "256Mi" },
         env: { ...besideMembers(facts), ...env },
     };
@@ -372,7 +372,7 @@ export const mongodb: Engine = {
     scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts")],
     member,
     memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
-    client: (facts) => ({ ...SPEAKER, env: besideMembers(facts) }),
+    client: (facts) => ({ ...CLIENT_MOUNTS, env: besideMembers(facts) }),
     membership,
     backup: {
         program: () => archiveProgram(__dirname),

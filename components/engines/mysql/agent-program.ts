@@ -9,7 +9,7 @@ import { bundle, readText, ROOT } from "../bundle";
 /** The name of the file, in the package and in the ConfigMap. */
 export const AGENT_FILE = "agent.js";
 
-const SOURCES = path.join(__dirname, "agent");
+const SOURCES = path.join(__dirname, "pod/agent");
 
 /** The text of the program. It is the same on every machine, because another text would restart the members. */
 export function agentProgram(): string {

@@ -7,7 +7,7 @@ import { MIB, parseQuantity } from "../../specification/quantity";
 import { type CompleteSpec, replicationOf } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../archive/bundle";
+import { archiveProgram } from "../backup-program";
 import {
     type ContainerPlan,
     type Engine,
@@ -28,7 +28,7 @@ import {
     recordAccess,
     removalAccess,
     SHARED_SCRIPTS,
-    SPEAKER,
+    CLIENT_MOUNTS,
 } from "../shared";
 import { PERMANENT, STORED } from "./stored";
 
@@ -333,7 +333,7 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
     return {
         name: "upgrade-check",
         command: script("upgrade-check.sh"),
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "128Mi" },
         env: { ...environment(facts), ...(zone !== undefined && { TIME_ZONE: zone }) },
     };
@@ -343,7 +343,7 @@ function membership(facts: JobFacts): ContainerPlan {
     return {
         name: "membership",
         command: script("membership.sh"),
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "128Mi" },
         env: environment(facts),
     };
@@ -507,7 +507,7 @@ export const mysql: Engine = {
     programs: () => ({ [AGENT_FILE]: agentProgram() }),
     member,
     memberAccess: (facts, self) => [recordAccess(facts), ...removalAccess(facts, self)],
-    client: (facts) => ({ ...SPEAKER, env: environment(facts) }),
+    client: (facts) => ({ ...CLIENT_MOUNTS, env: environment(facts) }),
     membership,
     certificates: membersCertificates("EC", { reloaded: true }),
     protocol: {

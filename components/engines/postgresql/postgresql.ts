@@ -14,7 +14,7 @@ import {
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { clusterLabels } from "../../plan/names";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../archive/bundle";
+import { archiveProgram } from "../backup-program";
 import {
     type AccessRule,
     type Condition,
@@ -37,10 +37,10 @@ import {
     SAME_OWNERS,
     sameBut,
     SHARED_SCRIPTS,
-    SPEAKER,
+    CLIENT_MOUNTS,
 } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
-import { ARCHIVE_SLOT } from "./archive/slot";
+import { ARCHIVE_SLOT } from "./pod/backup/slot";
 
 const SQL: Port = { name: "postgresql", port: 5432, scope: "client" };
 /** Patroni's REST API: for probes, members, the membership job and metrics. */
@@ -203,7 +203,7 @@ export function clusterSettings(spec: ClusterSpec): Record<string, unknown> {
  * Settings that `quorum:settings` cannot have. Patroni sets or ignores most of them (patroni/postgresql/config.py, `CMDLINE_OPTIONS` and
  * `_RECOVERY_PARAMETERS`). The others say where files are, or encryption and durability depend on them.
  */
-const PATRONIS = new RegExp(
+const PATRONI_SETTINGS = new RegExp(
     `^(${[
         "listen_addresses|port|cluster_name|hot_standby|wal_level|wal_log_hints|max_wal_senders|max_replication_slots",
         ".*_file|data_directory|external_pid_file|unix_socket_.*|ssl.*|config_file",
@@ -215,7 +215,7 @@ const PATRONIS = new RegExp(
 /** Why `quorum:settings` cannot have a setting. Those in a member's own configuration would take precedence, so they are refused. */
 function settingRefusal(spec: CompleteSpec, name: string): string | undefined {
     const own = { ...memberParameters(spec), ...walSettings(spec.storage.size) };
-    return PATRONIS.test(name) || Object.hasOwn(own, name)
+    return PATRONI_SETTINGS.test(name) || Object.hasOwn(own, name)
         ? "is Quorum's to set: durability, encryption or the start of a member depends on it"
         : undefined;
 }
@@ -416,7 +416,7 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
     // Patroni names its objects after the scope. It watches all of them, and reads the leader's again after a conflict.
     const object = (name: string): string => `${facts.spec.name}-${name}`;
     const configMaps = { apiGroup: "", resource: "configmaps" };
-    const patronisOwn = {
+    const onlyPatroniObjects = {
         expression: `object.metadata.name in ${JSON.stringify(["config", "failover", "leader", "sync"].map(object))}`,
         message: "a member may create only Patroni's ConfigMaps",
     };
@@ -429,7 +429,7 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
             verbs: ["get", "patch"],
         },
         { ...configMaps, names: [object("failover")], verbs: ["patch"] },
-        { ...configMaps, verbs: ["create", "list", "watch"], only: [patronisOwn] },
+        { ...configMaps, verbs: ["create", "list", "watch"], only: [onlyPatroniObjects] },
         { apiGroup: "", resource: "pods", verbs: ["list", "watch"] },
         {
             apiGroup: "",
@@ -446,9 +446,9 @@ function membership(facts: JobFacts): ContainerPlan {
     return {
         name: "membership",
         command: script("membership.sh"),
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         // settings.sh starts a server there to try the settings. The files of a new server take 40 MB [measured].
-        scratch: { ...SPEAKER.scratch, data: { path: DISK, size: "128Mi" } },
+        scratch: { ...CLIENT_MOUNTS.scratch, data: { path: DISK, size: "128Mi" } },
         files: { "/etc/passwd": "passwd" },
         resources: { cpu: "50m", memory: "256Mi" },
         env: {
@@ -482,7 +482,7 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
     return {
         name: "upgrade-check",
         command: script("upgrade-check.sh"),
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         files: { "/etc/passwd": "passwd" },
         resources: { cpu: "50m", memory: "128Mi" },
         env: {
@@ -637,7 +637,7 @@ export const postgresql: Engine = {
     member,
     memberAccess,
     client: (facts) => ({
-        ...SPEAKER,
+        ...CLIENT_MOUNTS,
         files: { "/etc/passwd": "passwd" },
         env: { ...environment(facts), HOME: "/tmp" },
     }),

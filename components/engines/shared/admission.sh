@@ -2,7 +2,7 @@
 # that. A member that may not is *closed*: its database does not start. Together with procedure.sh this keeps two promises: a cluster is
 # formed once, and the data of a retired member never comes back. Sourced after record.sh, member.sh and members.sh.
 #
-# MySQL's agents have the rule `closed` in mysql/agent/decide/member.ts. The other engines call `await_admission` before the database
+# MySQL's agents have the rule `closed` in mysql/pod/agent/decide/member.ts. The other engines call `await_admission` before the database
 # starts. For that, their script defines two files on the disk, RETURNED and UNFINISHED, and these functions:
 #   has_data            succeeds when the disk has data of a database
 #   data_identity       prints the cluster to which that data belongs

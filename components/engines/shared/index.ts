@@ -57,7 +57,7 @@ export const SAME_OWNERS = ["ownerReferences", "finalizers"]
     .join(" && ");
 
 /** Mounts of jobs and of the client pod, which connect to the members and to the API server. */
-export const SPEAKER = {
+export const CLIENT_MOUNTS = {
     api: true,
     credentials: true,
     certificates: true,

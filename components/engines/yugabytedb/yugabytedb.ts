@@ -9,7 +9,7 @@ import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { MAIN_ROLE, type Member, type Role, zonesOf } from "../../plan/topology";
-import { archiveProgram } from "../archive/bundle";
+import { archiveProgram } from "../backup-program";
 import {
     type ContainerPlan,
     type Engine,

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, test } from "vitest";
-import type { Source } from "../../../components/engines/archive/migration/source.js";
-import { openOld } from "../../../components/engines/mysql/archive/migration/session.js";
+import type { Source } from "../../../components/pod/backup/migration/source.js";
+import { openOld } from "../../../components/engines/mysql/pod/backup/migration/session.js";
 
 const CLEAR = "mysql_clear_password";
 

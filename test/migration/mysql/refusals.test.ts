@@ -1,11 +1,14 @@
 // What refuses a migration of MySQL: obstacles before the copy, differences during the follow, and writes behind the fence.
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Source } from "../../../components/engines/archive/migration/source.js";
-import type { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
-import { summaryOf, tablesOf } from "../../../components/engines/mysql/archive/migration/rows.js";
-import { openOld } from "../../../components/engines/mysql/archive/migration/session.js";
-import { clientOf } from "../../../components/engines/mysql/archive/servers.js";
+import type { Source } from "../../../components/pod/backup/migration/source.js";
+import type { MysqlLink } from "../../../components/engines/mysql/pod/backup/migration/link.js";
+import {
+    summaryOf,
+    tablesOf,
+} from "../../../components/engines/mysql/pod/backup/migration/rows.js";
+import { openOld } from "../../../components/engines/mysql/pod/backup/migration/session.js";
+import { clientOf } from "../../../components/engines/mysql/pod/backup/servers.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { Authority } from "../../../sandbox/test/authority.js";
 import { eventually } from "../../cluster/kubernetes.js";

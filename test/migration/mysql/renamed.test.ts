@@ -2,7 +2,7 @@
 // are the steps of one migration.
 import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
+import type { MysqlLink } from "../../../components/engines/mysql/pod/backup/migration/link.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";

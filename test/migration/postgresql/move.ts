@@ -1,7 +1,7 @@
 // A migration of PostgreSQL on the bench: an old server, the origin job, one member, and the follower.
 import { randomUUID } from "node:crypto";
 import pg from "pg";
-import type { ServerOrigin } from "../../../components/engines/archive/task.js";
+import type { ServerOrigin } from "../../../components/pod/backup/task.js";
 import { engineOf } from "../../../components/engines/index.js";
 import { type Container, succeeded } from "../../servers/container.js";
 import { type Bench, LocalCluster } from "../../servers/pods.js";

@@ -4,8 +4,8 @@ import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
 import { Move } from "./move.js";
-import { Session } from "../../../components/engines/postgresql/archive/migration/session.js";
-import { storedTables } from "../../../components/engines/postgresql/archive/migration/relations.js";
+import { Session } from "../../../components/engines/postgresql/pod/backup/migration/session.js";
+import { storedTables } from "../../../components/engines/postgresql/pod/backup/migration/relations.js";
 
 const bench = new Bench();
 const owner = ["shop", "shop"] as const;

@@ -1,6 +1,6 @@
 // What PostgreSQL 14 spells or does in another way than the new cluster. Most cases are from public reports about other tools.
 import { afterAll, expect } from "vitest";
-import { NEWER_KEYWORDS } from "../../../components/engines/postgresql/archive/migration/keywords.js";
+import { NEWER_KEYWORDS } from "../../../components/engines/postgresql/pod/backup/migration/keywords.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";

@@ -1,12 +1,19 @@
 // The decisions of an agent with asynchronous replication, one rule at a time. group.test.ts has the rules that both kinds share.
 import { describe, expect, test } from "vitest";
-import { decideAsync, localTarget } from "../../../components/engines/mysql/agent/decide/async.js";
-import type { ClusterRecord } from "../../../components/engines/mysql/agent/decide/record.js";
-import type { Memory, Seen, Server } from "../../../components/engines/mysql/agent/decide/seen.js";
+import {
+    decideAsync,
+    localTarget,
+} from "../../../components/engines/mysql/pod/agent/decide/async.js";
+import type { ClusterRecord } from "../../../components/engines/mysql/pod/agent/decide/record.js";
+import type {
+    Memory,
+    Seen,
+    Server,
+} from "../../../components/engines/mysql/pod/agent/decide/seen.js";
 import {
     MARK,
     parseTransactions,
-} from "../../../components/engines/mysql/agent/decide/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
 import { CHANNEL, done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } from "./given.js";
 
 const REPLICA: Server = { ...SERVER, channel: CHANNEL, logBytes: 100 };

@@ -8,17 +8,17 @@ import { agentProgram } from "../../../components/engines/mysql/agent-program.js
 import {
     boundBinaryLogs,
     certificateLoader,
-} from "../../../components/engines/mysql/agent/chores.js";
-import { type Sql, withOther } from "../../../components/engines/mysql/agent/connection.js";
+} from "../../../components/engines/mysql/pod/agent/chores.js";
+import { type Sql, withOther } from "../../../components/engines/mysql/pod/agent/connection.js";
 import {
     MARK,
     parseTransactions,
-} from "../../../components/engines/mysql/agent/decide/transactions.js";
-import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
-import { markerOf, setMarker } from "../../../components/engines/mysql/agent/files.js";
-import { messageOf } from "../../../components/engines/mysql/agent/log.js";
-import { perform, type ServerStep } from "../../../components/engines/mysql/agent/perform.js";
-import type { Pod } from "../../../components/engines/mysql/agent/pod.js";
+} from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
+import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
+import { markerOf, setMarker } from "../../../components/engines/mysql/pod/agent/files.js";
+import { messageOf } from "../../../components/engines/mysql/pod/agent/log.js";
+import { perform, type ServerStep } from "../../../components/engines/mysql/pod/agent/perform.js";
+import type { Pod } from "../../../components/engines/mysql/pod/agent/pod.js";
 import { Authority } from "../../../sandbox/test/authority.js";
 import { PROTOCOLS, RogueServer } from "../../cluster/rogue-server.js";
 import { GIB, ID } from "./given.js";

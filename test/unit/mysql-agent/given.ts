@@ -1,11 +1,15 @@
 // What an agent sees in a healthy cluster of three members. A test changes the parts that matter to it.
-import type { ClusterRecord } from "../../../components/engines/mysql/agent/decide/record.js";
-import type { Channel, Seen, Server } from "../../../components/engines/mysql/agent/decide/seen.js";
+import type { ClusterRecord } from "../../../components/engines/mysql/pod/agent/decide/record.js";
+import type {
+    Channel,
+    Seen,
+    Server,
+} from "../../../components/engines/mysql/pod/agent/decide/seen.js";
 import {
     NEEDS_SURVEY,
     type Outcome,
-} from "../../../components/engines/mysql/agent/decide/steps.js";
-import { parseTransactions } from "../../../components/engines/mysql/agent/decide/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/steps.js";
+import { parseTransactions } from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
 
 export const ID = "0d2f4fc6-0000-0000-0000-000000000000";
 export const GIB = 2 ** 30;

@@ -3,22 +3,22 @@ import { describe, expect, test } from "vitest";
 import {
     decideInGroup,
     type GroupSeen,
-} from "../../../components/engines/mysql/agent/decide/group.js";
-import type { ClusterRecord } from "../../../components/engines/mysql/agent/decide/record.js";
+} from "../../../components/engines/mysql/pod/agent/decide/group.js";
+import type { ClusterRecord } from "../../../components/engines/mysql/pod/agent/decide/record.js";
 import type {
     GroupState,
     Memory,
     Place,
     Server,
-} from "../../../components/engines/mysql/agent/decide/seen.js";
+} from "../../../components/engines/mysql/pod/agent/decide/seen.js";
 import {
     type Decision,
     NEEDS_SURVEY,
-} from "../../../components/engines/mysql/agent/decide/steps.js";
+} from "../../../components/engines/mysql/pod/agent/decide/steps.js";
 import {
     MARK,
     parseTransactions,
-} from "../../../components/engines/mysql/agent/decide/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
 import { done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } from "./given.js";
 
 const placeOf = (isPrimary: boolean, ...states: GroupState[]): Place => ({

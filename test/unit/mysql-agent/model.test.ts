@@ -6,14 +6,17 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import type { decideAsync } from "../../../components/engines/mysql/agent/decide/async.js";
-import type { decideInGroup } from "../../../components/engines/mysql/agent/decide/group.js";
+import type { decideAsync } from "../../../components/engines/mysql/pod/agent/decide/async.js";
+import type { decideInGroup } from "../../../components/engines/mysql/pod/agent/decide/group.js";
 import { asyncModel, asyncWorld } from "./async-model.js";
 import { exhaust, NO_WAY_BACK, type Result, wander } from "./explore.js";
 import { groupModel, type GroupStart, groupWorld } from "./group-model.js";
 import { LOST_WRITE, TWO_PRIMARIES } from "./world.js";
 
-const DECIDE = path.resolve(import.meta.dirname, "../../../components/engines/mysql/agent/decide");
+const DECIDE = path.resolve(
+    import.meta.dirname,
+    "../../../components/engines/mysql/pod/agent/decide",
+);
 
 /** Every state within this many moves is tried, with at most two faults among them. A decision is a move, and so is each of its steps. */
 const LIMIT = { depth: Number(process.env["QUORUM_MODEL_DEPTH"] ?? 8), faults: 2 };

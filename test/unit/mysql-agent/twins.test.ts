@@ -2,15 +2,15 @@
 import { execa } from "execa";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { SESSION } from "../../../components/engines/mysql/agent/connection.js";
-import { leastRoom, MIB } from "../../../components/engines/mysql/agent/decide/member.js";
+import { SESSION } from "../../../components/engines/mysql/pod/agent/connection.js";
+import { leastRoom, MIB } from "../../../components/engines/mysql/pod/agent/decide/member.js";
 import {
     isClosed,
     MARK,
     parseTransactions,
-} from "../../../components/engines/mysql/agent/decide/transactions.js";
-import { groupSettings } from "../../../components/engines/mysql/agent/perform.js";
-import type { Pod } from "../../../components/engines/mysql/agent/pod.js";
+} from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
+import { groupSettings } from "../../../components/engines/mysql/pod/agent/perform.js";
+import type { Pod } from "../../../components/engines/mysql/pod/agent/pod.js";
 import { GIB, ID } from "./given.js";
 
 /** The output of a command, after a script below components/engines was sourced. The scripts that it sources itself are left out. */

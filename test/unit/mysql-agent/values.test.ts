@@ -7,9 +7,9 @@ import {
     longer,
     type Silence,
     unreadiness,
-} from "../../../components/engines/mysql/agent/decide/health.js";
-import { patchOf, recordOf } from "../../../components/engines/mysql/agent/decide/record.js";
-import type { Server } from "../../../components/engines/mysql/agent/decide/seen.js";
+} from "../../../components/engines/mysql/pod/agent/decide/health.js";
+import { patchOf, recordOf } from "../../../components/engines/mysql/pod/agent/decide/record.js";
+import type { Server } from "../../../components/engines/mysql/pod/agent/decide/seen.js";
 import {
     formatTransactions,
     includes,
@@ -17,7 +17,7 @@ import {
     lacking,
     MARK,
     parseTransactions,
-} from "../../../components/engines/mysql/agent/decide/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
 import { CHANNEL, EMPTY, GIB, ID, RECORD, SEEN, SERVER } from "./given.js";
 
 describe("sets of transactions", () => {

@@ -8,20 +8,20 @@
 // - A disk is lost only while another member has every acknowledged transaction.
 // Removal, retirement, full disks and passwords are not in the models. group.test.ts and async.test.ts have their rules.
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterRecord } from "../../../components/engines/mysql/agent/decide/record.js";
+import type { ClusterRecord } from "../../../components/engines/mysql/pod/agent/decide/record.js";
 import type {
     Marker,
     Memory,
     Seen,
     Server,
-} from "../../../components/engines/mysql/agent/decide/seen.js";
+} from "../../../components/engines/mysql/pod/agent/decide/seen.js";
 import {
     type Decision,
     NEEDS_SURVEY,
     type Outcome,
     type Step,
-} from "../../../components/engines/mysql/agent/decide/steps.js";
-import type { Transactions } from "../../../components/engines/mysql/agent/decide/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/steps.js";
+import type { Transactions } from "../../../components/engines/mysql/pod/agent/decide/transactions.js";
 import type { Move } from "./explore.js";
 import { ID, RECORD, SEEN, SERVER } from "./given.js";
 

@@ -1,0 +1,84 @@
+// Closes a database for writes. A read-only database refuses every client, also one with SUPER, and stays so after a restart. Only
+// replication still writes to it. Other databases of the server are not affected.
+
+import { sleep } from "../../../../../pod/wait";
+import { named, quoted } from "../servers";
+import { APPLIER_USER } from "./applier";
+import { onlyTable } from "./rows";
+import { numberOf, type Session, tolerating } from "./session";
+import { within } from "./snapshot";
+
+const READ_ONLY = 3989;
+/** The server has super_read_only, or read_only. */
+const SERVER_READ_ONLY = 1290;
+/** The session has ended, or the user lacks the privilege. The closing then names the remedy. */
+const CANNOT_KILL = [1094, 1095, 1227];
+
+/** How long open transactions may take to end by themselves, and how long the closing is tried, in seconds. */
+const SECONDS = { grace: 0.5, all: 3 };
+
+export const alteration = ({ database }: Pick<Session, "database">, isClosed: boolean): string =>
+    `ALTER SCHEMA ${named(database)} READ ONLY = ${Number(isClosed)}`;
+
+export const isClosed = async (session: Session): Promise<boolean> =>
+    (
+        await session.value(`SELECT options FROM information_schema.schemata_extensions
+            WHERE schema_name = ${quoted(session.database)}`)
+    ).includes("READ ONLY=1");
+
+/** Ends the sessions of clients that hold locks in the database. Without performance_schema, those with a transaction in it. */
+export async function endBlockers(session: Session): Promise<void> {
+    const database = quoted(session.database);
+    const ids = await session.list(`SELECT id FROM information_schema.processlist
+        WHERE user NOT IN ('system user', '${APPLIER_USER}') AND id <> CONNECTION_ID() AND IFNULL(info, '') NOT LIKE 'ALTER SCHEMA %' AND IF(@@performance_schema,
+            id IN (SELECT processlist_id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
+                WHERE object_schema = ${database} AND lock_status = 'GRANTED'),
+            db = ${database} AND id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))`);
+    for (const id of ids) {
+        await session.run(`KILL ${Number(id)}`).catch(tolerating(...CANNOT_KILL));
+    }
+}
+
+/**
+ * Closes or opens the database. That waits for every transaction in it, also for those that only read.
+ *
+ * @param helper another session with the same server, which ends the transactions that take too long.
+ */
+export async function setClosed(session: Session, helper: Session, wanted: boolean): Promise<void> {
+    if ((await isClosed(session)) === wanted) return;
+    const end = performance.now() + SECONDS.all * 1000;
+    const alter = async () => {
+        // The server may choose this statement as the victim of a deadlock.
+        while (!(await within(session, SECONDS.all, alteration(session, wanted)))) {
+            if (performance.now() > end) return false;
+        }
+        return true;
+    };
+    const altering = alter().catch((error: unknown) => {
+        if (numberOf(error) !== SERVER_READ_ONLY) throw error;
+        throw new Error(
+            "the server is read-only: turn super_read_only and read_only off. Quorum closes the database by itself",
+        );
+    });
+    for (let pause = SECONDS.grace; ; pause = 0.1) {
+        const isDone = await Promise.race([altering, sleep(pause)]);
+        if (isDone === true) return;
+        if (isDone === false) break;
+        await endBlockers(helper);
+    }
+    throw new Error(
+        `a transaction keeps its locks in ${session.database}: end prepared ones (XA RECOVER, XA COMMIT), and let the user end ` +
+            "sessions (GRANT CONNECTION_ADMIN, SYSTEM_USER ON *.*)",
+    );
+}
+
+/** Whether the server refuses a write. It checks that when it opens a table for writing, so the attempt needs no row. */
+export async function refusesWrites(session: Session): Promise<boolean> {
+    const table = await session.value(`SELECT table_name FROM information_schema.tables
+        WHERE table_schema = ${quoted(session.database)} AND table_type = 'BASE TABLE' LIMIT 1`);
+    if (table === "") return isClosed(session);
+    const writing = session.run(
+        `SELECT 1 FROM ${onlyTable(session, table)} WHERE FALSE FOR UPDATE`,
+    );
+    return (await writing.catch(tolerating(READ_ONLY))) === false;
+}

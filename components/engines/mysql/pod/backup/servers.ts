@@ -1,0 +1,178 @@
+// The client `mysql`, logins to the members, and private servers. Passwords are in files: none is ever an argument.
+
+import { randomBytes } from "node:crypto";
+import { existsSync, rmSync } from "node:fs";
+import type { BackupContext } from "../../../../pod/backup/database";
+import type { Cluster } from "../../../../pod/backup/cluster";
+import type { Process, Runner } from "../../../../pod/runner";
+import { FOLDERS } from "../../../../pod/backup/task";
+import { waitFor } from "../../../../pod/wait";
+import { PRIVATE_ID } from "./relay";
+
+/** Runs statements, and resolves to the rows. Without `seconds` it waits as long as the server takes. */
+export type Sql = (statements: string, seconds?: number) => Promise<string[][]>;
+
+/** The time limit of a query that only reads variables, in seconds. */
+export const QUERY_SECONDS = 15;
+
+/** A number that orders release series: 804 for 8.4.3. */
+export const seriesOf = (version: string): number =>
+    version.split(".", 2).reduce((series, part) => series * 100 + parseInt(part), 0);
+
+export const quoted = (text: string): string => `'${text.replaceAll(/['\\]/g, "\\$&")}'`;
+export const named = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+
+/** Writes an option file for clients, and returns the option that names it. */
+export function optionFile(
+    runner: Runner,
+    name: string,
+    options: Readonly<Record<string, string | number>>,
+): string {
+    const lines = Object.entries(options).map(
+        ([key, value]) => `${key}="${`${value}`.replaceAll(/["\\]/g, "\\$&")}"\n`,
+    );
+    return `--defaults-file=${runner.file(`${name}.cnf`, `[client]\n${lines.join("")}`)}`;
+}
+
+/** The client escapes tabs and line breaks, so a name with one stays one value. */
+const ESCAPES: Record<string, string> = { t: "\t", n: "\n", 0: "\0", "\\": "\\" };
+const unescaped = (value: string): string =>
+    value.replaceAll(/\\([tn0\\])/g, (_, letter: string) => ESCAPES[letter]!);
+
+export const clientOf =
+    (runner: Runner, login: string, ...options: readonly string[]): Sql =>
+    async (input, seconds) => {
+        const command = [
+            "mysql",
+            login,
+            "--batch",
+            // No line of a name or a query is a command of the client.
+            "--binary-mode",
+            "--skip-column-names",
+            "--connect-timeout=5",
+            "--default-character-set=utf8mb4",
+        ];
+        const output = await runner.run([...command, ...options], {
+            input,
+            ...(seconds && { seconds }),
+        });
+        return output
+            .split("\n")
+            .slice(0, -1)
+            .map((line) => line.split("\t").map(unescaped));
+    };
+
+/** Writes the certificate of a cluster's CA, and resolves to its path. */
+export const authorityOf = async (runner: Runner, cluster: Cluster): Promise<string> =>
+    runner.file("ca.crt", await cluster.authority());
+
+/** A client of a member's server, or of the one behind the Service for writes. */
+export async function memberAt(runner: Runner, cluster: Cluster, host: string): Promise<Sql> {
+    const password = (await cluster.passwords())("admin");
+    const verified = {
+        "ssl-mode": "VERIFY_IDENTITY",
+        "ssl-ca": await authorityOf(runner, cluster),
+    };
+    return clientOf(
+        runner,
+        optionFile(runner, host, { host, user: "quorum", password, ...verified }),
+    );
+}
+
+/** Selects a set of GTIDs on one line. */
+export const gtids = (name: "executed" | "purged"): string =>
+    `REPLACE(@@global.gtid_${name}, '\\n', '')`;
+
+/** The account by which the program logs in to a private server. The data's own accounts have passwords that it does not know. */
+export const LOCAL_ADMIN = "quorum_visitor@localhost";
+
+/**
+ * The options of a private server. It writes no binary log, so its own statements get no GTID. It runs no scheduled event, and no
+ * replication that the original had. It may lose its last commits in a crash, because its work would begin again then.
+ */
+const PRIVATE = [
+    ...[
+        "--skip-networking",
+        "--mysqlx=OFF",
+        "--skip-log-bin",
+        "--skip-replica-start",
+        "--event-scheduler=OFF",
+    ],
+    ...[`--server-id=${PRIVATE_ID}`, "--gtid-mode=ON", "--enforce-gtid-consistency=ON"],
+    ...[
+        "--innodb-flush-log-at-trx-commit=0",
+        "--innodb-doublewrite=OFF",
+        "--innodb-buffer-pool-size=64M",
+    ],
+    ...["--innodb-log-buffer-size=16M", "--performance-schema=OFF", "--max-allowed-packet=1G"],
+    ...["--secure-file-priv=NULL", "--log-error-verbosity=1"],
+    // Without a binary log, several workers wait for one another for ever on REPLACE with a second unique key (seen on 9.7.4).
+    "--replica-parallel-workers=1",
+];
+
+/**
+ * Turns off the checks that only refuse statements: the original has accepted all that a private server gets. Other checks are off by
+ * default, or the log says for each statement whether they apply (sql_mode, foreign_key_checks, sql_require_primary_key).
+ */
+const LENIENT = [
+    ...["--innodb-strict-mode=OFF", "--restrict-fk-on-non-standard-key=OFF"],
+    ...["--regexp-time-limit=0", "--regexp-stack-limit=2147483647"],
+    "--max-points-in-geometry=1048576",
+];
+
+export interface PrivateServer {
+    readonly sql: Sql;
+    /** The option by which clients log in. */
+    readonly login: string;
+    /** The same login for a driver. */
+    readonly admin: { socketPath: string; user: string; password: string };
+    readonly process: Process;
+}
+
+/** Starts a private server. A data directory that does not exist is initialised. */
+export async function startServer(
+    { runner, kind, folder }: BackupContext,
+    data: string,
+    options: readonly string[] = [],
+): Promise<PrivateServer> {
+    const own = [
+        ...["mysqld", "--no-defaults", `--datadir=${data}`, `--tmpdir=${folder}`],
+        ...Object.entries(kind.settings).map(([name, value]) => `--${name}=${value}`),
+    ];
+    if (!existsSync(data)) await runner.run([...own, "--initialize-insecure", ...PRIVATE]);
+    const [socket, pid] = [`${FOLDERS.run}/mysqld.sock`, `${FOLDERS.run}/mysqld.pid`];
+    for (const file of [socket, `${socket}.lock`, pid]) rmSync(file, { force: true });
+    const password = `${randomBytes(16).toString("hex")}-Aa1`;
+    const visit = [
+        `DROP USER IF EXISTS ${LOCAL_ADMIN};`,
+        `CREATE USER ${LOCAL_ADMIN} IDENTIFIED BY '${password}';`,
+        `GRANT ALL ON *.* TO ${LOCAL_ADMIN} WITH GRANT OPTION;\n`,
+    ];
+    const files = [
+        `--socket=${socket}`,
+        `--pid-file=${pid}`,
+        `--init-file=${runner.file("visit.sql", visit.join("\n"))}`,
+    ];
+    const process = runner.start([...own, ...files, ...PRIVATE, ...LENIENT, ...options]);
+    const user = LOCAL_ADMIN.split("@")[0]!;
+    const login = optionFile(runner, "private", { socket, user, password });
+    const sql = clientOf(runner, login);
+    await waitFor({ seconds: Infinity, every: 0.5 }, () => {
+        if (process.hasEnded()) throw process.failure();
+        return existsSync(pid) && sql("SELECT 1", QUERY_SECONDS).catch(() => undefined);
+    });
+    return { sql, login, admin: { socketPath: socket, user, password }, process };
+}
+
+/** The fields of SHOW REPLICA STATUS for the default channel. */
+export async function replicaStatus({ runner }: BackupContext, { login }: PrivateServer) {
+    const query = "SHOW REPLICA STATUS FOR CHANNEL ''";
+    const rows = await clientOf(
+        runner,
+        login,
+        "--vertical",
+        "--column-names",
+    )(query, QUERY_SECONDS);
+    const fields = rows.map(([line]) => /^\s*(\w+): (.*)$/.exec(line!)?.slice(1) ?? []);
+    return Object.fromEntries(fields) as Partial<Record<string, string>>;
+}

@@ -1,0 +1,50 @@
+// Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. ../../archive has the rest.
+
+import { readdirSync } from "node:fs";
+import { majorOf } from "../../../../specification/series";
+import { readText } from "../../../../pod/shared-files";
+import { main } from "../../../../pod/backup/main";
+import { markOf, serverAt } from "./clients";
+import { migrationOf } from "./migration";
+import { receive } from "./receive";
+import { open } from "./recover";
+import { includes, parseHistory, parseLsn, pointOf, positionOf } from "./wal";
+
+/** The part of pg_basebackup's manifest that says where the copy ends. */
+interface BackupManifest {
+    readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
+}
+
+main((runner, kind, folder) => ({
+    dataFolder: "pgdata",
+    storedSettings: {},
+    cannotOpen: (version) =>
+        majorOf(version) === majorOf(kind.version)
+            ? undefined
+            : `PostgreSQL ${majorOf(kind.version)} cannot read the data of PostgreSQL ${majorOf(version)}`,
+    includes: (all, part) => includes(pointOf(all), pointOf(part)),
+    mark: async (cluster, host) => markOf(await serverAt(runner, cluster, host)),
+    receive: (cluster, from, folder) => receive(runner, cluster, from, folder),
+    copy: async (cluster, host, data) => {
+        const server = await serverAt(runner, cluster, host);
+        await runner.run([
+            ...["pg_basebackup", `--pgdata=${data}`, `--dbname=${server.replication}`],
+            ...["--wal-method=stream", "--checkpoint=fast", "--no-sync", "--no-password"],
+        ]);
+        if (
+            readdirSync(`${data}/pg_tblspc`, { withFileTypes: true }).some((each) =>
+                each.isSymbolicLink(),
+            )
+        ) {
+            throw new Error(
+                "the server has a tablespace, which no backup or copy includes: move its objects to pg_default, and DROP TABLESPACE",
+            );
+        }
+        const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
+        const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
+        const history = parseHistory(end.Timeline, await server.historyOf(end.Timeline));
+        return positionOf({ history, byte: parseLsn(end["End-LSN"]) });
+    },
+    open: (data, replay) => open(runner, kind, data, replay),
+    migration: migrationOf({ runner, kind, folder }),
+}));

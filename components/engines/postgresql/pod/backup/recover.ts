@@ -1,0 +1,330 @@
+// Opens a copy of the data with a private server, which replays the WAL.
+
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import type { Opened, Replay } from "../../../../pod/backup/database";
+import {
+    readBytes,
+    readText,
+    readTextIfAny,
+    truncateShared,
+    writeShared,
+} from "../../../../pod/shared-files";
+import { log, messageOf, Refused } from "../../../../pod/log";
+import type { Process, Runner } from "../../../../pod/runner";
+import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
+import { formatTime, type Time } from "../../../../pod/backup/time";
+import { waitFor } from "../../../../pod/wait";
+import { SESSION_OPTIONS } from "../../session-options";
+import { psql, QUERY_SECONDS } from "./clients";
+import { type Stop, stopFor, type Wal } from "./commits";
+import { FORCING } from "./migration/forced";
+import { FOLLOWER } from "./migration/roles";
+import * as wal from "./wal";
+
+/** Patroni's configuration for a new cluster (postgresql.ts). */
+export const FORM = "/quorum/configuration/form.yml";
+
+export const socketOf = (database: string): string =>
+    `host=${FOLDERS.run} user=postgres dbname=${database}`;
+
+export type Settings = Readonly<Record<string, string | number>>;
+
+/**
+ * The settings of a private server. Without background workers it runs no scheduled job, and takes nothing from the slots of the
+ * original's subscriptions. The origin job flushes the disk at its end, and a verification throws the data away.
+ */
+const PRIVATE: Settings = {
+    listen_addresses: "",
+    unix_socket_directories: FOLDERS.run,
+    hot_standby: "off",
+    max_worker_processes: 0,
+    autovacuum: "off",
+    // pg_amcheck creates its extension as the superuser, which would fire them.
+    event_triggers: "off",
+    fsync: "off",
+    huge_pages: "off",
+    shared_buffers: "64MB",
+    max_wal_size: "256MB",
+    max_locks_per_transaction: 1024,
+    log_min_error_statement: "panic",
+    log_checkpoints: "off",
+};
+
+/** Starts a private server, and waits until it accepts writes or has ended. */
+export async function startServer(runner: Runner, data: string, more: Settings): Promise<Process> {
+    const settings = {
+        ...PRIVATE,
+        // The application's user has the name of its database.
+        hba_file: runner.file(
+            "pg_hba.conf",
+            "local all postgres trust\nlocal sameuser all trust\n",
+        ),
+        ident_file: runner.file("pg_ident.conf", ""),
+        ...more,
+    };
+    const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
+    const file = runner.file("postgresql.conf", lines.join(""));
+    const server = runner.start(["postgres", "-D", data, `--config_file=${file}`]);
+    const lock = `${data}/postmaster.pid`;
+    const isReady = () => /^ready/m.test(readTextIfAny(lock));
+    await waitFor({ seconds: Infinity, every: 0.2 }, () => server.hasEnded() || isReady());
+    return server;
+}
+
+export async function open(runner: Runner, kind: DataKind, data: string, replay?: Replay) {
+    // ALTER SYSTEM of the original may name its archive, or its primary.
+    writeShared(`${data}/postgresql.auto.conf`, "");
+    fs.rmSync(`${data}/standby.signal`, { force: true });
+    writeShared(`${data}/recovery.signal`, "");
+    if (replay) completeSegments(data, replay);
+    const recovery = {
+        ...(await needsOf(runner, data)),
+        restore_command: replay ? `cp ${replay.folder}/%f %p 2>/dev/null` : "false",
+        recovery_target_timeline: replay
+            ? wal.pointOf(replay.position).history.at(-1)![0]
+            : "current",
+        recovery_target_action: "promote",
+    };
+    const stop = replay?.until === undefined ? undefined : stopFor(walOf(replay), replay.until);
+    const target = replay?.until !== undefined && targetOf(replay.until, stop);
+    let server = await startServer(runner, data, { ...recovery, ...target });
+    if (/recovery ended before configured recovery target/.test(server.errors())) {
+        // The WAL has no record after the target, so all of it is wanted.
+        server = await startServer(runner, data, recovery);
+    }
+    if (server.hasEnded()) throw server.failure();
+    if (replay && !/recovery stopping (before|after)/.test(server.errors()))
+        refuseShortReplay(data, replay);
+    await settleDrops(runner, kind, stop);
+    return opened(runner, kind, data, server);
+}
+
+function walOf({ folder, from, position }: Replay): Wal {
+    const { history, byte } = wal.pointOf(position);
+    const read = (segment: number) => {
+        const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
+        return fs.existsSync(file) ? readBytes(file) : Buffer.alloc(wal.SEGMENT);
+    };
+    return { from: wal.pointOf(from).byte, to: byte, read };
+}
+
+/** Without a stop the WAL looks damaged. The server then finds out whether the damage comes before the time. */
+const targetOf = (until: Time, stop: Stop | undefined): Settings =>
+    stop
+        ? { recovery_target_lsn: wal.formatLsn(stop.byte), recovery_target_inclusive: "off" }
+        : { recovery_target_time: formatTime(until).replace("Z", "+00") };
+
+/**
+ * DROP DATABASE makes its database invalid long before it commits, and other transactions may commit meanwhile. An interrupted drop leaves
+ * an invalid database in the original too. That one must not stop every restore, so its drop is completed.
+ */
+async function settleDrops(runner: Runner, { database }: DataKind, stop: Stop | undefined) {
+    const invalid = "FROM pg_database WHERE datconnlimit = -2";
+    const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
+    const found = await sql(`SELECT json_agg(json_build_array(datname, xmax)) ${invalid}`);
+    if (found === "") return;
+    for (const [name, dropper] of JSON.parse(found) as [string, string][]) {
+        const what = `database ${JSON.stringify(name)} is invalid, because DROP DATABASE had begun`;
+        const remedy = "set quorum:origin.time to a time before that statement";
+        if (name === database || stop?.later.has(Number(dropper)))
+            throw new Refused(`${what}: ${remedy}`);
+        log(`NOTE: ${what}. The drop is completed. To get that database, ${remedy}`);
+    }
+    await sql(`SELECT format('DROP DATABASE %I', datname) ${invalid} \\gexec`);
+}
+
+/** The bytes of headers between a record and the next one, and the share of page headers within a record. Both with room to spare. */
+const HEADERS = { between: 64, share: 1.01 };
+
+/** PostgreSQL takes a damaged record for the end of the WAL, and opens without a word. Only an incomplete last record may be left over. */
+function refuseShortReplay(data: string, { folder, position }: Replay): void {
+    const { history, byte } = wal.pointOf(position);
+    const newest = fs
+        .readdirSync(`${data}/pg_wal`)
+        .filter((name) => name.endsWith(".history"))
+        .sort()
+        .at(-1)!;
+    const end = wal.parseHistory(0, readText(`${data}/pg_wal/${newest}`)).at(-1)![1];
+    if (end + HEADERS.between >= byte) return;
+    const segment = wal.segmentOf(end);
+    const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
+    const length = fs.existsSync(file) ? readBytes(file).readUInt32LE(wal.recordOffset(end)) : 0;
+    if (end + length * HEADERS.share + HEADERS.between < byte) {
+        throw new Error(
+            `the WAL is damaged at ${wal.formatLsn(end)}, before its end at ${wal.formatLsn(byte)}`,
+        );
+    }
+}
+
+/** Gives the files of the log their full size. The log begins within a file, whose beginning is in the base. */
+function completeSegments(data: string, { folder, files }: Replay): void {
+    for (const name of files.filter(wal.isSegmentName)) {
+        const [file, own] = [`${folder}/${name}`, `${data}/pg_wal/${name}`];
+        if (fs.existsSync(own)) {
+            const [merged, received] = [readBytes(own), readBytes(file)];
+            const start = received.findIndex((byte) => byte !== 0);
+            if (start !== -1) received.copy(merged, start, start);
+            writeShared(file, merged);
+        }
+        truncateShared(file, wal.SEGMENT);
+    }
+}
+
+/** The settings without which the data cannot be recovered or read. */
+async function needsOf(runner: Runner, data: string): Promise<Settings> {
+    const control = await runner.run(["pg_controldata", data]);
+    const configuration = readText(`${data}/postgresql.conf`);
+    return {
+        max_prepared_transactions: Math.max(
+            100,
+            Number(/max_prepared_xacts setting: *(\d+)/.exec(control)![1]),
+        ),
+        // A server that starts without it deletes the times of all commits.
+        track_commit_timestamp: /track_commit_timestamp setting: *on/.test(control) ? "on" : "off",
+        shared_preload_libraries: librariesIn(configuration).join(),
+    };
+}
+
+/** The libraries of the image that a configuration preloads. A path could lead into the base backup. */
+export function librariesIn(configuration: string): string[] {
+    const list = /^shared_preload_libraries = '([^']*)'/m.exec(configuration)?.[1] ?? "";
+    const names = list.split(",").map((name) => name.trim().replaceAll(/"|\$libdir\//g, ""));
+    const isPlain = (name: string) => /^\w[\w.-]*$/.test(name);
+    for (const name of names.filter((each) => each !== "" && !isPlain(each))) {
+        log(`the library ${JSON.stringify(name)} is not loaded: only plain names are`);
+    }
+    return names.filter(isPlain);
+}
+
+/** Selects up to ten names of a query as one line, and says how many are left. */
+const someOf = (names: string): string =>
+    `SELECT string_agg(to_json(name)::text, ', ') || coalesce(' and ' || nullif(max(total) - count(*), 0) || ' more', '')
+        FROM (SELECT name, count(*) OVER () AS total FROM (${names}) AS every (name) ORDER BY 1 LIMIT 10) AS found`;
+
+async function notesOf(runner: Runner, database: string): Promise<string[]> {
+    const ask = (name: string, query: string) =>
+        psql(runner, socketOf(name), `SET search_path = pg_catalog, pg_temp; ${query}`, {
+            seconds: QUERY_SECONDS,
+        });
+    const prepared = await ask("postgres", someOf("SELECT gid FROM pg_prepared_xacts"));
+    const tables = `SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')`;
+    // Its owner can close or drop the database, and that must not stop a restore.
+    const unlogged = await ask(database, someOf(tables)).then(
+        (names) =>
+            names &&
+            `unlogged tables and sequences are in no backup, and are restored empty or at their start: ${names}. ALTER ... SET LOGGED includes them`,
+        (error: unknown) => `database ${database} cannot be read: ${messageOf(error)}`,
+    );
+    return [
+        unlogged,
+        prepared &&
+            `prepared transactions keep their locks: ${prepared}. Members start only with quorum:settings.max_prepared_transactions. End each with COMMIT PREPARED or ROLLBACK PREPARED`,
+    ].flatMap((note) => note || []);
+}
+
+/** Their locks would stop a check for ever. Only a session in its own database can end a prepared transaction. */
+async function rollBackPrepared(runner: Runner): Promise<void> {
+    const query = `SELECT json_agg(datname) FROM pg_database WHERE datallowconn AND datname IN (SELECT database FROM pg_prepared_xacts)`;
+    const names = JSON.parse((await psql(runner, socketOf("postgres"), query)) || "[]") as string[];
+    for (const name of names) {
+        await psql(
+            runner,
+            socketOf(`'${name.replaceAll(/['\\]/g, "\\$&")}'`),
+            "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \\gexec",
+        );
+    }
+}
+
+export function opened(
+    runner: Runner,
+    { database }: DataKind,
+    data: string,
+    server: Process,
+): Opened {
+    const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
+    let isRenewed = false;
+    return {
+        check: async () => {
+            await rollBackPrepared(runner);
+            const all = ["--all", "--install-missing", "--heapallindexed"];
+            // It runs the expressions of an index as the table's owner, who cannot change the role meanwhile.
+            await runner.run([
+                ...["env", `PGOPTIONS=${SESSION_OPTIONS}`, "pg_amcheck"],
+                ...all,
+                `--host=${FOLDERS.run}`,
+                "--username=postgres",
+            ]);
+        },
+        notes: () => notesOf(runner, database),
+        query: async (text) => {
+            // A login of its own, because the owner's code could undo SET ROLE. With \gexec, psql takes no line for a command.
+            const login = `${socketOf(database)} user=${database} options=''`;
+            const hex = Buffer.from(text).toString("hex");
+            const input = `SELECT pg_catalog.convert_from(pg_catalog.decode('${hex}', 'hex'), 'UTF8') \\gexec`;
+            return (await psql(runner, login, input)).split(/[|\n]/)[0]!;
+        },
+        renew: async (passwordOf) => {
+            const roles = {
+                postgres: "superuser",
+                replication: "replication",
+                rewind: "rewind",
+                quorum: "admin",
+                [database]: "app",
+            };
+            const values = Object.entries(roles).map(
+                ([role, account]) => `('${role}', '${verifierOf(passwordOf(account))}')`,
+            );
+            await sql(`SELECT format('ALTER ROLE %I PASSWORD %L', rolname, verifier)
+                FROM (VALUES ${values.join()}) AS given (name, verifier) JOIN pg_roles ON rolname = name \\gexec`);
+            if (await sql(`SELECT 1 FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin`)) {
+                // A backup may be from the minutes in which a cutover has closed the database.
+                await sql(`ALTER DATABASE "${database}" ALLOW_CONNECTIONS true`);
+                await psql(runner, socketOf(database), `${FORCING} \\gexec`);
+            }
+            const disabled = await sql(
+                // A cluster that was being migrated refuses changes of definitions while that role can log in (migration/state.ts).
+                `UPDATE pg_authid SET rolcanlogin = false WHERE rolname = '${FOLLOWER}';
+                UPDATE pg_subscription SET subenabled = false WHERE subenabled RETURNING subname`,
+            );
+            if (disabled)
+                log(
+                    `subscriptions are disabled, because the original may still use their slots: ${disabled.replaceAll("\n", ", ")}`,
+                );
+            // Patroni takes its settings from this file when a cluster has data and no ConfigMap.
+            const { bootstrap } = JSON.parse(fs.readFileSync(FORM, "utf8")) as {
+                bootstrap: { dcs: object };
+            };
+            writeShared(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
+            isRenewed = true;
+        },
+        stop: async () => {
+            // Prepared transactions need the higher limits.
+            const isLowered =
+                isRenewed && (await sql("SELECT count(*) FROM pg_prepared_xacts")) === "0";
+            const track_commit_timestamp = isLowered
+                ? await sql("SHOW track_commit_timestamp")
+                : "off";
+            await server.stop("INT");
+            if (!isLowered) return;
+            const last = await startServer(runner, data, { ...LEAST, track_commit_timestamp });
+            if (last.hasEnded()) throw last.failure();
+            await last.stop("INT");
+        },
+    };
+}
+
+/**
+ * The control file keeps the limits of the last server. Patroni starts a member with those where they are higher than the cluster's, and
+ * shows "pending restart" then. So the last private server has limits that no cluster is below.
+ */
+const LEAST: Settings = { max_connections: 25, max_locks_per_transaction: 32, max_wal_senders: 0 };
+
+/** What PostgreSQL stores of a password (RFC 5803), as scripts/verifier.py. Statements contain it in place of the password. */
+export function verifierOf(password: string): string {
+    const [salt, rounds] = [randomBytes(16), 4096];
+    const salted = pbkdf2Sync(password, salt, rounds, 32, "sha256");
+    const keyOf = (name: string) => createHmac("sha256", salted).update(name).digest();
+    const stored = createHash("sha256").update(keyOf("Client Key")).digest("base64");
+    return `SCRAM-SHA-256$${rounds}:${salt.toString("base64")}$${stored}:${keyOf("Server Key").toString("base64")}`;
+}

@@ -1,0 +1,120 @@
+// YugabyteDB's dumps: exports as SQL, by ysql_dumpall for the roles and by ysql_dump for each database. Each database has the state of one
+// instant, but two databases have different instants. Facts are from the vendor's documentation (admin/ysql-dump, admin/ysql-dumpall).
+
+import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
+import { readText, writeShared } from "../../../../pod/shared-files";
+import { PATHS } from "../../../engine";
+
+const TOOLS = "/home/yugabyte/postgres/bin";
+const YSQLSH = [
+    "/home/yugabyte/bin/ysqlsh",
+    "--no-psqlrc",
+    "--quiet",
+    "--tuples-only",
+    "--no-align",
+];
+
+/** The databases with user data that every universe has. They are emptied and filled; all others are dropped and created. */
+const BUILT_IN = ["yugabyte", "postgres"];
+const DATABASES =
+    "SELECT json_agg(datname ORDER BY datname) FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> 'system_platform'";
+
+/** Returns functions that run a client as the superuser. It needs a certificate of the cluster's CA beside its password (yugabytedb.ts). */
+async function connect({ runner, cluster }: Dump) {
+    const password = (await cluster.passwords())("superuser");
+    const environment = Object.entries({
+        PGPASSFILE: runner.file("pgpass", `*:*:*:yugabyte:${password}\n`),
+        PGCONNECT_TIMEOUT: "5",
+        // As in scripts/yugabyte.sh. This does not keep a load from running the functions of constraints (docs/engines/yugabytedb.md).
+        PGOPTIONS: "-c search_path=pg_catalog,pg_temp -c role=none -c local_preload_libraries=",
+        PGSSLMODE: "verify-full",
+        PGSSLROOTCERT: `${PATHS.certificates}/ca.crt`,
+        PGSSLCERT: `${PATHS.certificates}/node.crt`,
+        PGSSLKEY: `${PATHS.certificates}/node.key`,
+    }).map(([name, value]) => `${name}=${value}`);
+    const login = [`--host=${cluster.writeHost}`, "--port=5433", "--username=yugabyte"];
+    // As an argument, a name with `=` would be read as a connection string.
+    const run = (database: string, command: readonly string[], input = "") =>
+        runner.run(
+            [
+                "env",
+                ...environment,
+                `PGDATABASE=${database}`,
+                ...command,
+                ...login,
+                "--no-password",
+            ],
+            { input },
+        );
+    // An error does not show the statement, which may contain a password.
+    const strict = [...YSQLSH, "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
+    return {
+        run,
+        ask: (statements: string) => run("yugabyte", strict, statements),
+        load: (database: string, file: string) => run(database, [...strict, `--file=${file}`]),
+    };
+}
+
+/**
+ * The statements of `ysql_dumpall --roles-only` that a cluster with these roles can run. Existing roles are not created again. YugabyteDB's
+ * own roles stay as they are, and the application's user keeps its password.
+ */
+export function newRoles(statements: string, existing: readonly string[], application: string) {
+    const rewritten = (line: string): string | [] => {
+        const [, verb, name] =
+            /^(CREATE|ALTER) ROLE ("(?:[^"]|"")*"|\w+)(?:;| WITH )/.exec(line) ?? [];
+        const role = name?.replace(/^"(.*)"$/, "$1").replaceAll('""', '"');
+        if (role === undefined) return line;
+        if (verb === "CREATE") return existing.includes(role) ? [] : line;
+        if (BUILT_IN.includes(role) || role.startsWith("yb_")) return [];
+        return role === application ? line.replace(/ PASSWORD '[^']*'/, "") : line;
+    };
+    return statements.split("\n").flatMap(rewritten).join("\n");
+}
+
+/** A database's name may have any character, so the files have numbers, and this file has the names. */
+const listIn = (folder: string): string => `${folder}/databases.json`;
+
+export const dumper: Dumper = {
+    make: async (dump) => {
+        const { folder } = dump;
+        const { run, ask } = await connect(dump);
+        const list = await ask(DATABASES);
+        writeShared(listIn(folder), list);
+        for (const [number, name] of (JSON.parse(list) as string[]).entries()) {
+            await run(name, [
+                ...[
+                    `${TOOLS}/ysql_dump`,
+                    `--file=${folder}/${number}.sql`,
+                    "--clean",
+                    "--if-exists",
+                ],
+                // Tablespaces name the zones of this cluster.
+                "--no-tablespaces",
+                ...(BUILT_IN.includes(name) ? [] : ["--create"]),
+            ]);
+        }
+        // Last, so that it has every role that the databases name.
+        await run("yugabyte", [
+            `${TOOLS}/ysql_dumpall`,
+            "--roles-only",
+            `--file=${folder}/roles.sql`,
+        ]);
+    },
+
+    // Only a second universe could load the dump.
+    check: () => Promise.resolve("compared with its checksum, and not restored"),
+
+    load: async (dump) => {
+        const { folder, cluster } = dump;
+        const { ask, load } = await connect(dump);
+        const existing = JSON.parse(
+            await ask("SELECT json_agg(rolname) FROM pg_roles"),
+        ) as string[];
+        await ask(newRoles(readText(`${folder}/roles.sql`), existing, cluster.database));
+        const names = JSON.parse(readText(listIn(folder))) as string[];
+        for (const [number, name] of names.entries()) {
+            await load(BUILT_IN.includes(name) ? name : "yugabyte", `${folder}/${number}.sql`);
+        }
+    },
+};

@@ -1,0 +1,79 @@
+// The base objects of a database cluster: everything that its members and jobs need before they start.
+
+import type * as pulumi from "@pulumi/pulumi";
+import { certifiedOutside } from "../plan/outside";
+import type { Running } from "../running/running";
+import type { AcceptedSpec } from "../rules/accept";
+import { Access } from "./access";
+import { registerPolicy } from "./admission-policy";
+import { Certificates } from "./certificates";
+import type { Cluster } from "./cluster";
+import { registerCredentials } from "./credentials";
+import { registerFiles } from "./files";
+import type { Holder } from "./lock";
+import { membershipHash } from "./membership";
+import type { Platform } from "./platform";
+import { type Newest, registerRecord } from "./record";
+import { type Place, registerRemoteClusters } from "./remote";
+
+export interface BaseArgs {
+    readonly input: AcceptedSpec["input"];
+    readonly kubernetes: Platform;
+    readonly holder: Holder;
+    /** The running state before this update; `undefined` if Kubernetes could not be asked. */
+    readonly running: Running | undefined;
+    /** Whether this is a preview that cannot reach Kubernetes yet. */
+    readonly isLater: boolean;
+    /** Whether the cluster gets an admission policy. */
+    readonly isPoliced: boolean;
+}
+
+export function registerBase(cluster: Cluster, args: BaseArgs) {
+    const { engine } = cluster;
+    const passwords = registerCredentials(cluster, {
+        vault: args.kubernetes.vault,
+        exists: args.running?.hasPasswords,
+    });
+    const access = new Access(cluster);
+    const record = registerRecord(cluster.below(access), newestOf(cluster, args), args);
+    if (args.isPoliced) {
+        registerPolicy(cluster);
+    }
+    const remotes = registerRemoteClusters(cluster, passwords.values, args);
+    const basis: pulumi.Resource[] = [
+        passwords.resource,
+        ...registerFiles(cluster),
+        ...access.base,
+        record,
+        ...remotes.base,
+    ];
+    const copies = remotes.clusters.flatMap(({ certificates }) => certificates);
+    const certificates =
+        engine.certificates && new Certificates(cluster.after(basis), engine.certificates, copies);
+    const places: Place[] = [{ cluster, access, base: [] }, ...remotes.clusters];
+    return {
+        passwords: passwords.values,
+        access,
+        record,
+        /** The certificate of the members' CA. */
+        authority: certificates?.authority,
+        /** The same cluster, whose further objects wait for the base objects. */
+        afterBase: cluster.after([...basis, ...(certificates ? [certificates] : [])]),
+        /** The Kubernetes clusters in which members run. */
+        places,
+    };
+}
+
+function newestOf(cluster: Cluster, { input, isPoliced }: BaseArgs): Newest {
+    const { facts, files, spec, surroundings } = cluster;
+    return {
+        plan: membershipHash(cluster),
+        pods: files.roles,
+        first: facts.first.name,
+        ...(isPoliced && { policy: "made" }),
+        // Until the first update has completed, only the record stores which zones were chosen.
+        ...(input.zones === undefined && { zones: spec.zones.join(","), spread: spec.spread }),
+        ...(spec.credentials && { rotate: `${spec.credentials.rotate}` }),
+        outside: certifiedOutside(facts, surroundings).apply((names) => names || undefined),
+    };
+}

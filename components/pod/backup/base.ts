@@ -1,0 +1,126 @@
+// Takes a base backup, and deletes what has expired.
+
+import { rmSync } from "node:fs";
+import type { Archive } from "./archive";
+import { Auditor } from "./audit";
+import { formatBytes, type Manifest, type Place } from "./catalogue";
+import type { Cluster } from "./cluster";
+import type { Position } from "./database";
+import { expire } from "./expiry";
+import { log, messageOf } from "../log";
+import { currentStatus, ownArchive, type Pod, writeStatus } from "./pod";
+import type { Task } from "./task";
+import { formatTime, now, secondBefore, type Time } from "./time";
+import { waitFor } from "../wait";
+
+/** How long a base waits for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
+const PATIENCE = { member: 30, log: 120 };
+
+/** A member that has everything up to a position. A replica is preferred, to spare the primary. */
+export async function findDonor({ database }: Pod, cluster: Cluster, position: Position) {
+    let primary: string | undefined;
+    const hosts = await cluster.memberHosts();
+    const replica = await waitFor({ seconds: hosts.length > 1 ? PATIENCE.member : 0 }, async () => {
+        for (const host of hosts) {
+            const mark = await database.mark(cluster, host).catch(() => undefined);
+            if (!mark || !database.includes(mark.position, position)) continue;
+            if (!mark.isPrimary) return host;
+            primary = host;
+        }
+        return undefined;
+    });
+    return { replica, primary, isAlone: hosts.length === 1 };
+}
+
+export const takeBase = (pod: Pod): Promise<void> =>
+    addToArchive(pod.task, (archive) => storeBase(pod, archive));
+
+/** The name of a base that begins now. */
+export const newId = (): string => secondBefore(now()).replaceAll(":", "");
+
+/** The part of a manifest that says which cluster has made the backup, and which clusters can use it. */
+export function kindOf({ namespace, engine, version, database, settings }: Task["cluster"]) {
+    return { namespace, engine, version, database, settings };
+}
+
+/**
+ * Stores a base backup, deletes what has expired, and writes the result into the status. So failing backups delete nothing. `store` resolves
+ * to the time by the store's clock.
+ */
+export async function addToArchive(
+    task: Task,
+    store: (archive: Archive) => Promise<Time>,
+): Promise<void> {
+    const archive = ownArchive(task);
+    const clock = await store(archive).catch(async (error: unknown) => {
+        await writeStatus(task, "base", { failure: { since: now(), reason: messageOf(error) } });
+        throw error;
+    });
+    let undeleted: string | undefined;
+    try {
+        const survey = await new Auditor(archive, await currentStatus(task)).audit();
+        await expire(archive, survey, task.backup!.keepDays, clock);
+    } catch (error) {
+        undeleted = messageOf(error);
+        log(`expired objects stay: ${undeleted}`);
+    }
+    await writeStatus(task, "base", { undeleted });
+}
+
+async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
+    const { cluster, database, folder, task } = pod;
+    const id = newId();
+    const data = `${folder}/data`;
+    const index = await archive.logIndex();
+    const current = await database.mark(cluster, cluster.writeHost);
+    // The donor must have all that the log has so far. Then the next piece continues the base backup.
+    const isLinked = index !== undefined && database.includes(current.position, index.position);
+    const head = isLinked ? index.ends.at(-1) : undefined;
+    const least = isLinked ? index.position : current.position;
+    const { replica, primary } = await findDonor(pod, cluster, least);
+    const donor = replica ?? primary;
+    if (donor === undefined) throw new Error("no member that answers has caught up");
+    log(`copy the data of ${donor.split(".")[0]!}`);
+    const position = await copyFrom(pod, donor, data, least);
+    const { time } = await database.mark(cluster, donor);
+    const stored = await archive.putData(id, data);
+    rmSync(data, { recursive: true });
+    const link = head && (await linkTo(pod, archive, head, position));
+    const since =
+        head && !database.includes(position, current.position) ? head.until : current.time;
+    const clock = await archive.putManifest(id, {
+        ...{ ...kindOf(task.cluster), time, since, position },
+        ...stored,
+        ...(link && { log: link }),
+    });
+    log(`base backup ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`);
+    if (link) return clock;
+    throw new Error("the base backup is stored, but the archive's log does not continue it");
+}
+
+/** The copy of a quiet PostgreSQL replica may end at its last restart point, before what it has replayed. The next copy does not. */
+const COPIES = 2;
+
+/** Copies a member's data, and resolves to its position, which includes `least`. */
+async function copyFrom({ cluster, database }: Pod, donor: string, data: string, least: Position) {
+    for (let left = COPIES; left > 0; left--) {
+        const position = await database.copy(cluster, donor, data);
+        if (database.includes(position, least)) return position;
+        rmSync(data, { recursive: true });
+    }
+    throw new Error("the copy lacks writes that the member had before it");
+}
+
+/** Waits until the log has passed the base backup. That shows that both have one history, whatever failovers there were. */
+async function linkTo(
+    { database }: Pod,
+    archive: Archive,
+    { chain, number }: Place,
+    position: Position,
+): Promise<Manifest["log"]> {
+    const hasPassed = await waitFor({ seconds: PATIENCE.log, every: 3 }, async () => {
+        const index = await archive.logIndex();
+        return index?.ends.at(-1)!.chain === chain && database.includes(index.position, position);
+    });
+    return hasPassed && { chain, first: number + 1 };
+}

@@ -1,0 +1,28 @@
+// What the program needs of an engine that is backed up by dumps. Each such engine has it in its own folder `archive`.
+
+import type { Cluster } from "../cluster";
+import type { Runner } from "../../runner";
+import type { Login } from "../store";
+import type { DataKind, Reference } from "../task";
+
+/** One dump, and the cluster that makes, checks or loads it. */
+export interface Dump {
+    readonly runner: Pick<Runner, "run" | "start" | "file">;
+    readonly cluster: Reference & DataKind & Pick<Cluster, "writeHost" | "passwords">;
+    /** The dump's folder on the scratch disk. The tool may make further folders beside it. */
+    readonly folder: string;
+    /** The dump's own folder in the store, for a database that writes there by itself. */
+    readonly files: () => Promise<Login>;
+}
+
+export interface Dumper {
+    /** Dumps all databases and users into an empty folder. The dump has every write that was acknowledged before the call. */
+    readonly make: (dump: Dump) => Promise<void>;
+    /** Checks a dump as far as the engine allows. Resolves to what was done, as a past participle: "restored on a private server". */
+    readonly check: (dump: Dump) => Promise<string>;
+    /**
+     * Loads a dump into a new cluster. Quorum's accounts and the application's user keep the new cluster's passwords. After an
+     * interruption it is called again, and replaces what it has loaded.
+     */
+    readonly load: (dump: Dump) => Promise<void>;
+}

@@ -1,0 +1,27 @@
+// The program for engines whose log is not archived. The vendor's own tool makes a dump on a schedule, and a new cluster can load one. The
+// store, the catalogue, the expiry and the alarms are those of ../main.ts, with dumps in place of base backups.
+//
+//   node archive.js watch   keeps the status current, and has the first dump taken
+//   node archive.js find    checks the origin before a new cluster is formed
+//   node archive.js load    loads the origin's dump into that cluster
+//
+// The roles base, extra-base, verify, report, check and first-check are as in ../main.ts.
+
+import { openTask, taskOf } from "../pod";
+import { baseRoles, runRole, statusRoles } from "../program";
+import type { Dumper } from "./dumper";
+import { checkOrigin, loadOrigin } from "./origin";
+import { alarmsOf, reportOf } from "./status";
+import { takeDump, verifyDump } from "./take";
+import { watch } from "./watcher";
+
+export function main(dumper: Dumper): void {
+    runRole({
+        ...statusRoles({ alarmsOf, reportOf }),
+        ...baseRoles(async () => takeDump(await openTask(), dumper)),
+        watch: () => watch(taskOf()),
+        verify: async () => verifyDump(await openTask(), dumper),
+        find: () => checkOrigin(taskOf()),
+        load: async () => loadOrigin(await openTask(), dumper),
+    });
+}

@@ -1,0 +1,137 @@
+// A new cluster that starts from a dump. A dump is loaded into a running database, so there are two jobs: one chooses the dump before the
+// cluster is formed, and one loads it after. Loading replaces databases. So the jobs keep its state in a ConfigMap, and a cluster that was
+// formed without that state is never touched.
+
+import { Archive } from "../archive";
+import type { Base } from "../catalogue";
+import { Damaged } from "../checksums";
+import { Cluster } from "../cluster";
+import { send } from "../kubernetes";
+import { log, Refused } from "../../log";
+import { findArchive, refuseOtherKind } from "../origin";
+import { recordId, type TaskContext } from "../pod";
+import { describeDamage, type Survey } from "../survey";
+import { Store } from "../store";
+import { originStatus, type OriginTask, type Task, urlOf } from "../task";
+import { formatDuration, formatTime, now, parseTime, secondAfter } from "../time";
+import type { Dumper } from "./dumper";
+import { fetchDump, isSameSeries } from "./take";
+
+/** The last dump that had ended by a time, or the newest one. An older dump never takes the place of a damaged one. */
+export function chooseDump(
+    { bases, lost, damage, isEndKnown }: Pick<Survey, "bases" | "lost" | "damage" | "isEndKnown">,
+    time: string | undefined,
+): Base {
+    const until = time === undefined ? Infinity : parseTime(time);
+    const found = bases.findLast((dump) => dump.time <= until);
+    const isLost = lost.some((dump) => dump.time <= until && dump.time > (found?.time ?? 0));
+    if (isLost || bases.length === 0 || (!isEndKnown && time === undefined)) {
+        const older = found ?? bases[0];
+        throw new Refused(
+            `the dump that is asked for may be lost: ${describeDamage(damage)}. Restore these objects` +
+                (older
+                    ? `, or set quorum:origin.time ${formatTime(older.time)} for dump ${older.id}`
+                    : ""),
+        );
+    }
+    if (found) return found;
+    throw new Refused(
+        `no dump had ended by ${time!}. Choose a quorum:origin.time from ${secondAfter(bases[0]!.time)} on, or leave the key out`,
+    );
+}
+
+/** The state of a load. */
+export interface Load {
+    /** The UID of the cluster record. A later cluster of the same name has another one. */
+    readonly cluster: string;
+    /** The origin as it was asked for, in words. */
+    readonly asked: string;
+    /** The chosen dump. Every attempt loads this one, also if the archive has got a newer one since. */
+    readonly archive: string;
+    readonly dump: string;
+    readonly stage: "chosen" | "begun" | "done";
+}
+
+/**
+ * Whether a dump must be chosen now.
+ *
+ * @throws Refused if the cluster has data of another origin.
+ */
+export function mustChoose(load: Load | undefined, asked: string, isFormed: boolean): boolean {
+    if (!load) return !isFormed;
+    if (load.stage === "chosen") return true;
+    if (load.asked === asked) return false;
+    throw new Refused(
+        `the cluster has ${load.stage === "done" ? "the" : "a part of the"} data of ${load.asked} already. Set quorum:origin back to ` +
+            "that, or remove this stack with its disks and begin again",
+    );
+}
+
+async function readLoad({ cluster }: Task): Promise<Load | undefined> {
+    const { data } = await send("GET", "configmaps", originStatus(cluster));
+    const load = JSON.parse(data?.["load"] ?? "{}") as Load;
+    return load.cluster === recordId() ? load : undefined;
+}
+
+const writeLoad = ({ cluster }: Task, load: Load) =>
+    send("PATCH", "configmaps", originStatus(cluster), { data: { load: JSON.stringify(load) } });
+
+const originOf = ({ origin }: Task) => origin as OriginTask & { from: "archive" };
+
+/** Chooses the dump, and refuses an origin that cannot be loaded. */
+export async function checkOrigin(task: Task): Promise<void> {
+    const origin = originOf(task);
+    const asked = `${urlOf(origin.store, origin.archive)}${origin.time ? ` at ${origin.time}` : ""}`;
+    const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
+    const isFormed = (await cluster.record("cluster-id")) !== "";
+    if (!mustChoose(await readLoad(task), asked, isFormed)) return;
+    const { id, archive, survey } = await findArchive(origin);
+    const base = chooseDump(survey, origin.time);
+    const cannotOpen = (version: string) =>
+        isSameSeries(version, task.cluster.version)
+            ? undefined
+            : `dump ${base.id} is of another release series`;
+    refuseOtherKind(
+        { task, database: { cannotOpen, storedSettings: {} } },
+        archive.store.url,
+        base,
+    );
+    await writeLoad(task, {
+        cluster: recordId(),
+        asked,
+        archive: id,
+        dump: base.id,
+        stage: "chosen",
+    });
+    log(`the cluster starts from dump ${base.id} in ${archive.store.url}`);
+}
+
+export async function loadOrigin(place: TaskContext, dumper: Dumper): Promise<void> {
+    const { task } = place;
+    const load = await readLoad(task);
+    if (!load || load.stage === "done") {
+        log("the cluster has its data already");
+        return;
+    }
+    const start = now();
+    const archive = new Archive(new Store(originOf(task).store, load.archive));
+    const base = (await archive.manifests()).find(({ id }) => id === load.dump);
+    if (!base) {
+        throw new Refused(
+            `dump ${load.dump} is damaged, or has left ${archive.store.url}: remove this stack with its disks, and begin again`,
+        );
+    }
+    const dump = await fetchDump(place, archive, base).catch((error: unknown) => {
+        if (!(error instanceof Damaged)) throw error;
+        throw new Refused(
+            `${error.message}. Restore that object, or set a quorum:origin.time before ${base.id} for an older dump`,
+        );
+    });
+    await writeLoad(task, { ...load, stage: "begun" });
+    log("load the dump");
+    await dumper.load(dump);
+    await writeLoad(task, { ...load, stage: "done" });
+    log(
+        `the cluster has the data of dump ${base.id}, which ended at ${formatTime(base.time)}, after ${formatDuration(now() - start)}`,
+    );
+}

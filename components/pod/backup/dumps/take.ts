@@ -1,0 +1,84 @@
+// Takes a dump, and verifies one.
+
+import { seriesOf } from "../../../specification/series";
+import type { Archive } from "../archive";
+import { addToArchive, kindOf, newId } from "../base";
+import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
+import { log, Refused } from "../../log";
+import { emptied, type TaskContext } from "../pod";
+import { needRoom, verifying } from "../restore";
+import { ENCRYPTION_KEY } from "../store";
+import { now } from "../time";
+import type { Dump, Dumper } from "./dumper";
+
+export function dumpOf(
+    { task, cluster, runner, folder }: TaskContext,
+    { store }: Archive,
+    id: string,
+): Dump {
+    const { writeHost } = cluster;
+    return {
+        runner,
+        cluster: { ...task.cluster, writeHost, passwords: () => cluster.passwords() },
+        folder: `${folder}/dump`,
+        files: async () => {
+            const login = await store.login();
+            if (login.encryptionKey !== undefined) {
+                throw new Refused(
+                    `this database writes to the store by itself, so Quorum cannot encrypt its dumps: use a Secret without ${ENCRYPTION_KEY}, and the bucket's own encryption`,
+                );
+            }
+            return { ...login, url: `${store.url}/${filesOf(id)}` };
+        },
+    };
+}
+
+export function takeDump(place: TaskContext, dumper: Dumper): Promise<void> {
+    const store = async (archive: Archive) => {
+        const [id, since] = [newId(), now()];
+        const dump = dumpOf(place, archive, id);
+        emptied(dump.folder);
+        log(`make dump ${id}`);
+        await dumper.make(dump);
+        const time = now();
+        const stored = await archive.putData(id, dump.folder);
+        const fileBytes = bytesOf(await archive.store.list(filesOf(id)));
+        const bytes = stored.bytes + fileBytes;
+        const manifest = {
+            ...kindOf(place.task.cluster),
+            time,
+            since,
+            ...stored,
+            bytes,
+            fileBytes,
+        };
+        const clock = await archive.putManifest(id, manifest);
+        log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
+        return clock;
+    };
+    return addToArchive(place.task, store);
+}
+
+/** Unpacks a dump on the scratch disk, and compares it with its checksum. */
+export async function fetchDump(place: TaskContext, archive: Archive, base: Base): Promise<Dump> {
+    const dump = dumpOf(place, archive, base.id);
+    needRoom(place.folder, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
+    log(`fetch dump ${base.id} from ${archive.store.url}`);
+    await archive.fetchData(base, dump.folder);
+    return dump;
+}
+
+/** Vendors differ in which releases read a dump. All of them support the series that made it. */
+export const isSameSeries = (one: string, other: string): boolean =>
+    seriesOf(one) === seriesOf(other);
+
+/** Checks a random dump of this release series. */
+export const verifyDump = (place: TaskContext, dumper: Dumper): Promise<void> =>
+    verifying(place.task, async (archive, { bases }, result) => {
+        const own = place.task.cluster.version;
+        const usable = bases.filter(({ version }) => isSameSeries(version, own));
+        const base = usable[Math.floor(Math.random() * usable.length)];
+        if (!base) throw new Error("the archive has no dump of this release series");
+        result.restoredTo = base.time;
+        result.how = await dumper.check(await fetchDump(place, archive, base));
+    });

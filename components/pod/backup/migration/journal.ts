@@ -1,0 +1,93 @@
+// The follower's ConfigMap. The follower writes its progress there, and the job of `pulumi up` its request for a cutover.
+
+import { randomUUID } from "node:crypto";
+import { send } from "../kubernetes";
+import { log } from "../../log";
+import { followerStatus, type Task } from "../task";
+import { now, SECOND } from "../time";
+import type { Progress, Request } from "./progress";
+
+export async function readJournal(task: Task) {
+    const { metadata, data = {} } = await send("GET", "configmaps", followerStatus(task.cluster));
+    const part = (key: string): unknown => (key in data ? JSON.parse(data[key]!) : undefined);
+    return {
+        progress: part("follower") as Progress | undefined,
+        request: part("request") as Request | undefined,
+        version: metadata.resourceVersion,
+    };
+}
+
+export async function writeRequest(task: Task, request: Request | undefined): Promise<void> {
+    const data = { request: request ? JSON.stringify(request) : null };
+    await send("PATCH", "configmaps", followerStatus(task.cluster), { data });
+}
+
+/** A request ends when its job has not renewed it for so long. The job does that every 5 s. */
+const REQUEST_LIFE = 20 * SECOND;
+
+/** A write fails when the job has renewed its request at the same moment. */
+const ATTEMPTS = 3;
+
+/** The progress of the one follower that may act. The pod of a lost node may still run: it ends at its next write. */
+export class ProgressWriter {
+    private request: Request | undefined;
+    private writing: Promise<unknown> = Promise.resolve();
+
+    private constructor(
+        private readonly task: Task,
+        public progress: Progress,
+    ) {}
+
+    public static async takeOver(task: Task): Promise<ProgressWriter> {
+        const { progress, version } = await readJournal(task);
+        const own = {
+            ...progress,
+            owner: randomUUID(),
+            at: now(),
+            isFollowed: false,
+            comparing: undefined,
+        };
+        const writer = new ProgressWriter(task, own);
+        await writer.patch(version);
+        return writer;
+    }
+
+    /** The id of a request that waits for an answer. */
+    public get waiting(): string | undefined {
+        const { id, at = 0 } = this.request ?? {};
+        return now() - at < REQUEST_LIFE && id !== this.progress.refusal?.request ? id : undefined;
+    }
+
+    /** Changes the progress. The next {@link save} writes it. */
+    public note(change: Partial<Progress>): void {
+        this.progress = { ...this.progress, ...change };
+    }
+
+    public save(change: Partial<Progress> = {}): Promise<void> {
+        this.note(change);
+        const written = this.writing.then(() => this.write(ATTEMPTS));
+        this.writing = written.catch(() => undefined);
+        return written;
+    }
+
+    private async write(attempts: number): Promise<void> {
+        const { progress, request, version } = await readJournal(this.task);
+        if (progress && progress.owner !== this.progress.owner) {
+            log("FAILED: another follower has taken over.");
+            process.exit(1);
+        }
+        this.request = request;
+        await this.patch(version).catch((error: unknown) => {
+            if (attempts === 1) throw error;
+            return this.write(attempts - 1);
+        });
+    }
+
+    private async patch(resourceVersion: string | undefined): Promise<void> {
+        const data = { follower: JSON.stringify({ ...this.progress, at: now() }) };
+        await send("PATCH", "configmaps", followerStatus(this.task.cluster), {
+            metadata: { resourceVersion },
+            data,
+        });
+    }
+}

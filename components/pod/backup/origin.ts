@@ -1,0 +1,242 @@
+// The origin job: it fills the disk of the member that forms a new cluster. The membership job and the other members go on from there.
+
+import { execFileSync } from "node:child_process";
+import { existsSync, renameSync, rmSync } from "node:fs";
+import { Archive } from "./archive";
+import { findDonor } from "./base";
+import { formatRange, rangesOf, type Way, wayTo } from "./catalogue";
+import { Damaged } from "./checksums";
+import { Cluster } from "./cluster";
+import type { Database, Opened } from "./database";
+import { readTextIfAny, writeShared } from "../shared-files";
+import { send } from "./kubernetes";
+import { log, Refused } from "../log";
+import { type Pod, recordId } from "./pod";
+import { restore, restoredIn } from "./restore";
+import { sourceOf } from "./migration/source";
+import { Store } from "./store";
+import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
+import {
+    type DataKind,
+    FOLDERS,
+    guestRole,
+    type OriginTask,
+    type Reference,
+    type Task,
+} from "./task";
+import { formatDuration, formatTime, now, parseTime } from "./time";
+
+/** This file says where the data on the disk came from. */
+const MARK = `${FOLDERS.work}/quorum-origin`;
+
+export async function fillDisk(pod: Pod): Promise<void> {
+    const { task, cluster, database } = pod;
+    const [origin, start] = [task.origin!, now()];
+    const target = `${FOLDERS.work}/${database.dataFolder}`;
+    const mark = JSON.stringify([
+        recordId(),
+        {
+            ...origin,
+            cutover: undefined,
+            tls: undefined,
+            trustOwners: undefined,
+            secret: undefined,
+            memberIds: undefined,
+        },
+    ]);
+    const isFilled = existsSync(target) && readTextIfAny(MARK) === mark;
+    if (isFilled || (await cluster.record("cluster-id")) !== "") {
+        log("the cluster has its data already");
+    } else if (existsSync(target) || (await cluster.record("forming")) !== "") {
+        throw new Refused(
+            "the first member's disk has other data already, and it is never overwritten. Destroy this stack, and choose another " +
+                "quorum:name. The same name works again if the disk is gone; with the storage driver local, delete the member's directory on its node",
+        );
+    } else {
+        const server = await openOrigin(pod, origin);
+        await server.renew(await cluster.passwords());
+        await server.stop();
+        writeShared(MARK, mark);
+        // The data appears only when all of it is on the disk. After an interruption the job begins again.
+        execFileSync("sync", ["--file-system", MARK]);
+        renameSync(restoredIn(pod), target);
+        execFileSync("sync", ["--file-system", MARK]);
+        const reached = server.reached === undefined ? "" : `: ${server.reached}`;
+        log(`the first member has its data, after ${formatDuration(now() - start)}${reached}`);
+    }
+    rmSync(pod.folder, { recursive: true });
+    if (origin.from === "cluster") await giveUpAccess(task.cluster, origin.cluster);
+}
+
+/** `reached` says which writes the data has. */
+type Filled = Opened & { readonly reached?: string };
+
+async function openOrigin(pod: Pod, origin: OriginTask): Promise<Filled> {
+    switch (origin.from) {
+        case "archive":
+            return fromArchive(pod, origin);
+        case "cluster":
+            return fromCluster(pod, origin.cluster);
+        case "server":
+            return pod.database.migration.copy(
+                await sourceOf(pod.task),
+                restoredIn(pod),
+                await pod.cluster.passwords(),
+            );
+    }
+}
+
+/** The same text for all spellings of a setting's value. */
+const meaningOf = (value: string): string =>
+    value
+        .toLowerCase()
+        .replace(/^(on|true)$/, "1")
+        .replace(/^(off|false)$/, "0");
+
+/** Refuses data that this cluster's members could not serve, with all reasons. */
+export function refuseOtherKind(
+    { task, database }: { task: Task; database: Pick<Database, "cannotOpen" | "storedSettings"> },
+    what: string,
+    found: DataKind,
+): void {
+    const own = task.cluster;
+    if (found.engine !== own.engine) {
+        throw new Refused(`${what} has data of ${found.engine}: set quorum:engine to that`);
+    }
+    const version = database.cannotOpen(found.version);
+    const reasons = [
+        ...(version === undefined ? [] : [`${version}: set quorum:version ${found.version}`]),
+        ...(found.database === own.database
+            ? []
+            : [`its application's database is ${found.database}: set quorum:database to that`]),
+        ...Object.entries(database.storedSettings).flatMap(([name, standard]) => {
+            const [theirs, ours] = [found, own].map((kind) => kind.settings[name] ?? standard);
+            return meaningOf(theirs!) === meaningOf(ours!)
+                ? []
+                : `it needs quorum:settings.${name} ${theirs! || '""'}`;
+        }),
+    ];
+    if (reasons.length > 0) throw new Refused(`${what} does not fit; ${reasons.join("; ")}`);
+}
+
+/** Each object that turns out to be damaged leads to a new plan: an older base backup may reach the same time. */
+async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Filled> {
+    const { archive, survey: first } = await findArchive(origin);
+    // Positions of another engine cannot be compared.
+    const foreign = first.bases.find(({ engine }) => engine !== pod.task.cluster.engine);
+    if (foreign) refuseOtherKind(pod, archive.store.url, foreign);
+    const [{ url }, { includes }] = [archive.store, pod.database];
+    const until = origin.time === undefined ? undefined : parseTime(origin.time);
+    for (let survey = first; ;) {
+        const way =
+            until === undefined
+                ? wayToEnd(survey, { position: await archive.endOfLog(survey), includes })
+                : wayTo(survey, until);
+        if (!way) throw new Refused(whyNoWay(url, survey, origin.time));
+        refuseOtherKind(pod, url, way.base);
+        if (survey.damage.length > 0) {
+            log(
+                `this restore does not need the archive's damaged objects: ${describeDamage(survey.damage)}`,
+            );
+        }
+        log(`restore ${url} to ${formatTime(way.time)}`);
+        try {
+            const how = { ...way, until, isTrusted: origin.trustOwners };
+            const server = await restore(pod, archive, how, "quorum:storage.size");
+            return { ...(await withNotes(server)), reached: reachedBy(way) };
+        } catch (error) {
+            if (!(error instanceof Damaged)) throw error;
+            survey = surveyOf({ ...survey.evidence, damage: [...survey.evidence.damage, error] });
+        }
+    }
+}
+
+const reachedBy = ({ base, time }: Way): string =>
+    `every write that the log has until ${formatTime(time)}` +
+    (base.time > time
+        ? `, and the later ones in base backup ${base.id}, of ${formatTime(base.time)} at most`
+        : "");
+
+function whyNoWay(url: string, survey: Survey, time: string | undefined): string {
+    const { damage, end, isEndKnown } = survey;
+    const window = rangesOf(survey).map(formatRange).join(" or ");
+    const cause = damage.length > 0 ? `: ${describeDamage(damage)}` : "";
+    if (window === "") return `${url} has no usable base backup${cause}. Restore these objects`;
+    if (time !== undefined) {
+        return `${url} does not reach ${time}${cause}. Choose a quorum:origin.time in ${window}${damage.length > 0 ? "" : ", or leave the key out for the newest"}`;
+    }
+    const last = end && isEndKnown ? `, which is at ${formatTime(end.until)} or later` : "";
+    return (
+        `${url} cannot be restored to its end${last}${cause || ": no base backup leads there"}. ` +
+        `To accept the loss of later writes, set quorum:origin.time to a time in ${window}`
+    );
+}
+
+async function withNotes(server: Opened): Promise<Opened> {
+    for (const note of await server.notes()) log(`NOTE: ${note}`);
+    return server;
+}
+
+/** A name without a UID is enough if only one archive of that name has a backup. A damaged one counts, and one with another key too. */
+export async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
+    const [name, uid] = wanted.split("/") as [string, string?];
+    const ofName = new Store(store, name);
+    const found = [];
+    for (const each of uid === undefined ? await ofName.folders() : [uid]) {
+        const archive = new Archive(new Store(store, `${name}/${each}`));
+        const survey = await archive.survey().catch((error: unknown) => {
+            if (error instanceof Refused) return error;
+            throw error;
+        });
+        if (survey instanceof Refused || survey.bases.length + survey.damage.length > 0) {
+            found.push({ id: `${name}/${each}`, archive, survey });
+        }
+    }
+    if (found.length === 1) {
+        const { survey, ...only } = found[0]!;
+        if (survey instanceof Refused) throw survey;
+        return { ...only, survey };
+    }
+    const described = found.map(({ id, survey }) => `${id} (${describeArchive(survey)})`);
+    throw new Refused(
+        found.length === 0
+            ? `${new Store(store, wanted).url} has no backup: check quorum:origin.archive and the store's bucket and prefix`
+            : `${ofName.url} has several archives. Set quorum:origin.archive to one of them: ${described.join("; ")}`,
+    );
+}
+
+function describeArchive(survey: Survey | Refused): string {
+    if (survey instanceof Refused) return "with another key";
+    const [ranges, base] = [rangesOf(survey), survey.bases.at(-1)];
+    if (!base) return "damaged";
+    const window = formatRange({ from: ranges[0]!.from, to: ranges.at(-1)!.to });
+    return `of namespace ${base.namespace}, ${window}`;
+}
+
+async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
+    const { database, task } = pod;
+    const what = `cluster ${reference.namespace}/${reference.name}`;
+    const source = new Cluster(reference, task.cluster.clusterDomain);
+    const specification = await source.specification();
+    refuseOtherKind(pod, what, { ...specification, settings: specification.settings ?? {} });
+    const { position } = await database.mark(source, source.writeHost);
+    const { replica, primary, isAlone } = await findDonor(pod, source, position);
+    const donor = replica ?? (isAlone ? primary : undefined);
+    if (donor === undefined) {
+        throw new Refused(
+            `no replica of ${what} has caught up, and its primary is spared: try again`,
+        );
+    }
+    log(
+        `copy the data of ${donor.split(".")[0]!}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
+    );
+    await database.copy(source, donor, restoredIn(pod));
+    return withNotes(await database.open(restoredIn(pod)));
+}
+
+/** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */
+async function giveUpAccess(own: Reference, { namespace }: Reference): Promise<void> {
+    const name = guestRole({ namespace: own.namespace, name: `${own.name}-origin` });
+    // An earlier run may have deleted it, and with it the right to ask.
+    await send("DELETE", "rolebindings", { namespace, name }).catch(() => undefined);
+}

@@ -1,0 +1,144 @@
+// Restores an archive into a folder, for a new cluster or for a verification.
+
+import { rmSync, statfsSync } from "node:fs";
+import type { Archive } from "./archive";
+import { Auditor } from "./audit";
+import { bytesOf, formatBytes, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
+import { Damaged } from "./checksums";
+import type { Opened, Replay } from "./database";
+import { log, messageOf, Refused } from "../log";
+import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import { damageIn, isAlarming, type Verification } from "./status";
+import type { Survey } from "./survey";
+import type { Task } from "./task";
+import { formatTime, now, SECOND } from "./time";
+
+/** The folder in which {@link restore} leaves the data. */
+export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
+
+/**
+ * Unpacks the base backup, and replays the log on it: up to `until`, or all of it. `sizeKey` is the key that gives the folder more room.
+ *
+ * @throws Damaged, before any server has started.
+ */
+export async function restore(
+    pod: Pod,
+    archive: Archive,
+    {
+        base,
+        pieces,
+        until,
+        isTrusted,
+    }: Pick<Way, "base" | "pieces"> & Pick<Replay, "until" | "isTrusted">,
+    sizeKey: string,
+): Promise<Opened> {
+    for (const folder of [restoredIn(pod), `${pod.folder}/log`])
+        rmSync(folder, { recursive: true, force: true });
+    needRoom(pod.folder, base.size + 2 * bytesOf(pieces), sizeKey);
+    // The log comes first: it is the smaller part, and the more likely one to have a hole.
+    const replay = pieces.length > 0 ? await fetchLog(pod, archive, { base, pieces }) : undefined;
+    log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
+    await archive.fetchData(base, restoredIn(pod));
+    if (replay) log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
+    return pod.database
+        .open(restoredIn(pod), replay && { ...replay, until, isTrusted })
+        .catch((error: unknown) => {
+            if (!replay || error instanceof Refused || error instanceof Damaged) throw error;
+            const remedy =
+                "If a write in the log is the cause, an earlier quorum:origin.time works, and so does a time after the next base backup";
+            throw new Error(`${messageOf(error).replace(/\.$/, "")}. ${remedy}`, { cause: error });
+        });
+}
+
+/** Refuses a folder whose disk has fewer free bytes. */
+export function needRoom(folder: string, bytes: number, sizeKey: string): void {
+    const { bavail, bsize } = statfsSync(folder);
+    if (bytes > bavail * bsize) {
+        throw new Refused(
+            `the restore needs at least ${formatBytes(bytes)}, and the disk has ${formatBytes(bavail * bsize)}: raise ${sizeKey}`,
+        );
+    }
+}
+
+async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Promise<Replay> {
+    const { includes } = pod.database;
+    const folder = emptied(`${pod.folder}/log`);
+    const files = new Set<string>();
+    const starts = new Map<number, string[]>();
+    let position: string | undefined;
+    for await (const { piece, read } of archive.fetchPieces(way.pieces)) {
+        const { from, to, parts } = await read(folder);
+        // Every position includes MySQL's empty one. So a piece must also not begin before the previous one.
+        const goesBack = starts.get(piece.number - 1)?.every((start) => !includes(from, start));
+        starts
+            .set(piece.number, [...(starts.get(piece.number) ?? []), from])
+            .delete(piece.number - 2);
+        if (goesBack === true || !includes(position ?? way.base.position!, from)) {
+            const before =
+                position === undefined ? `base backup ${way.base.id}` : "the piece before it";
+            throw new Damaged(piece.path, `does not continue ${before}`);
+        }
+        if (position === undefined || includes(to, position)) position = to;
+        for (const { name } of parts) files.add(name);
+    }
+    return { folder, files: [...files], from: way.base.position!, position: position! };
+}
+
+/** The answers of the user's query that count as a failure. */
+const FALSE = ["", "0", "f", "NULL"];
+
+/** Audits the archive, runs a verification, and writes the result into the status. `work` fills the result in, so that a failure keeps it. */
+export async function verifying(
+    task: Task,
+    work: (
+        archive: Archive,
+        survey: Survey,
+        result: Pick<Mutable<Verification>, "restoredTo" | "how" | "notes">,
+    ) => Promise<void>,
+): Promise<void> {
+    const start = now();
+    const result: Partial<Mutable<Verification>> = {};
+    try {
+        const [archive, status] = [ownArchive(task), await currentStatus(task)];
+        const auditor = new Auditor(archive, status);
+        const survey = await auditor.audit(status);
+        const { damage } = auditor.summary;
+        if (isAlarming({ damage, lastBase: survey.bases.at(-1) }, now())) {
+            throw new Error(`the archive is damaged: ${damageIn(damage!)}`);
+        }
+        await work(archive, survey, result);
+    } catch (error) {
+        if (error instanceof Damaged) result.damaged = error.path;
+        result.failure = messageOf(error);
+        throw error;
+    } finally {
+        const seconds = Math.ceil((now() - start) / SECOND);
+        await writeStatus(task, "verification", { ...result, at: now(), seconds });
+    }
+}
+
+type Mutable<Fixed> = { -readonly [Key in keyof Fixed]: Fixed[Key] };
+
+/** Restores a random time of the recovery window, and checks the result. */
+export const verify = (pod: Pod): Promise<void> =>
+    verifying(pod.task, async (archive, { bases, pieces }, result) => {
+        const { query } = pod.task.backup!;
+        // After an upgrade, older bases need the previous release.
+        const catalogue = {
+            bases: bases.filter(({ version }) => !pod.database.cannotOpen(version)),
+            pieces,
+        };
+        const until = (result.restoredTo = timeAt(rangesOf(catalogue), Math.random()));
+        if (until === undefined) throw new Error("the archive has no base backup of this release");
+        log(`restore ${archive.store.url} to ${formatTime(until)}`);
+        const way = { ...wayTo(catalogue, until)!, until };
+        const server = await restore(pod, archive, way, "quorum:backup.scratch.size");
+        result.notes = await server.notes();
+        log("check all tables");
+        await server.check();
+        const answer = query === undefined ? undefined : await server.query(query);
+        if (answer !== undefined && FALSE.includes(answer)) {
+            throw new Error(`quorum:backup.verify.query answers ${answer || "nothing"}`);
+        }
+        await server.stop();
+    });

@@ -1,0 +1,17 @@
+// `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules.
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { format, resolveConfig } from "prettier";
+import { changesPage, configurationPage } from "../test/unit/changes-page.js";
+import { stackSchema } from "../test/unit/stack-schema.js";
+
+const ROOT = path.resolve(import.meta.dirname, "..");
+
+async function write(name: string, text: string): Promise<void> {
+    const filepath = path.join(ROOT, name);
+    writeFileSync(filepath, await format(text, { ...(await resolveConfig(filepath)), filepath }));
+}
+
+await write("docs/changes.md", changesPage());
+await write("docs/configuration.md", configurationPage());
+await write("docs/stack-schema.json", JSON.stringify(stackSchema()));
