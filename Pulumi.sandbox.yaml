@@ -3,7 +3,6 @@
 config:
   name: orders
   image: localhost/mysql:9.7
-  toolsImage: localhost/tools:bookworm
   agentImage: localhost/node:sid
   rcloneImage: localhost/rclone:sid
   version: 9.7.4

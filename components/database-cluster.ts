@@ -169,10 +169,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         this.memberDetails = output((all) => all.memberDetails);
         this.endpoints = output((all) => all.endpoints);
         this.credentials = output((all) => all.credentials);
-        this.binding = parts(
-            [...BINDING, ...(engine.certificates ? ["ca"] : [])],
-            ({ binding }) => binding,
-        ) as BindingOutputs;
+        this.binding = parts([...BINDING, "ca"], ({ binding }) => binding) as BindingOutputs;
         this.connection = output((all) => all.connection);
         this.commands = output((all) => all.commands);
         this.addons = Object.fromEntries(

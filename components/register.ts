@@ -120,7 +120,7 @@ function registerResources(
         connection,
         placeOf: (line) => members.get(memberIn(line, facts.members)!) ?? membership,
     });
-    const hooks = memberHooks(cluster, { guard, check: membership.check[0] });
+    const hooks = memberHooks(cluster, { guard, check: membership.check });
     const job = watch.watch(membership.job);
     const members = registerMembers(
         afterOrigin,
@@ -213,7 +213,7 @@ function registerMembers(
         const place = placeOf(member, places);
         const needed = [
             ...afterBase.options.dependsOn,
-            ...check,
+            check,
             ...place.base,
             ...kubernetes.machinesOf(member.zone),
         ];

@@ -46,7 +46,6 @@ export {
 } from "./cluster/object-store.js";
 export { imageFor } from "./images/index.js";
 export { BUSYBOX_IMAGE } from "./images/base.js";
-export { TOOLS_IMAGE } from "./images/tools.js";
 export { stateDirectory } from "./places.js";
 export { describePlugins, preparePulumi } from "./pulumi/home.js";
 

@@ -5,14 +5,7 @@ import type { Form } from "./cluster/plan.js";
 import { durationOf } from "./duration.js";
 import { SandboxError } from "./failure.js";
 import { ensureImages, isMade } from "./images.js";
-import {
-    IN_EVERY_SANDBOX,
-    recipeFor,
-    recipeOfImage,
-    RECIPES,
-    toolsFor,
-    withSidecars,
-} from "./images/index.js";
+import { IN_EVERY_SANDBOX, recipeFor, recipeOfImage, RECIPES, toolsFor } from "./images/index.js";
 import type { ImageRecipe } from "./images/recipe.js";
 import { ensurePackages, missingPackages, requireRoot } from "./packages.js";
 import type { ProgressStep } from "./progress.js";
@@ -32,7 +25,7 @@ export function recipesFor(names: readonly string[]): ImageRecipe[] {
         }
         return recipe;
     });
-    return [...new Set([...IN_EVERY_SANDBOX, ...found.flatMap(withSidecars)])];
+    return [...new Set([...IN_EVERY_SANDBOX, ...found])];
 }
 
 /** All steps up to running sandboxes of these forms, with the images of these recipes. `meanwhile` runs while images are built. */

@@ -2,21 +2,22 @@
 // output is CommonJS, which both CommonJS and ES module programs can load. With `import` they see the same names.
 
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
-import { ARCHIVE_FILE, archiveProgram } from "../components/engines/backup-program";
-import { AGENT_FILE, agentProgram } from "../components/engines/mysql/agent-program";
+import { ENGINES } from "../components/engines";
+import { bundleOf, packagedFile } from "../components/engines/bundle";
+import { sourceOf } from "../components/engines/files";
 import { bundleClient, bundleZod } from "./bundle-libraries";
 import { withComments } from "./describe-keys";
 
-const ENGINES = join("components", "engines");
-const MYSQL = join(ENGINES, "mysql");
-/** The folders of the engines that have a backup program. */
-const BACKED_UP = readdirSync(ENGINES)
-    .map((name) => join(ENGINES, name))
-    .filter((folder) => existsSync(join(folder, "pod/backup/main.ts")));
+/** The programs that pods run, and the drivers. */
+const BUNDLED = Object.values(ENGINES).flatMap((engine) => [
+    ...(["agent", "jobs", "certificates"] as const).map((program) => sourceOf(engine, program)),
+    ...(engine.backup ? [sourceOf(engine, "backup")] : []),
+    ...(engine.driver ? [engine.driver] : []),
+]);
 
 const { values } = parseArgs({
     options: {
@@ -37,14 +38,13 @@ const spec = join(values.outDir, "components/specification/spec.d.ts");
 writeFileSync(spec, withComments(readFileSync(spec, "utf8")));
 cpSync("components", join(values.outDir, "components"), {
     recursive: true,
-    filter: (file) =>
-        !file.endsWith(".ts") && !BACKED_UP.map((folder) => join(folder, "pod")).includes(file),
+    filter: (file) => !file.endsWith(".ts"),
 });
 bundleClient(join(values.outDir, "components", "running"));
 bundleZod(join(values.outDir, "components"));
-writeFileSync(join(values.outDir, MYSQL, AGENT_FILE), agentProgram());
-for (const folder of BACKED_UP) {
-    writeFileSync(join(values.outDir, folder, ARCHIVE_FILE), archiveProgram(resolve(folder)));
+mkdirSync(join(values.outDir, "components/bundles"));
+for (const source of new Set(BUNDLED)) {
+    writeFileSync(join(values.outDir, packagedFile(source)), JSON.stringify(bundleOf(source)));
 }
 
 // This file makes the package a Pulumi plugin. It is not checked in, because `pulumi plugin install` refuses a folder that has both

@@ -5,22 +5,14 @@ import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
-import { ARCHIVE_FILE, runnerScript } from "../engines/backup-program";
 import { partBytes } from "../pod/backup/store";
-import {
-    FOLDERS,
-    guestRole,
-    NODE_FLAGS,
-    type Reference,
-    type Role,
-    type Task,
-} from "../pod/backup/task";
-import type { AccessRule, ContainerPlan } from "../engines/engine";
+import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../pod/backup/task";
+import { asVariable, programFile, running } from "../engines/containers";
+import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
-import { planHash } from "../objects/job";
 import {
     container,
     LAST_WORDS,
@@ -45,21 +37,13 @@ const PROGRAM_MEMORY = 512 * MIB;
 /** The time limit of a job, in seconds. */
 export const LONGEST_SECONDS = 24 * 3600;
 
-/** The command line of the program. */
-const programCommand = (role: Role, ...flags: readonly string[]) => [
-    "node",
-    ...flags,
-    `${FOLDERS.program}/${ARCHIVE_FILE}`,
-    role,
-];
-
 /** The command line by which a person asks the program in a Deployment. */
 export const askingCommand = (
     { namespace }: Pick<Reference, "namespace">,
     deployment: string,
     role: Role,
 ): string =>
-    `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- ${programCommand(role).join(" ")}`;
+    `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- node ${programFile("backup")} ${role}`;
 
 /** What the pods of the add-on, or of the origin, have in common. */
 export interface ArchivePods {
@@ -70,26 +54,6 @@ export interface ArchivePods {
     readonly account: Account;
     /** The UID of the cluster record. */
     readonly record: pulumi.Input<string>;
-    readonly program: Program;
-}
-
-interface Program {
-    readonly configMap: k8s.core.v1.ConfigMap;
-    readonly checksum: string;
-}
-
-export function registerProgram(cluster: Cluster, component: string): Program {
-    const name = `${cluster.spec.name}-${component}-program`;
-    const data = { [ARCHIVE_FILE]: cluster.engine.backup!.program(), "runner.sh": runnerScript() };
-    const metadata = cluster.metadata(name, component);
-    return {
-        configMap: new k8s.core.v1.ConfigMap(
-            cluster.named(name),
-            { metadata, data },
-            cluster.options,
-        ),
-        checksum: planHash(data),
-    };
 }
 
 const reading = (resource: string, names: readonly string[], apiGroup = ""): AccessRule => ({
@@ -155,13 +119,12 @@ export function archivePod(
     pods: ArchivePods,
     pod: ArchivePod,
 ): k8s.types.input.core.v1.PodTemplateSpec {
-    const { cluster, component, account, program, task } = pods;
+    const { cluster, component, account, task } = pods;
     const { engine, spec } = cluster;
     const { own, tools } = plansOf(cluster, pod.role);
-    const shared = [
-        { name: "program", mountPath: FOLDERS.program, readOnly: true },
-        ...(pod.work ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }] : []),
-    ];
+    const shared = pod.work
+        ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }]
+        : [];
     const rclone = { name: "rclone", mountPath: FOLDERS.rclone };
     const hasStore = task.backup !== undefined || task.origin?.from === "archive";
     const usesStore = hasStore && !["check", "first-check"].includes(pod.role);
@@ -171,7 +134,9 @@ export function archivePod(
         ...(usesStore
             ? [
                   {
-                      ...mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone]),
+                      ...mounting(container(cluster, { ...LAY_RCLONE, image: spec.rcloneImage }), [
+                          rclone,
+                      ]),
                       resources: resources(spec, SMALL, COPY_MEMORY),
                   },
               ]
@@ -183,7 +148,6 @@ export function archivePod(
             spec,
             { ...cluster.labels(component), "quorum.dev/task": pod.role },
             {
-                "quorum.dev/checksum": program.checksum,
                 "kubectl.kubernetes.io/default-container": PROGRAM,
             },
         ),
@@ -205,8 +169,7 @@ export function archivePod(
                 },
             ],
             volumes: [
-                ...volumes(cluster, [own, tools]),
-                { name: "program", configMap: { name: program.configMap.metadata.name } },
+                ...volumes(cluster, pod.work ? [own, tools] : [own]),
                 { name: "rclone", emptyDir: {} },
                 ...(pod.work ? [{ name: "work", ...pod.work }] : []),
             ],
@@ -225,10 +188,7 @@ const LAY_RCLONE: ContainerPlan = {
     ],
 };
 
-function plansOf(
-    { engine, facts, spec }: Cluster,
-    role: Role,
-): Record<"own" | "tools", ContainerPlan> {
+function plansOf({ engine, facts }: Cluster, role: Role): Record<"own" | "tools", ContainerPlan> {
     const { dumps } = engine.backup!;
     // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
     const isApart = role === "verify" && !dumps?.isDirect;
@@ -237,8 +197,7 @@ function plansOf(
     return {
         own: {
             name: PROGRAM,
-            image: spec.agentImage,
-            command: programCommand(role, ...NODE_FLAGS),
+            ...running(facts, "backup", role),
             env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
             api: true,
             scratch,
@@ -246,7 +205,8 @@ function plansOf(
         tools: {
             ...tools,
             name: engine.container,
-            command: ["bash", `${FOLDERS.program}/runner.sh`],
+            command: script("runner.sh"),
+            isSidecar: true,
             env: { ...tools.env, HOME: FOLDERS.run, TMPDIR: FOLDERS.run },
             scratch: { ...tools.scratch, ...scratch },
         },
@@ -260,7 +220,6 @@ const toolsContainer = (
     mounts: readonly k8s.types.input.core.v1.VolumeMount[],
 ): Container => ({
     ...mounting(container(cluster, plan), mounts),
-    restartPolicy: "Always",
     resources: resources(
         cluster.spec,
         cluster.engine.backup!.requests,
@@ -288,8 +247,7 @@ function environmentOf({ cluster: { engine, spec }, task, record }: ArchivePods)
         database,
         settings: Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored)),
     };
-    // Kubernetes would expand what follows a `$`.
-    const text = JSON.stringify({ cluster, ...task } satisfies Task).replaceAll("$", "\\u0024");
+    const text = asVariable({ cluster, ...task } satisfies Task);
     return [
         { name: "QUORUM_TASK", value: text },
         { name: "QUORUM_ARCHIVE", value: record },

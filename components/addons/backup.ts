@@ -22,7 +22,6 @@ import {
     clientAccess,
     type ArchivePods,
     LONGEST_SECONDS,
-    registerProgram,
     registerSecretAccess,
 } from "./archive-pod";
 import type { AddOnArgs } from "./instances";
@@ -127,7 +126,6 @@ function registerPods(cluster: Cluster, { database, record }: Omit<AddOnArgs, "c
         task: { backup: { store, keepDays, periods, query: verify.query } },
         account,
         record,
-        program: registerProgram(cluster, COMPONENT),
     };
     return { pods, verifier: registerVerifier(cluster, status.access, store.secret) };
 }

@@ -1,7 +1,8 @@
 // The certificates of an add-on: a CA, the server's certificate, and one for clients if they must show one. A job creates missing ones.
 
 import * as k8s from "@pulumi/kubernetes";
-import { certifying } from "../engines/shared";
+import type { WantedCertificate } from "../pod/plans";
+import { certifying, LOOPBACK } from "../engines/certificates";
 import { registerAccount } from "../objects/account";
 import { registerSecrets, WEEKLY } from "../objects/certificates";
 import { type Job, registerCronJob, registerJob } from "../objects/job";
@@ -34,17 +35,35 @@ export function registerServerCertificates(
     const { cluster, kind } = addOn;
     const name = certificatesOf(addOn);
     const metadata = cluster.metadata(name, kind);
-    const secrets = registerSecrets(cluster, metadata, `${addOn.name}-ca`);
+    const [keySecret, subject] = [`${addOn.name}-ca`, serviceNames[0]!];
+    const secrets = registerSecrets(cluster, metadata, keySecret);
+    const server: WantedCertificate = {
+        file: "server",
+        subject: `CN=${subject}`,
+        usages: ["server"],
+        names: LOOPBACK,
+        services: serviceNames,
+    };
+    const client: WantedCertificate = {
+        file: "client",
+        subject: `O=quorum, CN=${subject}-client`,
+        usages: ["client"],
+    };
     const ready = cluster.after([...secrets.resources, ...services]);
     const job: Job = {
         name,
         component: `${kind}-job`,
-        plan: certifying(cluster.facts, name, "service-certificates.sh", {
-            SERVICES: serviceNames.join(","),
-            DAYS: `${days}`,
-            CLIENTS: `${clients}`,
-            TIMEOUT: `${SECONDS}`,
-        }),
+        containers: [
+            certifying(cluster.facts, {
+                timeout: SECONDS,
+                secret: name,
+                keySecret,
+                authority: subject,
+                keys: "EC",
+                days,
+                certificates: clients ? [server, client] : [server],
+            }),
+        ],
         env: secrets.env,
         seconds: SECONDS,
         retries: 2,

@@ -5,7 +5,7 @@ import { originOf } from "../plan/backup";
 import type { ServerOrigin } from "../pod/backup/task";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
-import { askingCommand, clientAccess, registerProgram, registerSecretAccess } from "./archive-pod";
+import { askingCommand, clientAccess, registerSecretAccess } from "./archive-pod";
 import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
 import type { AddOnArgs } from "./instances";
 
@@ -44,7 +44,6 @@ class Follower extends pulumi.ComponentResource {
             ]),
             task: { origin },
             record,
-            program: registerProgram(cluster, COMPONENT),
         };
         // The job asks for the cutover. The follower keeps its pod.
         const following = { ...pods, task: { origin: { ...origin, cutover: false } } };

@@ -6,10 +6,13 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
-import { KINE_DATABASE, KINE_USER, type KinePart, PATHS } from "../engines/engine";
+import { PATHS } from "../pod/paths";
+import type { KinePlan } from "../pod/plans";
+import { readText } from "../engines/bundle";
+import { jobContainers } from "../engines/containers";
+import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
 import { resources } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
-import { textsIn } from "../objects/files";
 import { registerJob } from "../objects/job";
 import { RESTRICTED } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
@@ -20,7 +23,6 @@ import {
     openPorts,
     reachable,
     registerBudget,
-    registerConfigMap,
     registerInstances,
     registerService,
 } from "./instances";
@@ -72,7 +74,6 @@ export interface KineOutput {
 
 const namesOf = (spec: ClusterSpec) => ({
     database: `${spec.name}-kine-database`,
-    scripts: `${spec.name}-kine-scripts`,
 });
 
 /** Kine on a cluster whose engine supports it. */
@@ -102,15 +103,10 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         );
     }
     const kine: KineAddOn = { ...addOnOf(cluster, "kine"), part };
-    const scripts = registerConfigMap(
-        kine,
-        namesOf(spec).scripts,
-        textsIn(part.scripts, /\.(sh|sql)$/),
-    );
     const service = registerService(kine, "", "etcd", { port: PORT });
     const account = registerDatabaseAccount(kine);
-    const ready = cluster.after([scripts.resource, account.secret, ...members]);
-    const database = registerDatabase({ ...kine, cluster: ready }, scripts.checksum);
+    const ready = cluster.after([account.secret, ...members]);
+    const database = registerDatabase({ ...kine, cluster: ready });
     const certificates = registerServerCertificates(kine, {
         services: [service],
         serviceNames: [kine.name],
@@ -136,7 +132,7 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         endpoint: settled(endpoint),
         datastoreEndpoint: settled(
             part.plainRefusal === undefined
-                ? pulumi.interpolate`--datastore-endpoint='${account.endpoint}'${engine.certificates ? " --datastore-cafile=ca.crt" : ""}`
+                ? pulumi.interpolate`--datastore-endpoint='${account.endpoint}' --datastore-cafile=ca.crt`
                 : pulumi.output(`--datastore-endpoint='${endpoint}'`),
         ),
         certificates: settled(certificatesOf(kine)),
@@ -180,39 +176,26 @@ const followingForm = ({ passwordEnd }: KinePart): Record<string, string> =>
     passwordEnd === undefined ? {} : { "quorum.dev/password-end": passwordEnd };
 
 /** Registers the job that creates Kine's database, its user and the schema, as far as they are missing. */
-function registerDatabase({ cluster, part }: KineAddOn, checksum: string): k8s.batch.v1.Job {
-    const { facts, spec } = cluster;
+function registerDatabase({ cluster, part }: KineAddOn): k8s.batch.v1.Job {
+    const { engine, facts, spec } = cluster;
     const names = namesOf(spec);
-    const plan = part.database(facts);
+    const plan: Omit<KinePlan, "own"> = {
+        timeout: spec.membershipTimeout,
+        database: KINE_DATABASE,
+        user: KINE_USER,
+        schema: readText(part.schema),
+    };
     return registerJob(cluster, {
         name: names.database,
         component: "kine-job",
-        // Other scripts or another password run the job again.
-        annotations: {
-            "quorum.dev/checksum": checksum,
-            ...followingPasswords(spec),
-            ...followingForm(part),
-        },
-        plan: {
-            ...plan,
-            name: "database",
-            command: ["bash", `${PATHS.kine}/database.sh`],
-            env: {
-                ...plan.env,
-                KINE_DATABASE,
-                KINE_USER,
-                TIMEOUT: `${spec.membershipTimeout}`,
-            },
-        },
+        // Another password runs the job again.
+        annotations: { ...followingPasswords(spec), ...followingForm(part) },
+        containers: jobContainers(engine, facts, "kine", part.database(facts), plan),
         seconds: spec.membershipTimeout,
         // Every step can run twice.
         retries: 2,
-        mounts: [
-            { name: "kine", mountPath: PATHS.kine, readOnly: true },
-            { name: "password", mountPath: PATHS.kinePassword, readOnly: true },
-        ],
+        mounts: [{ name: "password", mountPath: PATHS.kinePassword, readOnly: true }],
         volumes: [
-            { name: "kine", configMap: { name: names.scripts } },
             {
                 name: "password",
                 secret: {
@@ -228,15 +211,12 @@ function registerDatabase({ cluster, part }: KineAddOn, checksum: string): k8s.b
 const CERTIFICATES = "/etc/kine/certificates";
 const DATABASE = "/etc/kine/database";
 
-/** How Kine gets the certificate of the members' CA, with which it verifies the database. Empty if the members have no CA. */
-const authorityOf = ({ cluster: { engine, spec } }: ClusterAddOn) =>
-    engine.certificates
-        ? {
-              arguments: [`--ca-file=${DATABASE}/ca.crt`],
-              mounts: [{ name: "database", mountPath: DATABASE, readOnly: true }],
-              volumes: [{ name: "database", configMap: { name: objectNames(spec).certificates } }],
-          }
-        : { arguments: [], mounts: [], volumes: [] };
+/** How Kine gets the certificate of the members' CA, with which it verifies the database. */
+const authorityOf = ({ cluster: { spec } }: ClusterAddOn) => ({
+    arguments: [`--ca-file=${DATABASE}/ca.crt`],
+    mounts: [{ name: "database", mountPath: DATABASE, readOnly: true }],
+    volumes: [{ name: "database", configMap: { name: objectNames(spec).certificates } }],
+});
 
 function kineArguments(replicas: number): string[] {
     const connections = Math.floor(POOL / replicas);

@@ -18,7 +18,6 @@ import {
     clientAccess,
     type ArchivePods,
     registerGuest,
-    registerProgram,
     registerSecretAccess,
 } from "./archive-pod";
 import type { AddOnArgs } from "./instances";
@@ -87,7 +86,6 @@ function registerPods(
         cluster: cluster.after(needed),
         task: { origin },
         record,
-        program: registerProgram(cluster, COMPONENT),
     };
 }
 

@@ -5,8 +5,10 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
-import { type ContainerPlan, script } from "../engines/engine";
+import { running } from "../engines/containers";
+import type { ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
+import { clusterEnvironment } from "../engines/shared";
 import type { Cluster } from "../objects/cluster";
 import { container, RESTRICTED, volumes } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
@@ -109,7 +111,8 @@ function registerPooler(cluster: Cluster, database: readonly pulumi.Resource[]):
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
     const users: ContainerPlan = {
         name: "users",
-        command: script("pooler-users.sh", USERS, spec.database),
+        ...running(cluster.facts, "agent", "pooler-users", USERS),
+        env: clusterEnvironment(cluster.facts),
         credentials: true,
         scratch: { [SCRATCH]: PRIVATE },
     };

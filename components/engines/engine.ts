@@ -12,6 +12,9 @@ import type {
 } from "../specification/spec";
 import type { JobFacts, PodFacts } from "../plan/facts";
 import type { Member, Role } from "../plan/topology";
+import { PATHS } from "../pod/paths";
+import { AGENT_PORT, type CertificatesPlan } from "../pod/plans";
+import type { Driver } from "./bundle";
 
 /** A port that the members listen on. */
 export interface Port {
@@ -27,7 +30,7 @@ export interface ClientService {
     readonly suffix: string;
     readonly ports: readonly Port[];
     /**
-     * Where the Service leads. `leader`: to the one address in the cluster record, which the members keep up to date (scripts: record.sh).
+     * Where the Service leads. `leader`: to the one address in the cluster record, which the members keep up to date (pod/record.ts).
      * `ready`: to every ready member. `labels`: to every ready member whose pod has these labels, which the engine sets. Every engine has a
      * cluster record, also without a Service that leads to the address in it.
      */
@@ -55,9 +58,8 @@ export interface Credential {
     readonly length: number;
 }
 
-/** A probe of a container: it runs a script, sends an HTTP request, or opens a connection. */
+/** A probe of a container: it sends an HTTP request, or opens a connection. */
 export interface Probe {
-    readonly command?: readonly string[];
     /** A request that must succeed. Default scheme: HTTP. With HTTPS, Kubernetes does not verify the certificate. */
     readonly http?: {
         readonly path: string;
@@ -80,11 +82,18 @@ export interface Scratch {
     readonly size: string;
 }
 
+/** The programs that run in pods. Each engine has its own, except for `certificates`. */
+export type ProgramName = "agent" | "jobs" | "backup" | "certificates";
+
 /** One container of a member, or of a job. */
 export interface ContainerPlan {
     readonly name: string;
-    /** Default: the members' image. */
+    /** Default: the members' image, with the scripts at {@link PATHS.scripts}. */
     readonly image?: string;
+    /** Mounts this program at {@link PATHS.program}, with the engine's driver. */
+    readonly program?: ProgramName;
+    /** Whether the container starts before the pod's others, and is stopped after them. Default: false. */
+    readonly isSidecar?: boolean;
     readonly command: readonly string[];
     readonly env?: Readonly<Record<string, string>>;
     readonly ports?: readonly Port[];
@@ -92,30 +101,59 @@ export interface ContainerPlan {
     readonly readiness?: Probe;
     readonly liveness?: Probe;
     readonly preStop?: readonly string[];
+    /** Mounts the files of {@link Engine.configuration} below {@link PATHS.configuration}. A change of them replaces the pod. */
+    readonly configuration?: boolean | undefined;
     /** Mounts the credentials as files below {@link PATHS.credentials}. */
     readonly credentials?: boolean;
     /** Mounts the members' certificates ({@link Engine.certificates}) below {@link PATHS.certificates}. */
     readonly certificates?: boolean;
     /** Mounts Secrets that are not the cluster's own: path -> name of the Secret. */
-    readonly secrets?: Readonly<Record<string, string>>;
+    readonly secrets?: Readonly<Record<string, string>> | undefined;
     /** Mounts the member's disk at this path. */
     readonly data?: string;
     /** Mounts a second directory of the member's disk, for temporary files that are too large for memory. Quorum does not empty it. */
     readonly temporary?: string;
     /** Writable directories in memory, empty at first: name -> path. Containers of a pod share them by name. */
     readonly scratch?: Readonly<Record<string, string | Scratch>>;
-    /** Mounts single configuration files: path -> key of {@link Engine.configuration}. */
+    /** Mounts single files of the engine's folder `scripts`: path -> file name. */
     readonly files?: Readonly<Record<string, string>>;
-    /** Mounts a token of the pod's service account below {@link PATHS.api}, and curl and openssl below {@link PATHS.tools}. */
+    /** Mounts a token of the pod's service account below {@link PATHS.api}. */
     readonly api?: boolean;
     /** Requests and limits. `spec`: those of `quorum:resources`, for containers that run the database. */
     readonly resources?: { readonly cpu: string; readonly memory: string } | "spec";
 }
 
+/** What a container of the database's image needs for the vendor's programs. */
+export type Needs = Pick<
+    ContainerPlan,
+    "env" | "configuration" | "credentials" | "certificates" | "scratch" | "files"
+>;
+
+/** An engine's part of a job. A change of it runs the job again. */
+export interface JobPart extends Pick<ContainerPlan, "secrets" | "configuration"> {
+    /** The part `own` of the job's plan. It must be JSON. */
+    readonly own: unknown;
+    /**
+     * A second container, in the members' image, for a job that runs the vendor's programs (`Pod.tools`). The job's program mounts the same
+     * scratch directories.
+     */
+    readonly tools?: (Needs & Pick<ContainerPlan, "resources">) | undefined;
+    /** Whether another image of the members runs a membership job with {@link tools} again. Default: false. Other jobs always run again. */
+    readonly followsImage?: boolean;
+}
+
 /** The pod of a member, without the parts that all engines have in common (identity, volumes, security, placement). */
 export interface MemberPlan {
-    readonly init: readonly ContainerPlan[];
-    readonly containers: readonly ContainerPlan[];
+    /** The database's container. It gets the certificates and the configuration. The agent mounts the same disk and scratch directories. */
+    readonly server: Needs &
+        Pick<
+            ContainerPlan,
+            "ports" | "startup" | "readiness" | "liveness" | "temporary" | "api"
+        > & {
+            readonly data: string;
+        };
+    /** The part `own` of the agent's plan. It must be JSON. */
+    readonly agent: unknown;
     /** Time for the preStop hook and a clean stop, before Kubernetes kills the processes. As long as the engine's documents ask for. */
     readonly graceSeconds: number;
     readonly labels?: Readonly<Record<string, string>>;
@@ -148,8 +186,7 @@ export interface KinePart {
     /** The reasons why a cluster with this specification cannot serve Kine. */
     readonly validate: (spec: CompleteSpec) => Problem[];
     /**
-     * Kine's `--endpoint`: the driver and the write Service, with the user {@link KINE_USER}. If the members have a CA
-     * ({@link Engine.certificates}), Kine gets the CA's certificate.
+     * Kine's `--endpoint`: the driver and the write Service, with the user {@link KINE_USER}. Kine gets the certificate of the members' CA.
      */
     readonly endpoint: (facts: PodFacts, password: string) => string;
     /** The end of Kine's password, for servers that require more than letters and digits. A change replaces Kine's instances. */
@@ -161,14 +198,10 @@ export interface KinePart {
      * an image that supports {@link endpoint}. The Kine inside K3s does not support it either, so K3s uses the etcd interface.
      */
     readonly plainRefusal?: string;
-    /** A folder with scripts and SQL files, mounted at {@link PATHS.kine}. */
-    readonly scripts: string;
-    /**
-     * The job that creates the database, its user and the schema if they are missing. It runs `database.sh` of {@link scripts}. Its
-     * environment also has KINE_DATABASE, KINE_USER and TIMEOUT (seconds). The user's password is the file `password` in
-     * {@link PATHS.kinePassword}.
-     */
-    readonly database: (facts: PodFacts) => Omit<ContainerPlan, "name" | "command">;
+    /** The file with the statements that create Kine's tables. */
+    readonly schema: string;
+    /** The job that creates the database, its user and the schema if they are missing. */
+    readonly database: (facts: PodFacts) => JobPart;
 }
 
 /** Kine's database and its user. The user has rights on this database only. */
@@ -177,12 +210,8 @@ export const KINE_USER = "kine";
 
 /** How an engine is backed up and restored: the add-on backup, and `origin`. */
 export interface BackupPart {
-    /** The text of the program: pod/backup, with the engine's own folder `archive`. */
-    readonly program: () => string;
-    /** What the container needs in which that program runs the database's tools. */
-    readonly tools: (
-        facts: PodFacts,
-    ) => Pick<ContainerPlan, "env" | "files" | "certificates" | "scratch">;
+    /** What the container needs in which the backup program runs the database's tools. */
+    readonly tools: (facts: PodFacts) => Omit<Needs, "credentials">;
     readonly requests: { readonly cpu: string; readonly memory: string };
     /** Left out where the log is archived. Otherwise the archive has dumps only, and the only origin is an archive. */
     readonly dumps?: {
@@ -196,16 +225,13 @@ export interface BackupPart {
 }
 
 /** Certificates that a job of Quorum makes for the members, in the Secret `<cluster>-certificates`. */
-export interface CertificatesPart {
-    /** Keys of the Secret that members and jobs may read; never the CA's private key. */
-    readonly mounted: readonly string[];
+export interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
     /** Members load a new certificate without a restart. Then a CronJob renews certificates between updates, too. */
     readonly reloaded?: boolean;
-    /**
-     * The job that makes missing certificates in the Secret with this name (scripts: shared/authority.sh). Its environment also has
-     * OUTSIDE: names that clients outside of Kubernetes use, for the members' certificate (scripts: shared/outside.sh).
-     */
-    readonly job: (facts: JobFacts, secret: string) => ContainerPlan;
+    /** The common name of the members' certificate `node.crt`, for servers that require one. Default: the cluster's name. */
+    readonly commonName?: string;
+    /** A user that logs in by a certificate, which is `client.USER.crt`. */
+    readonly user?: string;
 }
 
 /** The protocol between clients and the database. */
@@ -215,10 +241,9 @@ export interface Protocol {
     /** Parameters in a client's URL. */
     readonly parameters: (spec: PodSpec) => Readonly<Record<string, string>>;
     /**
-     * Parameters in the URL of a client that verifies the members. `authority` is the file with the CA's certificate. Left out without
-     * {@link Engine.certificates}.
+     * Parameters in the URL of a client that verifies the members. `authority` is the file with the CA's certificate.
      */
-    readonly verifying?: (authority: string, spec: PodSpec) => Readonly<Record<string, string>>;
+    readonly verifying: (authority: string, spec: PodSpec) => Readonly<Record<string, string>>;
 }
 
 /** The second step of an upgrade: it switches the new features on, and there is no way back. */
@@ -243,12 +268,8 @@ export interface SettingsPart {
 
 /** New passwords for a running cluster (`quorum:credentials.rotate`). */
 export interface RotationPart {
-    /**
-     * The job that gives new passwords to the servers and writes them into the cluster's Secret (scripts: shared/rotation.sh). Its
-     * environment also has SECRET (the name of the Secret), PASSWORDS (KEY=LENGTH, comma separated), ROTATE (the value of
-     * `credentials.rotate`) and TIMEOUT (seconds).
-     */
-    readonly job: (facts: JobFacts) => ContainerPlan;
+    /** The job that gives new passwords to the servers and writes them into the cluster's Secret. */
+    readonly job: (facts: JobFacts) => JobPart;
     /** What happens to the previous passwords, as a sentence without its full stop. */
     readonly effect: string;
 }
@@ -270,15 +291,14 @@ export interface Choices {
     /** `credentials` is accepted. */
     readonly credentials?: RotationPart;
     /**
-     * The second step of an upgrade, after all members run the new release. The membership job does it. The environment variable FINALIZE
-     * has the release series, and is empty when the key is not set.
+     * The second step of an upgrade, after all members run the new release. The membership job does it.
      */
     readonly finalizeUpgrade?: Finalize;
 }
 
 /**
- * One database. Its scripts include `client.sh`, an interactive client, and `status.sh`, which prints a short table of the members' state
- * and names members that do not answer. Both run in the client pod ({@link Engine.client}).
+ * One database. Its scripts include `client.sh`, an interactive client. It runs in the client pod ({@link Engine.client}) as the
+ * application's user, and with `--admin` in a member's container as the administrator.
  */
 export interface Engine {
     readonly name: EngineName;
@@ -333,25 +353,21 @@ export interface Engine {
     readonly clusterPerZoneRefusal: (spec: CompleteSpec) => string | undefined;
     /** Why a running cluster cannot change from one version to another; `undefined` when it can. */
     readonly upgradeRefusal: (from: string, to: string) => string | undefined;
-    /** The members' certificates. Left out when members need no common CA. */
-    readonly certificates?: CertificatesPart;
-    /**
-     * The job that checks the cluster before members are restarted, for an upgrade or any other change. It ends at once while the record
-     * has no cluster. Its environment also has TIMEOUT (seconds) and MAY_BE_AWAY (members that may be away, comma separated; `*` is all).
-     * The member that is restarted first may be away, too; the record names it (`quorum.dev/first`).
-     */
-    readonly upgradeCheck?: (facts: JobFacts) => ContainerPlan;
+    readonly certificates: CertificatesPart;
+    /** The job that checks the cluster before members are restarted. Scaling must not change it. */
+    readonly upgradeCheck: (facts: JobFacts) => JobPart;
     /** Configuration files. A change restarts the members one by one. */
     readonly configuration: (facts: PodFacts) => Readonly<Record<string, string>>;
-    /** Folders with the scripts that are mounted at {@link PATHS.scripts}. A file in a later folder replaces one with the same name. */
-    readonly scripts: (spec: PodSpec) => readonly string[];
-    /** Programs that are mounted beside the scripts: file name -> text. */
-    readonly programs?: () => Readonly<Record<string, string>>;
+    /** The engine's folder `pod`. It has `main.ts` in `agent`, `jobs` and perhaps `backup`, and its shell scripts in `scripts`. */
+    readonly folder: string;
+    /** The npm package by which those programs talk to the database. Left out if they use only the vendor's programs. */
+    readonly driver?: Driver;
     readonly member: (facts: PodFacts, member: Member) => MemberPlan;
-    readonly memberAccess: (facts: PodFacts, member: Member) => readonly AccessRule[];
-    /** The container of the client pod, for people (client-pod.ts). It may read everything that a member may read. */
-    readonly client: (facts: PodFacts) => Omit<ContainerPlan, "name" | "command" | "resources">;
-    readonly membership: (facts: JobFacts) => ContainerPlan;
+    /** Access of a member, in addition to the cluster record, its report and its own StatefulSet. */
+    readonly memberAccess?: (facts: PodFacts, member: Member) => readonly AccessRule[];
+    /** What `client.sh` needs in the client pod, for people (client-pod.ts). */
+    readonly client: (facts: PodFacts) => Needs;
+    readonly membership: (facts: JobFacts) => JobPart;
     /** Access of the engine's jobs, in addition to changing the cluster record and deleting the claims of retired members. */
     readonly jobAccess?: (facts: JobFacts) => readonly AccessRule[];
     /** The clients' protocol. The password of the application's user is the Secret's key `app-password`. */
@@ -360,30 +376,18 @@ export interface Engine {
     readonly backup?: BackupPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */
     readonly kine?: KinePart;
-    /** Whether the add-on `pooler` (PgBouncer) is supported: the engine's scripts pause PgBouncer before a leading member stops. */
+    /** Whether the add-on `pooler` (PgBouncer) is supported: the engine's agents pause PgBouncer before a leading member stops. */
     readonly isPooled?: true;
 }
-
-/** Paths of the mounts, the same in every container. */
-export const PATHS = {
-    scripts: "/quorum/scripts",
-    configuration: "/quorum/configuration",
-    credentials: "/quorum/credentials",
-    certificates: "/quorum/certificates",
-    /** Access to the cluster record, for members in another Kubernetes cluster than the record's (scripts: shared/record.sh). */
-    recordAccess: "/quorum/record-access",
-    /** Access to the other Kubernetes clusters, for jobs (scripts: shared/remotes.sh). */
-    remotes: "/quorum/remotes",
-    /** curl and openssl, because an engine's image may lack them (scripts: shared/lay-tools.sh). */
-    tools: "/quorum/tools",
-    /** Only in the jobs of the add-on Kine. */
-    kine: "/quorum/kine",
-    kinePassword: "/quorum/kine-password",
-    /** The token of the service account, where every Kubernetes client looks for it. Patroni looks nowhere else. */
-    api: "/var/run/secrets/kubernetes.io/serviceaccount",
-} as const;
 
 /** The command line that runs one of the cluster's scripts. */
 export function script(name: string, ...args: string[]): readonly string[] {
     return ["bash", `${PATHS.scripts}/${name}`, ...args];
 }
+
+/** A readiness probe that the agent answers, by the engine's verb `observe`. */
+export const askingAgent = (timing: Pick<Probe, "periodSeconds" | "failureThreshold">): Probe => ({
+    http: { path: "/ready", port: AGENT_PORT },
+    timeoutSeconds: 10,
+    ...timing,
+});

@@ -9,7 +9,7 @@ import { mysql } from "./mysql/mysql";
 import { postgresql } from "./postgresql/postgresql";
 import { yugabytedb } from "./yugabytedb/yugabytedb";
 
-const ENGINES: Readonly<Record<EngineName, Engine>> = {
+export const ENGINES: Readonly<Record<EngineName, Engine>> = {
     kaiwudb,
     cockroachdb,
     mongodb,

@@ -6,8 +6,9 @@
 import * as k8s from "@pulumi/kubernetes";
 import type { JobFacts } from "../plan/facts";
 import { objectNames } from "../plan/names";
+import { annotationOf, type FieldName } from "../pod/record";
 import type { Condition } from "../engines/engine";
-import { recordAccess, SAME_OWNERS, sameBut } from "../engines/shared";
+import { memberAccess, recordAccess, SAME_OWNERS, sameBut } from "../engines/shared";
 import type { Running } from "../running/running";
 import type { Cluster } from "./cluster";
 import { membershipAccess } from "./membership";
@@ -62,7 +63,7 @@ function policyOf(
     const rules = [
         { ...recordAccess(facts), only: recordConditions(cluster) },
         // All members have the same rights, except for the names of their own objects.
-        ...engine.memberAccess(facts, facts.first),
+        ...memberAccess(engine, facts, facts.first),
         ...membershipAccess(cluster),
     ].flatMap(({ apiGroup, resource, verbs, only = [] }) =>
         verbs
@@ -105,14 +106,14 @@ const isOurs = (facts: JobFacts): string =>
         `${objectNames(facts.spec).recordAccess}-.+`,
     );
 
-/** Annotations of the cluster record that only jobs and Pulumi write (scripts: record.sh). */
-const JOBS_OWN = ["forming", "leaving", "plan", "planned", "pods", "repairs", "retired"].map(
-    (name) => `quorum.dev/${name}`,
-);
+/** Annotations of the cluster record that only jobs and Pulumi write. */
+const JOBS_OWN = (
+    ["forming", "leaving", "plan", "planned", "pods", "repairs", "retired"] as const
+).map(annotationOf);
 
 /** CEL expressions for an annotation of the record: after the request, and before it. */
-const now = (name: string) => `object.metadata.?annotations[?"quorum.dev/${name}"]`;
-const before = (name: string) => `oldObject.metadata.?annotations[?"quorum.dev/${name}"]`;
+const now = (name: FieldName) => `object.metadata.?annotations[?"${annotationOf(name)}"]`;
+const before = (name: FieldName) => `oldObject.metadata.?annotations[?"${annotationOf(name)}"]`;
 
 /** The policy cannot check who owns an address, so the leading member may write any address. */
 function recordConditions({ engine, facts }: Cluster): Condition[] {
@@ -121,7 +122,7 @@ function recordConditions({ engine, facts }: Cluster): Condition[] {
         // Members add themselves to the list, and may not remove others: a removed member would empty its disk.
         `${before("members")}.orValue("").split(",").all(member, member == "" || member in ${now("members")}.orValue("").split(","))`,
         // In MongoDB, the member that forms the cluster writes the cluster's id itself.
-        `(${now("cluster-id")} == ${before("cluster-id")} || !${before("cluster-id")}.hasValue() || ${before("forming")}.hasValue())`,
+        `(${now("clusterId")} == ${before("clusterId")} || !${before("clusterId")}.hasValue() || ${before("forming")}.hasValue())`,
     ];
     return [
         {

@@ -9,7 +9,7 @@ import { registerPolicy } from "./admission-policy";
 import { Certificates } from "./certificates";
 import type { Cluster } from "./cluster";
 import { registerCredentials } from "./credentials";
-import { registerFiles } from "./files";
+import { registerFiles, registerReports } from "./config-maps";
 import type { Holder } from "./lock";
 import { membershipHash } from "./membership";
 import type { Platform } from "./platform";
@@ -29,7 +29,6 @@ export interface BaseArgs {
 }
 
 export function registerBase(cluster: Cluster, args: BaseArgs) {
-    const { engine } = cluster;
     const passwords = registerCredentials(cluster, {
         vault: args.kubernetes.vault,
         exists: args.running?.hasPasswords,
@@ -43,22 +42,22 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
     const basis: pulumi.Resource[] = [
         passwords.resource,
         ...registerFiles(cluster),
+        registerReports(cluster),
         ...access.base,
         record,
         ...remotes.base,
     ];
     const copies = remotes.clusters.flatMap(({ certificates }) => certificates);
-    const certificates =
-        engine.certificates && new Certificates(cluster.after(basis), engine.certificates, copies);
+    const certificates = new Certificates(cluster.after(basis), copies);
     const places: Place[] = [{ cluster, access, base: [] }, ...remotes.clusters];
     return {
         passwords: passwords.values,
         access,
         record,
         /** The certificate of the members' CA. */
-        authority: certificates?.authority,
+        authority: certificates.authority,
         /** The same cluster, whose further objects wait for the base objects. */
-        afterBase: cluster.after([...basis, ...(certificates ? [certificates] : [])]),
+        afterBase: cluster.after([...basis, certificates]),
         /** The Kubernetes clusters in which members run. */
         places,
     };

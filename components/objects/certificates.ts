@@ -1,4 +1,4 @@
-// The certificates of engines whose members verify one another: a Secret with the CA's and the members' certificates, and the job that
+// The certificates by which members and clients verify members: a Secret with the CA's and the members' certificates, and the job that
 // creates missing ones. The CA's key has a Secret of its own, which no pod mounts. Pulumi creates both Secrets and never reads their
 // content, so the private keys are in Kubernetes and not in the stack's state.
 
@@ -6,11 +6,12 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { certifiedOutside } from "../plan/outside";
-import type { AccessRule, CertificatesPart } from "../engines/engine";
+import { certifying, membersCertificates } from "../engines/certificates";
+import type { AccessRule } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
 import { registerAccount } from "./account";
 import type { Cluster, Metadata } from "./cluster";
-import { type Job, registerCronJob, registerJob } from "./job";
+import { type Job, ofUpdate, registerCronJob, registerJob } from "./job";
 import { isKept } from "./namespace";
 import { idAfter, uidOf } from "./identity";
 
@@ -28,19 +29,15 @@ export class Certificates extends pulumi.ComponentResource {
     /** Certificate of the CA, PEM. */
     public readonly authority: pulumi.Output<string>;
 
-    public constructor(database: Cluster, part: CertificatesPart, copies: Copies) {
+    public constructor(database: Cluster, copies: Copies) {
         const name = database.named(database.spec.name);
         super("quorum:index:Certificates", name, {}, { parent: database.parent });
-        this.authority = registerCertificates(database.below(this), part, copies);
+        this.authority = registerCertificates(database.below(this), copies);
         this.registerOutputs();
     }
 }
 
-function registerCertificates(
-    cluster: Cluster,
-    part: CertificatesPart,
-    copies: Copies,
-): pulumi.Output<string> {
+function registerCertificates(cluster: Cluster, copies: Copies): pulumi.Output<string> {
     const { facts, spec, surroundings, adoptingProvider } = cluster;
     const { certificates: name, authority } = objectNames(spec);
     const component = "certificates";
@@ -48,7 +45,7 @@ function registerCertificates(
     // The CA is kept with the data. So clients still trust it after another stack has taken the data over (`adopt`).
     const kept = { retainOnDelete: isKept(spec), provider: adoptingProvider };
     const secrets = registerSecrets(cluster, metadata, authority, kept);
-    // The certificates that clients may read (scripts: shared/show-authority.sh).
+    // The certificates that clients may read.
     const shown = new k8s.core.v1.ConfigMap(
         cluster.named(name),
         { metadata },
@@ -58,16 +55,14 @@ function registerCertificates(
     const making: Job = {
         name,
         component,
-        plan: part.job(facts, name),
+        containers: [certifying(facts, membersCertificates(cluster.engine, facts, SECONDS))],
         env: {
             ...secrets.env,
+            ...ofUpdate("outside", certifiedOutside(facts, surroundings)),
             SHOWN_UID: uidOf(shown),
-            OUTSIDE: certifiedOutside(facts, surroundings),
             // The job copies the certificates to members in other Kubernetes clusters.
             ...(facts.remoteZones.length > 0 && {
-                CARRIED: part.mounted.join(","),
                 COPY_UIDS: pulumi.all(copies.map(uidOf)).apply((uids) => uids.join(",")),
-                TIMEOUT: `${SECONDS}`,
             }),
         },
         reachesRemotes: true,
@@ -82,7 +77,7 @@ function registerCertificates(
         ]),
     };
     const job = registerJob(ready, { ...making, name: `${name}-job` });
-    if (part.reloaded) {
+    if (cluster.engine.certificates.reloaded) {
         registerCronJob(ready, making, WEEKLY);
     }
     const { data } = new ShownAuthority(
@@ -95,7 +90,7 @@ function registerCertificates(
     return data.apply((files: Record<string, string> | undefined) => files?.["ca.crt"] ?? "");
 }
 
-/** Registers the Secrets of a job that creates certificates (shared/authority.sh), with the rights and the environment for them. */
+/** Registers the Secrets of a job that creates certificates (pod/certificates), with the rights and the environment for them. */
 export function registerSecrets(
     { named, options }: Cluster,
     metadata: Metadata,
@@ -123,7 +118,6 @@ export function registerSecrets(
         env: {
             // A Secret that was deleted by hand is recreated empty. Its new UID runs the job again.
             SECRET_UID: uidOf(secret),
-            KEY_SECRET: authority,
             KEY_SECRET_UID: uidOf(key),
         },
     };

@@ -1,11 +1,11 @@
-// The pod behind the commands `client` and `status`. It is created on demand and ends when its last session ends. Its template is a
+// The pod behind the command `quorum sql`. It is created on demand and ends when its last session ends. Its template is a
 // suspended CronJob, from which `kubectl create job --from` creates the pod.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
-import { type AccessRule, script } from "../engines/engine";
-import { registerAccount } from "./account";
+import { script } from "../engines/engine";
+import { clusterEnvironment } from "../engines/shared";
 import type { Cluster } from "./cluster";
 import { jobPod } from "./job";
 
@@ -16,7 +16,7 @@ const LONGEST_SESSION_SECONDS = 12 * 3600;
 const RESOURCES = { cpu: "50m", memory: "256Mi" };
 
 /**
- * The client pod in Pulumi's tree: its template and its rights. The template is updated after the members. So while an update waits for a
+ * The client pod in Pulumi's tree: its template. The template is updated after the members. So while an update waits for a
  * member whose image does not run, people still get a client in the previous image.
  */
 export class ClientPod extends pulumi.ComponentResource {
@@ -29,19 +29,19 @@ export class ClientPod extends pulumi.ComponentResource {
         const cluster = database.below(this);
         const component = "client";
         const metadata = cluster.metadata(name, component);
+        const needs = engine.client(facts);
         const plan = {
-            ...engine.client(facts),
+            ...needs,
             name: "client",
             command: script("while-used.sh"),
+            env: { ...clusterEnvironment(facts), ...needs.env },
             resources: RESOURCES,
         };
-        const rules = readingOnly(engine.memberAccess(facts, facts.first));
         const pod = jobPod(cluster, {
             component,
             // Without this annotation, kubectl prints each time which container it has chosen.
             annotations: { "kubectl.kubernetes.io/default-container": plan.name },
-            plan,
-            ...(plan.api && { account: registerAccount(cluster, metadata, rules) }),
+            containers: [plan],
         });
         this.template = new k8s.batch.v1.CronJob(
             named(name),
@@ -66,16 +66,3 @@ export class ClientPod extends pulumi.ComponentResource {
         this.registerOutputs();
     }
 }
-
-/** Objects that members look for to find out whether the whole database is being removed (shared/removal.sh). Clients do not need them. */
-const REMOVAL = ["statefulsets", "cronjobs"];
-
-/** The rights of a member, without the verbs that change something. */
-const readingOnly = (rules: readonly AccessRule[]): AccessRule[] =>
-    rules
-        .filter(({ resource }) => !REMOVAL.includes(resource))
-        .map((rule) => ({
-            ...rule,
-            verbs: rule.verbs.filter((verb) => ["get", "list", "watch"].includes(verb)),
-        }))
-        .filter(({ verbs }) => verbs.length > 0);

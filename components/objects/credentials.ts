@@ -14,15 +14,9 @@ import { objectNames } from "../plan/names";
 import type { Engine } from "../engines/engine";
 import type { StoredResource } from "../running/state";
 import type { Cluster } from "./cluster";
+import { keysOf, SERVERS } from "./credentials-volume";
 import { isKept } from "./namespace";
 import type { Vault } from "./platform";
-
-/** Prefix of the keys with the servers' passwords (scripts: shared/rotation.sh). */
-const SERVERS = "servers.";
-/** Folder within the mounted passwords. It has each KEY as people may have edited it. */
-const WRITTEN = "written";
-
-const keysOf = ({ credentials }: Engine): string[] => credentials.map(({ key }) => key);
 
 interface Passwords {
     readonly vault?: Vault | undefined;
@@ -146,38 +140,4 @@ export function passwordsIn(secret: Readonly<Record<string, string>>): Record<st
             .filter(isServers)
             .map(([key, value]): [string, string] => [key.slice(SERVERS.length), value]),
     ]);
-}
-
-/** How pods mount the Secret. Files of a later source overwrite those of an earlier one; a missing key overwrites nothing. */
-export function credentialsVolume(
-    secretName: string,
-    engine: Engine,
-): Omit<k8s.types.input.core.v1.Volume, "name"> {
-    const defaultMode = 0o440;
-    if (!engine.choices.credentials) {
-        return { secret: { secretName, defaultMode } };
-    }
-    const files = (keyOf: (key: string) => string, pathOf: (key: string) => string) => ({
-        secret: {
-            name: secretName,
-            optional: true,
-            items: keysOf(engine).map((key) => ({ key: keyOf(key), path: pathOf(key) })),
-        },
-    });
-    return {
-        projected: {
-            defaultMode,
-            sources: [
-                { secret: { name: secretName } },
-                files(
-                    (key) => key,
-                    (key) => `${WRITTEN}/${key}`,
-                ),
-                files(
-                    (key) => `${SERVERS}${key}`,
-                    (key) => key,
-                ),
-            ],
-        },
-    };
 }

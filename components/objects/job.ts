@@ -1,16 +1,15 @@
-// Jobs of a database cluster. Each runs one script to its end. A job runs again if it failed or if its plan has changed, or on a schedule.
+// Jobs of a database cluster. Each runs one command to its end. A job runs again if it failed or if its plan has changed, or on a schedule.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { createHash } from "crypto";
+import type { Update } from "../pod/plans";
 import type { ContainerPlan } from "../engines/engine";
 import { valueIfKnown } from "../running/update";
 import type { Account } from "./account";
 import type { Cluster } from "./cluster";
 import {
-    container,
+    containersOf,
     LAST_WORDS,
-    layTools,
     LOST_NODE,
     placement,
     podMetadata,
@@ -22,7 +21,9 @@ import {
     withPulls,
 } from "./pod";
 
-/** Time for scheduling and for starting the container, beyond the script's own limit. */
+type Container = k8s.types.input.core.v1.Container;
+
+/** Time for scheduling and for starting the container, beyond the program's own limit. */
 const MARGIN_SECONDS = 120;
 
 /** The pod of a job. */
@@ -31,7 +32,8 @@ export interface JobPod {
     readonly component: string;
     /** Annotations of the pod. Another value runs the job again. */
     readonly annotations?: Record<string, string>;
-    readonly plan: ContainerPlan;
+    /** The first one does the work. It also gets {@link env} and {@link mounts}. */
+    readonly containers: readonly ContainerPlan[];
     /** Environment in addition to the plan's, also with values that are known only during the update. Another value runs the job again. */
     readonly env?: Readonly<Record<string, pulumi.Input<string>>>;
     /** Default: the pod has no access to the API server. */
@@ -43,29 +45,29 @@ export interface JobPod {
 export interface Job extends JobPod {
     /** Name of the Pulumi resource. The name of the Job is generated, so that a new Job can succeed before the previous one is deleted. */
     readonly name: string;
-    /** Time limit of the script. */
+    /** Time limit of the program. */
     readonly seconds: number;
     /** How often Kubernetes tries again if the pod fails: 0 if another try would have the same result. */
     readonly retries: number;
-    /** Whether a new image, of the members or of the tools, runs the job again. Default: false. */
-    readonly followsImage?: boolean;
+    /** Whether the job does not run again for another image of its container with the vendor's tools. Default: false. */
+    readonly ignoresImage?: boolean;
     /** Whether the job needs access to the other Kubernetes clusters, where there are any. Default: false. */
     readonly reachesRemotes?: boolean;
     readonly hooks?: pulumi.ResourceHookBinding | undefined;
 }
 
-/**
- * Hash of a job's plan, for the annotations of the cluster record. A job of an older update finds another hash there, and stops writing
- * (shared/record.sh, `is_superseded`).
- */
-export const planHash = (plan: unknown): string =>
-    createHash("sha256").update(JSON.stringify(plan)).digest("hex").slice(0, 16);
-
 export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTemplateSpec {
     const { engine, spec, labels } = cluster;
-    const { plan, account } = job;
-    const tools = layTools(cluster, [plan]);
-    const main = container(cluster, plan);
+    const { containers, account } = job;
+    const completed = (each: Container): Container =>
+        each.name === containers[0]!.name
+            ? {
+                  ...each,
+                  ...LAST_WORDS,
+                  env: [...(each.env as []), ...variables(job.env)],
+                  volumeMounts: [...(each.volumeMounts as []), ...(job.mounts ?? [])],
+              }
+            : each;
     return {
         metadata: podMetadata(spec, labels(job.component), job.annotations),
         spec: {
@@ -76,28 +78,15 @@ export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.P
             terminationGracePeriodSeconds: 5,
             ...placement(spec, { tolerations: LOST_NODE }),
             securityContext: podSecurity(engine.user, spec.privileged),
-            ...(tools.length > 0 && {
-                initContainers: tools.map((step) => ({ ...step, ...LAST_WORDS })),
-            }),
-            containers: [
-                {
-                    ...main,
-                    ...LAST_WORDS,
-                    env: [...(main.env as k8s.types.input.core.v1.EnvVar[]), ...variables(job.env)],
-                    volumeMounts: [
-                        ...(main.volumeMounts as k8s.types.input.core.v1.VolumeMount[]),
-                        ...(job.mounts ?? []),
-                    ],
-                },
-            ],
-            volumes: [...volumes(cluster, [plan]), ...(job.volumes ?? [])],
+            ...containersOf(cluster, containers, completed),
+            volumes: [...volumes(cluster, containers), ...(job.volumes ?? [])],
         },
     };
 }
 
-/** Registers a job. A change of its environment replaces it, and so runs it again. */
+/** Registers a job. A change of its plan or of its program replaces it, and so runs it again. */
 export function registerJob(cluster: Cluster, job: Job): k8s.batch.v1.Job {
-    const { spec, tools, deadline } = jobOf(cluster, job);
+    const { spec, deadline } = jobOf(cluster, job);
     return new k8s.batch.v1.Job(
         cluster.named(job.name),
         {
@@ -111,17 +100,26 @@ export function registerJob(cluster: Cluster, job: Job): k8s.batch.v1.Job {
         },
         {
             ...cluster.after(job.account?.dependencies ?? []).options,
-            ...(!job.followsImage && {
-                ignoreChanges: [
-                    "spec.template.spec.containers[0].image",
-                    ...tools.map((_, at) => `spec.template.spec.initContainers[${at}].image`),
-                ],
+            ...(job.ignoresImage && {
+                ignoreChanges: ["spec.template.spec.initContainers[0].image"],
             }),
             customTimeouts: { create: `${deadline + MARGIN_SECONDS}s` },
             ...(job.hooks && { hooks: job.hooks }),
         },
     );
 }
+
+/** The variable by which a job notices that a newer update has replaced it. */
+export const ofUpdate = <Value extends pulumi.Input<string>>(
+    field: Update["field"],
+    value: Value,
+) => ({
+    QUORUM_UPDATE: (typeof value === "string"
+        ? `${field}=${value}`
+        : pulumi.interpolate`${field}=${value}`) as Value extends string
+        ? string
+        : pulumi.Output<string>,
+});
 
 /** The values whose change runs a job again: the variables of its first container, and Quorum's annotations of its pod. */
 export function triggersOf({
@@ -173,21 +171,20 @@ export function registerCronJob(
     );
 }
 
-/** The specification of a Job, with the init containers that copy its tools, and the time limit of the whole Job in seconds. */
+/** The specification of a Job, and the time limit of the whole Job in seconds. */
 function jobOf(cluster: Cluster, job: Job) {
     const { facts, spec } = cluster;
-    const plan =
-        job.reachesRemotes && facts.remoteZones.length > 0
-            ? reachingRemotes(spec, job.plan)
-            : job.plan;
+    const reaches = job.reachesRemotes && facts.remoteZones.length > 0;
+    const containers = job.containers.map((plan) =>
+        reaches && plan.api ? reachingRemotes(spec, plan) : plan,
+    );
     const deadline = withPulls(spec, job.seconds) + MARGIN_SECONDS;
     return {
-        tools: layTools(cluster, [plan]),
         deadline,
         spec: {
             backoffLimit: job.retries,
             activeDeadlineSeconds: deadline,
-            template: jobPod(cluster, { ...job, plan }),
+            template: jobPod(cluster, { ...job, containers }),
         },
     };
 }

@@ -15,7 +15,7 @@ import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
 import { forgottenBy } from "../rules/reality";
 import type { Cluster } from "./cluster";
-import { hasRun } from "./job";
+import { hasRun, ofUpdate } from "./job";
 import type { MemberResource } from "./member";
 import { membershipHash } from "./membership";
 
@@ -28,8 +28,8 @@ const WHOLE_UPDATE = "Run it without --target, --exclude and --continue-on-error
 export interface MemberChecksArgs {
     readonly guard: Guard;
 
-    /** The check before a restart, if the engine has one. */
-    readonly check: Job | undefined;
+    /** The check before a restart. */
+    readonly check: Job;
 }
 
 /** The hooks of the members' StatefulSets. They see the inputs after all transforms. */
@@ -41,7 +41,7 @@ export function memberHooks(
     const { spec, facts, files, connection } = cluster;
     let rerun: Promise<void> | undefined;
     const checkAgain = async () => {
-        if (!check || !connection || pulumi.runtime.isDryRun()) return;
+        if (!connection || pulumi.runtime.isDryRun()) return;
         const name = (await valueIfKnown(check.metadata.name))!;
         const failure = await rerunJob(connection, { namespace: spec.namespace, name });
         if (failure)
@@ -62,7 +62,7 @@ export function memberHooks(
             !isDeepStrictEqual(asKnown(at(oldInputs, path)), at(inputs, path));
         checkIdentity(cluster, member, inputs);
         if (differs("metadata", "annotations", POD_ANNOTATION)) {
-            if (check && !(await hasRun(check, { QUORUM_PLAN: `pods=${files.roles}` }))) {
+            if (!(await hasRun(check, ofUpdate("pods", files.roles)))) {
                 throw new Refusal(
                     `${spec.name}: this update would restart ${member} without the check before it. ${WHOLE_UPDATE}`,
                 );

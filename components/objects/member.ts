@@ -2,27 +2,15 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import type { PodFacts } from "../plan/facts";
-import { HOST_LABEL, memberLabels, memberSelector, oneMemberSelector } from "../plan/names";
-import { ANY_ZONE, type Member } from "../plan/topology";
-import type { ContainerPlan } from "../engines/engine";
+import { oneMemberSelector } from "../plan/names";
+import type { Member } from "../plan/topology";
+import { memberAccess } from "../engines/shared";
 import { POD_ANNOTATION, VERSION_ANNOTATION } from "../running/running";
-import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import type { Disk, Storage } from "./disk";
-import {
-    container,
-    inZones,
-    layTools,
-    placement,
-    podMetadata,
-    podSecurity,
-    type PodSource,
-    reachingRecord,
-    volumes,
-    waiting,
-} from "./pod";
+import { podTemplate } from "./member-pod";
+import { waiting } from "./pod";
 
 /** How much longer than the membership job Pulumi waits for a member. So a failed update ends with the message of the job. */
 const MARGIN_SECONDS = 60;
@@ -56,7 +44,7 @@ export class MemberResource extends pulumi.ComponentResource {
         this.member = member;
         this.disk = args.storage.diskOf(member, this);
         this.service = registerMemberService(cluster, member);
-        const account = registerAccount(cluster, metadata, engine.memberAccess(facts, member));
+        const account = registerAccount(cluster, metadata, memberAccess(engine, facts, member));
         const dependsOn = [
             ...options.dependsOn,
             this.disk.claim,
@@ -87,7 +75,7 @@ export class MemberResource extends pulumi.ComponentResource {
                         engine,
                         facts,
                         member,
-                        checksum: files.checksum,
+                        files,
                         claim: this.disk.claim.metadata.name,
                         account: account.name,
                     }),
@@ -124,75 +112,4 @@ function registerMemberService(
         },
         options,
     );
-}
-
-interface MemberPod extends PodSource {
-    readonly member: Member;
-    /** Hash of the files that its containers read. */
-    readonly checksum: string;
-    /** Names of the claim and of the service account. Empty where the template is only hashed. */
-    readonly claim?: pulumi.Input<string>;
-    readonly account?: pulumi.Input<string>;
-}
-
-/** The pod of a member. A change of it restarts the member. */
-export function podTemplate(pod: MemberPod): k8s.types.input.core.v1.PodTemplateSpec {
-    const { engine, facts, member, checksum, claim = "", account = "" } = pod;
-    const { spec } = facts;
-    const plan = engine.member(facts, member);
-    const reaching = (each: readonly ContainerPlan[]) =>
-        facts.isRemote(member) ? reachingRecord(spec, each) : each;
-    const [init, containers] = [reaching(plan.init), reaching(plan.containers)];
-    const plans = [...init, ...containers];
-    return {
-        metadata: podMetadata(
-            spec,
-            { ...memberLabels(spec, member), ...plan.labels },
-            { "quorum.dev/checksum": checksum },
-        ),
-        spec: {
-            serviceAccountName: account,
-            automountServiceAccountToken: false,
-            enableServiceLinks: false,
-            terminationGracePeriodSeconds: plan.graceSeconds,
-            securityContext: {
-                ...podSecurity(engine.user, spec.privileged),
-                ...(plan.sysctls && {
-                    sysctls: Object.entries(plan.sysctls).map(([name, value]) => ({ name, value })),
-                }),
-            },
-            affinity: affinityOf(facts, member),
-            ...placement(spec, PLATFORMS[spec.platform].memberPlacement(spec)),
-            ...(plan.ownNames && {
-                hostAliases: [{ ip: "127.0.0.1", hostnames: [...plan.ownNames] }],
-            }),
-            initContainers: [...layTools(pod, plans), ...init.map((step) => container(pod, step))],
-            containers: containers.map((each) => container(pod, each)),
-            volumes: [
-                { name: "data", persistentVolumeClaim: { claimName: claim } },
-                ...volumes(pod, plans),
-            ],
-        },
-    };
-}
-
-/** Keeps a member in its zone, and on a host without another member of the same role. So a lost host is only one lost member. */
-function affinityOf({ spec }: PodFacts, member: Member): k8s.types.input.core.v1.Affinity {
-    const others = {
-        topologyKey: HOST_LABEL,
-        labelSelector: {
-            matchLabels: { ...memberSelector(spec), "quorum.dev/role": member.role },
-        },
-    };
-    return {
-        ...inZones(member.zone === ANY_ZONE ? [] : [member.zone]),
-        podAntiAffinity:
-            spec.spread === "required"
-                ? { requiredDuringSchedulingIgnoredDuringExecution: [others] }
-                : {
-                      preferredDuringSchedulingIgnoredDuringExecution: [
-                          { weight: 100, podAffinityTerm: others },
-                      ],
-                  },
-    };
 }

@@ -6,8 +6,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { allowedBy } from "../specification/allowances";
 import type { ClusterSpec } from "../specification/spec";
 import { memberSelector, objectNames } from "../plan/names";
-import { MAIN_ROLE, type Member } from "../plan/topology";
-import type { AccessRule, Condition, ContainerPlan } from "../engines/engine";
+import { MAIN_ROLE } from "../plan/topology";
+import type { MembershipPlan } from "../pod/plans";
+import { jobContainers } from "../engines/containers";
+import type { AccessRule, Condition } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
 import { type ProgressArgs, progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
@@ -15,7 +17,8 @@ import { forgottenBy, recordOf, repairsOf } from "../rules/reality";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { deletesClaims } from "./disk";
-import { planHash, registerJob } from "./job";
+import { planHash } from "./files";
+import { ofUpdate, registerJob } from "./job";
 import { registerUpgradeCheck } from "./upgrade-check";
 import { uidOf } from "./identity";
 
@@ -41,8 +44,8 @@ export interface MembershipArgs {
  * take that back.
  */
 export class Membership extends pulumi.ComponentResource {
-    /** The check, which must have succeeded before a member is changed. Empty for engines without one. */
-    public readonly check: readonly k8s.batch.v1.Job[];
+    /** The check, which must have succeeded before a member is changed. */
+    public readonly check: k8s.batch.v1.Job;
     public readonly job: k8s.batch.v1.Job;
 
     public constructor(cluster: Cluster, args: MembershipArgs) {
@@ -56,26 +59,23 @@ export class Membership extends pulumi.ComponentResource {
 
 type Definition = Pick<Cluster, "engine" | "facts">;
 
-/** The container of the job: the engine's part, and the environment of the procedure that all engines share (shared/procedure.sh). */
-function membershipPlan({ engine, facts }: Definition): ContainerPlan {
-    const plan = engine.membership(facts);
-    const { spec } = facts;
-    const names = (members: readonly Member[]) => members.map(({ name }) => name).join(",");
-    const members = facts.chain.filter(({ role }) => role === MAIN_ROLE);
-    const procedure = {
-        // In the order in which they start: some members wait until the previous one has joined the cluster.
-        MEMBERS: names(members),
-        ...(members.length < facts.chain.length && { PLANNED: names(facts.chain) }),
-        FORMS: (engine.leaderless ? facts.first : facts.primary).name,
-        ...(!engine.leaderless && { PRIMARY: facts.primary.name }),
-        TIMEOUT: `${spec.membershipTimeout}`,
-        ADOPT: `${spec.adopt}`,
-        DELETE_CLAIMS: `${deletesClaims(spec)}`,
-        ...(engine.choices.finalizeUpgrade && { FINALIZE: spec.finalizeUpgrade ?? "" }),
-        MAY_LEAVE: allowedBy("majorityLeaves", spec.allowChanges).join(","),
-        GIVEN_UP: allowedBy("failover", spec.allowChanges).join(","),
+/** The containers of the job, with the plan of the procedure that all engines share (pod/jobs/procedure.ts). */
+function membershipContainers({ engine, facts }: Definition, forgotten: readonly string[] = []) {
+    const { spec, chain } = facts;
+    const plan: Omit<MembershipPlan, "own"> = {
+        members: chain.filter(({ role }) => role === MAIN_ROLE).map(({ name }) => name),
+        planned: chain.map(({ name }) => name),
+        forms: (engine.leaderless ? facts.first : facts.primary).name,
+        primary: engine.leaderless ? "" : facts.primary.name,
+        timeout: spec.membershipTimeout,
+        adopt: spec.adopt,
+        deletesClaims: deletesClaims(spec),
+        finalize: spec.finalizeUpgrade ?? "",
+        mayLeave: allowedBy("majorityLeaves", spec.allowChanges),
+        givenUp: allowedBy("failover", spec.allowChanges),
+        forgotten,
     };
-    return { ...plan, env: { ...plan.env, ...procedure } };
+    return jobContainers(engine, facts, "membership", engine.membership(facts), plan);
 }
 
 /** Allows a deletion only if the object has the labels of a member. */
@@ -91,7 +91,7 @@ export function retiringAccess({ facts }: Definition): AccessRule[] {
     // No names: the plan does not say which members leave.
     const deleting = { apiGroup: "", verbs: ["delete"], only: [ofMembers(facts.spec)] };
     return [
-        // The job restarts the pod of a leaving member, which then stays out of the cluster (shared/admission.sh).
+        // The job restarts the pod of a leaving member, which then stays out of the cluster (pod/agent/admission.ts).
         { ...deleting, resource: "pods" },
         // Pulumi deletes StatefulSets too, except those that it does not know.
         { ...deleting, apiGroup: "apps", resource: "statefulsets" },
@@ -108,10 +108,10 @@ export const membershipAccess = (cluster: Definition): AccessRule[] => [
 
 /** Hash of the membership job's plan. The cluster record has the hash of the newest job. */
 export const membershipHash = (cluster: Definition): string =>
-    planHash(membershipPlan(cluster).env);
+    planHash(membershipContainers(cluster)[0]!.env);
 
 /**
- * Registers the membership job. A change of its environment replaces it, and so runs it again: the members, the primary, the series to
+ * Registers the membership job. A change of its plan or program replaces it, and so runs it again: the members, the primary, the series to
  * finalize, an allowed change, another record, or a lost majority. A change of the image does not: that is an upgrade and changes no membership.
  */
 function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v1.Job {
@@ -134,20 +134,21 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
         engine.choices.finalizeUpgrade && spec.finalizeUpgrade
             ? [spec.finalizeUpgrade.replaceAll(".", "-")]
             : [];
+    const { tools, followsImage } = engine.membership(cluster.facts);
     const repairs = repairsOf(running, spec);
     return registerJob(cluster, {
         name: [name, ...series].join("-"),
         component,
-        plan: membershipPlan(cluster),
+        containers: membershipContainers(cluster, running && forgottenBy(running, spec)),
+        ignoresImage: tools !== undefined && !followsImage,
         env: {
-            QUORUM_PLAN: `plan=${membershipHash(cluster)}`,
+            ...ofUpdate("plan", membershipHash(cluster)),
             RECORD_UID: uidOf(args.record),
-            FORGOTTEN: running ? forgottenBy(running, spec).join(",") : "",
             // An interrupted `pulumi destroy` leaves the database closed for writes. Then this value runs the job again, which opens it.
             CLOSING: (running && recordOf(running, spec).closing) ?? "",
             ...(repairs && { REPAIRS: repairs }),
         },
-        // The script ends by itself when it makes no progress for `membershipTimeout`. This limit is for a container that never starts, for
+        // The program ends by itself when it makes no progress for `membershipTimeout`. This limit is for a container that never starts, for
         // example because its image does not exist.
         seconds: LONGEST * spec.membershipTimeout,
         // A failed job has printed the reason, and another try would fail for the same reason. The next `pulumi up` runs the job again.

@@ -6,10 +6,13 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PodSpec } from "../specification/spec";
 import type { PodFacts } from "../plan/facts";
 import { objectNames, ZONE_LABEL } from "../plan/names";
-import { type ContainerPlan, type Engine, PATHS, type Probe } from "../engines/engine";
+import { PATHS } from "../pod/paths";
+import type { ContainerPlan, Engine, Probe } from "../engines/engine";
+import type { FileSet, FileSets } from "../engines/files";
+import { certificateFiles } from "../engines/certificates";
 import { resourcesOf } from "../engines/requests";
 import type { Placement } from "../rules/platforms";
-import { credentialsVolume } from "./credentials";
+import { credentialsVolume } from "./credentials-volume";
 
 type Container = k8s.types.input.core.v1.Container;
 type Volume = k8s.types.input.core.v1.Volume;
@@ -19,10 +22,8 @@ type VolumeMount = k8s.types.input.core.v1.VolumeMount;
 export interface PodSource {
     readonly engine: Engine;
     readonly facts: PodFacts;
+    readonly files: { readonly sets: FileSets };
 }
-
-/** Size limit of the tools. In Debian, curl and openssl with their libraries are 20 MB. */
-const TOOLS_SIZE = "128Mi";
 
 /** Size limit of a directory in memory whose plan names none. */
 const SCRATCH_SIZE = "64Mi";
@@ -112,15 +113,15 @@ export const variables = (
             : value || undefined,
     }));
 
-/** One container. Default image: that of the plan, or else that of the members. */
-export function container(
-    { engine, facts: { spec, image: members } }: PodSource,
-    plan: ContainerPlan,
-    image = plan.image ?? members,
-): Container {
+export function container(source: PodSource, plan: ContainerPlan): Container {
+    const {
+        engine,
+        facts: { spec, image },
+    } = source;
     return {
         name: plan.name,
-        image,
+        image: plan.image ?? image,
+        ...(plan.isSidecar && { restartPolicy: "Always" }),
         imagePullPolicy: spec.imagePullPolicy,
         command: [...plan.command],
         env: [
@@ -137,19 +138,25 @@ export function container(
         ...(plan.readiness && { readinessProbe: probe(plan.readiness) }),
         ...(plan.liveness && { livenessProbe: probe(plan.liveness) }),
         ...(plan.preStop && { lifecycle: { preStop: { exec: { command: [...plan.preStop] } } } }),
-        volumeMounts: mounts(plan),
+        volumeMounts: mounts(source, plan),
     };
 }
 
-/** The init container that copies curl and openssl into a pod; none if no container uses them. */
-export function layTools(source: PodSource, plans: readonly ContainerPlan[]): Container[] {
-    if (!plans.some((plan) => plan.api)) {
-        return [];
-    }
-    const step = { name: "tools", command: ["sh", `${PATHS.scripts}/lay-tools.sh`] };
-    const laying = container(source, step, source.facts.spec.toolsImage);
-    const mounted = laying.volumeMounts as VolumeMount[];
-    return [{ ...laying, volumeMounts: [...mounted, { name: "tools", mountPath: PATHS.tools }] }];
+/** The containers of a pod. Kubernetes has sidecars among the init containers. */
+export function containersOf(
+    source: PodSource,
+    plans: readonly ContainerPlan[],
+    completed = (each: Container): Container => each,
+): Pick<k8s.types.input.core.v1.PodSpec, "containers" | "initContainers"> {
+    const those = (areSidecars: boolean) =>
+        plans
+            .filter(({ isSidecar = false }) => isSidecar === areSidecars)
+            .map((plan) => completed(container(source, plan)));
+    // An empty list would violate a saved plan.
+    return {
+        ...(those(true).length > 0 && { initContainers: those(true) }),
+        containers: those(false),
+    };
 }
 
 /** The containers of a member whose Kubernetes cluster lacks the cluster record. Those that use the API also get access to the record. */
@@ -169,7 +176,6 @@ const withSecret = (plan: ContainerPlan, path: string, name: string): ContainerP
 
 export function probe(plan: Probe): k8s.types.input.core.v1.Probe {
     return {
-        ...(plan.command && { exec: { command: [...plan.command] } }),
         ...(plan.http && { httpGet: { ...plan.http } }),
         ...(plan.tcp !== undefined && { tcpSocket: { port: plan.tcp } }),
         periodSeconds: plan.periodSeconds,
@@ -181,10 +187,20 @@ export function probe(plan: Probe): k8s.types.input.core.v1.Probe {
     };
 }
 
-function mounts(plan: ContainerPlan): VolumeMount[] {
+/** The sets of files that a container mounts, each with the name of its volume and of its path. */
+function setsOf({ files: { sets } }: PodSource, { image, program, configuration }: ContainerPlan) {
+    const mounted = {
+        scripts: image === undefined && sets.scripts,
+        configuration: configuration && sets.configuration,
+        program: program && sets[program],
+        driver: program && program !== "certificates" && sets.driver,
+    };
+    return Object.entries(mounted).filter(([, set]) => set) as [keyof typeof mounted, FileSet][];
+}
+
+function mounts(source: PodSource, plan: ContainerPlan): VolumeMount[] {
     return [
-        { name: "scripts", mountPath: PATHS.scripts, readOnly: true },
-        { name: "configuration", mountPath: PATHS.configuration, readOnly: true },
+        ...setsOf(source, plan).map(([name]) => ({ name, mountPath: PATHS[name], readOnly: true })),
         ...(plan.credentials
             ? [{ name: "credentials", mountPath: PATHS.credentials, readOnly: true }]
             : []),
@@ -196,12 +212,7 @@ function mounts(plan: ContainerPlan): VolumeMount[] {
             mountPath,
             readOnly: true,
         })),
-        ...(plan.api
-            ? [
-                  { name: "api", mountPath: PATHS.api, readOnly: true },
-                  { name: "tools", mountPath: PATHS.tools, readOnly: true },
-              ]
-            : []),
+        ...(plan.api ? [{ name: "api", mountPath: PATHS.api, readOnly: true }] : []),
         // Not the root of the disk: in an ext4 file system it contains lost+found.
         ...(plan.data ? [{ name: "data", mountPath: plan.data, subPath: "member" }] : []),
         ...(plan.temporary
@@ -212,7 +223,7 @@ function mounts(plan: ContainerPlan): VolumeMount[] {
             mountPath: typeof directory === "string" ? directory : directory.path,
         })),
         ...Object.entries(plan.files ?? {}).map(([mountPath, key]) => ({
-            name: "configuration",
+            name: "scripts",
             mountPath,
             subPath: key,
             readOnly: true,
@@ -221,7 +232,9 @@ function mounts(plan: ContainerPlan): VolumeMount[] {
 }
 
 /** The volumes that the containers of a pod mount, except the disk. */
-export function volumes({ engine, facts }: PodSource, plans: readonly ContainerPlan[]): Volume[] {
+export function volumes(source: PodSource, plans: readonly ContainerPlan[]): Volume[] {
+    const { engine, facts } = source;
+    const sets = new Map(plans.flatMap((plan) => setsOf(source, plan)));
     const names = objectNames(facts.spec);
     const scratch = new Map(
         plans
@@ -232,8 +245,7 @@ export function volumes({ engine, facts }: PodSource, plans: readonly ContainerP
             ]),
     );
     return [
-        { name: "scripts", configMap: { name: names.scripts } },
-        { name: "configuration", configMap: { name: names.configuration } },
+        ...[...sets].map(([name, set]) => ({ name, configMap: { name: set.name } })),
         ...(plans.some((plan) => plan.credentials)
             ? [{ name: "credentials", ...credentialsVolume(names.credentials, engine) }]
             : []),
@@ -243,7 +255,7 @@ export function volumes({ engine, facts }: PodSource, plans: readonly ContainerP
                       name: "certificates",
                       secret: {
                           secretName: names.certificates,
-                          items: engine.certificates?.mounted.map((key) => ({ key, path: key })),
+                          items: certificateFiles(engine).map((key) => ({ key, path: key })),
                           defaultMode: 0o440,
                       },
                   },
@@ -256,10 +268,7 @@ export function volumes({ engine, facts }: PodSource, plans: readonly ContainerP
             }),
         ),
         ...(plans.some((plan) => plan.api)
-            ? [
-                  { name: "api", projected: { sources: API_SOURCES } },
-                  { name: "tools", emptyDir: { sizeLimit: TOOLS_SIZE } },
-              ]
+            ? [{ name: "api", projected: { sources: API_SOURCES } }]
             : []),
         ...[...scratch].map(([name, sizeLimit]) => ({
             name: `scratch-${name}`,

@@ -3,12 +3,10 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
 import { awaitDependencies, knowsHooks, valueIfKnown } from "../running/update";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
-import { FILES_ANNOTATION } from "./files";
 import { hasRun, triggersOf } from "./job";
 
 /** The dependencies of one database's resources. */
@@ -38,8 +36,7 @@ export class Prerequisites {
     private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {
         const { resource, opts } = this.children.get(`${type} ${name}`)!;
         for (const needed of (await awaitDependencies(resource, opts)).resources) {
-            if (!this.applied.has(needed))
-                this.applied.set(needed, this.isApplied(cluster, needed));
+            if (!this.applied.has(needed)) this.applied.set(needed, this.isApplied(needed));
             if (await this.applied.get(needed)) continue;
             const missing = (await valueIfKnown(needed.urn))!.split("::").at(-1)!;
             throw new Refusal(
@@ -49,7 +46,7 @@ export class Prerequisites {
     }
 
     /** A resource that is left out has its old outputs, or none. */
-    private async isApplied({ files }: Cluster, needed: pulumi.Resource): Promise<boolean> {
+    private async isApplied(needed: pulumi.Resource): Promise<boolean> {
         if (!pulumi.CustomResource.isInstance(needed)) return true;
         if (!(await valueIfKnown(needed.id))) return false;
         if (k8s.batch.v1.Job.isInstance(needed)) {
@@ -61,8 +58,6 @@ export class Prerequisites {
             );
             return spec !== undefined && hasRun(needed, triggersOf(spec));
         }
-        if (!k8s.core.v1.ConfigMap.isInstance(needed)) return true;
-        const checksum = at(await valueIfKnown(needed.metadata), ["annotations", FILES_ANNOTATION]);
-        return checksum === undefined || checksum === files.checksum;
+        return true;
     }
 }

@@ -5,11 +5,12 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { homeOf, type Member } from "../plan/topology";
+import { memberAccess } from "../engines/shared";
 import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
 import { copyCredentials } from "./credentials";
-import { registerFiles } from "./files";
+import { registerFiles } from "./config-maps";
 import type { Holder } from "./lock";
 import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
@@ -48,7 +49,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         credentials: Passwords,
         holder: Holder,
     ) {
-        const { engine, spec, parent } = home;
+        const { spec, parent } = home;
         const onZone = clusters[zone]!.options;
         const adoptingProvider = spec.adopt ? clusters[zone]!.adoptingProvider?.() : undefined;
         const name = home.named(`${spec.name}-${zone}`);
@@ -72,7 +73,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
             },
             options,
         );
-        const certificates = engine.certificates && [
+        const certificates = [
             new k8s.core.v1.Secret(
                 named(names.certificates),
                 { metadata: metadata(names.certificates, "certificates"), type: "Opaque" },
@@ -81,7 +82,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         ];
         this.cluster = cluster;
         this.access = access;
-        this.certificates = certificates ?? [];
+        this.certificates = certificates;
         this.token = registerJobsToken(cluster);
         this.base = [
             copyCredentials(cluster, credentials),
@@ -97,12 +98,10 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
 
 /** Registers the account of the jobs. They copy certificates there, and remove members. */
 function registerJobsToken(cluster: Cluster): AccountToken {
-    const { engine, spec } = cluster;
+    const { spec } = cluster;
     const { certificates, membership } = objectNames(spec);
     return registerToken(cluster, cluster.metadata(membership, "membership"), [
-        ...(engine.certificates
-            ? [{ apiGroup: "", resource: "secrets", names: [certificates], verbs: ["patch"] }]
-            : []),
+        { apiGroup: "", resource: "secrets", names: [certificates], verbs: ["patch"] },
         ...retiringAccess(cluster),
     ]);
 }
@@ -132,9 +131,9 @@ function registerRecordToken(home: Cluster, zone: string): AccountToken {
     const name = `${objectNames(spec).recordAccess}-${zone}`;
     const someone = facts.members.find((each) => each.zone === zone) ?? facts.first;
     // Members read StatefulSets in their own Kubernetes cluster.
-    const rules = engine
-        .memberAccess(facts, someone)
-        .filter(({ resource }) => resource !== "statefulsets");
+    const rules = memberAccess(engine, facts, someone).filter(
+        ({ resource }) => resource !== "statefulsets",
+    );
     return registerToken(home, home.metadata(name, "member"), rules);
 }
 

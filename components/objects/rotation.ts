@@ -4,6 +4,8 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
+import type { RotationPlan } from "../pod/plans";
+import { jobContainers } from "../engines/containers";
 import type { RotationPart } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
 import { unknownText } from "../running/update";
@@ -11,7 +13,7 @@ import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
 import { idAfter } from "./identity";
-import { registerJob } from "./job";
+import { ofUpdate, registerJob } from "./job";
 
 /** Registers the rotation if the specification asks for one. With `isSecretNew`, this update creates the Secret, so a preview cannot read it. */
 export function registerRotation(database: Cluster, isSecretNew: boolean): Rotation | undefined {
@@ -40,23 +42,16 @@ class Rotation extends pulumi.ComponentResource {
         super("quorum:index:Rotation", named(name), {}, { parent: database.parent });
         const cluster = database.below(this);
         const component = "rotation";
-        const plan = part.job(facts);
+        const plan: Omit<RotationPlan, "own"> = {
+            timeout: spec.membershipTimeout,
+            number: `${number}`,
+            lengths: Object.fromEntries(engine.credentials.map(({ key, length }) => [key, length])),
+        };
         const job = registerJob(cluster, {
             name,
             component,
-            plan: {
-                ...plan,
-                env: {
-                    ...plan.env,
-                    SECRET: credentials,
-                    PASSWORDS: engine.credentials
-                        .map(({ key, length }) => `${key}=${length}`)
-                        .join(","),
-                    ROTATE: `${number}`,
-                    TIMEOUT: `${spec.membershipTimeout}`,
-                },
-            },
-            env: { QUORUM_PLAN: `rotate=${number}` },
+            containers: jobContainers(engine, facts, component, part.job(facts), plan),
+            env: ofUpdate("rotate", plan.number),
             seconds: spec.membershipTimeout,
             // Every step can run twice.
             retries: 2,

@@ -6,42 +6,33 @@ import type * as k8s from "@pulumi/kubernetes";
 import { allowedBy } from "../specification/allowances";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
+import type { UpgradeCheckPlan } from "../pod/plans";
+import { jobContainers } from "../engines/containers";
 import { recordAccess } from "../engines/shared";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
-import { registerJob } from "./job";
+import { ofUpdate, registerJob } from "./job";
 
 /** Time limit of the check, in seconds. The check waits for an election, but not until data is copied. */
 const SECONDS = 300;
 
 /** The members that may be away; `*` is all. If a version is taken back, that version may be the reason why members are away. */
-const mayBeAway = ({ allowChanges }: CompleteSpec): string =>
-    allowedBy("version", allowChanges).length > 0
-        ? "*"
-        : allowedBy("membersAway", allowChanges).join(",");
+const mayBeAway = ({ allowChanges }: CompleteSpec): readonly string[] =>
+    allowedBy("version", allowChanges).length > 0 ? ["*"] : allowedBy("membersAway", allowChanges);
 
-/** Registers the job, which members wait for. It runs again when their pods or the environment of its plan change. */
-export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job[] {
+/** Registers the job, which members wait for. It runs again when their pods or its plan change. */
+export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
     const { engine, facts, files, spec } = cluster;
-    if (!engine.upgradeCheck) {
-        return [];
-    }
-    const plan = engine.upgradeCheck(facts);
     const name = `${objectNames(spec).membership}-upgrade`;
     const component = "upgrade-check";
-    const env = { ...plan.env, TIMEOUT: `${SECONDS}`, MAY_BE_AWAY: mayBeAway(spec) };
-    return [
-        registerJob(cluster, {
-            name,
-            component,
-            plan: { ...plan, env },
-            env: { QUORUM_PLAN: `pods=${files.roles}` },
-            seconds: SECONDS,
-            retries: 0,
-            followsImage: true,
-            account: registerAccount(cluster, cluster.metadata(name, component), [
-                recordAccess(facts),
-            ]),
-        }),
-    ];
+    const plan: Omit<UpgradeCheckPlan, "own"> = { timeout: SECONDS, mayBeAway: mayBeAway(spec) };
+    return registerJob(cluster, {
+        name,
+        component,
+        containers: jobContainers(engine, facts, component, engine.upgradeCheck(facts), plan),
+        env: ofUpdate("pods", files.roles),
+        seconds: SECONDS,
+        retries: 0,
+        account: registerAccount(cluster, cluster.metadata(name, component), [recordAccess(facts)]),
+    });
 }

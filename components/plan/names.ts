@@ -78,14 +78,13 @@ export const memberDomain = (spec: Named & Pick<ClusterSpec, "layout" | "names">
 /** Names of the objects that exist once in each cluster. */
 export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     peers: `${spec.name}-peers`,
-    configuration: `${spec.name}-configuration`,
-    scripts: `${spec.name}-scripts`,
     credentials: `${spec.name}-credentials`,
     binding: `${spec.name}-binding`,
     certificates: `${spec.name}-certificates`,
     authority: `${spec.name}-ca`,
     record: `${spec.name}-write`,
     lock: `${spec.name}-lock`,
+    reports: `${spec.name}-reports`,
     reached: `${spec.name}-reached`,
     membership: `${spec.name}-membership`,
     rotation: `${spec.name}-rotation`,

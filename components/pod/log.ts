@@ -1,17 +1,49 @@
-// The log of a pod, in the form of the scripts' log (shared/record.sh).
+// The log of a pod, which people read to learn what it waits for.
 
 /** A reason why a task cannot be done, which another attempt would not change. */
 export class Refused extends Error {}
+
+export type Log = (text: string) => void;
+
+const secrets = new Set<string>();
+/** Shorter values are not Quorum's passwords, and may be ordinary words. */
+const SHORTEST_SECRET = 12;
+
+/** Keeps a password out of every later line of the log and every error message. Returns the password. */
+export function keepSecret(password: string): string {
+    if (password.length >= SHORTEST_SECRET) secrets.add(password);
+    return password;
+}
+
+export const redacted = (text: string): string =>
+    [...secrets].reduce((rest, secret) => rest.replaceAll(secret, "[password]"), text);
 
 /**
  * An error's message on one line, without its full stop. A syntax error quotes the statement, which may have a password: that is removed.
  */
 export const messageOf = (error: unknown): string =>
-    (error instanceof Error ? error.message : String(error))
+    redacted(error instanceof Error ? error.message : String(error))
         .replace(/ near '[^]*/, "")
         .replaceAll(/\s+/g, " ")
         .replace(/[.\s]+$/, "");
 
 export function log(text: string): void {
-    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
+    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${redacted(text)}\n`);
+}
+
+/** The log of a loop. It leaves out the lines that the previous round had, too. */
+export class RoundLog {
+    private previous = new Set<string>();
+    private current = new Set<string>();
+
+    public constructor(private readonly write: Log = log) {}
+
+    public readonly say: Log = (text) => {
+        if (!this.previous.has(text)) this.write(text);
+        this.current.add(text);
+    };
+
+    public endRound(): void {
+        [this.previous, this.current] = [this.current, new Set()];
+    }
 }

@@ -1,13 +1,28 @@
-// Runs commands in the pod's other container, which has the database's programs (runner.sh). Requests and results are files in a folder
-// that both containers mount. The other container is not trusted (files.ts).
+// Runs commands in the pod's other container, which has the database's programs (scripts/runner.sh). Requests and results are files in a folder
+// that both containers mount. The other container is not trusted (shared-files.ts).
 
 import { randomBytes } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
 import { readText, readTextIfAny, writeShared, writeToPipe } from "./shared-files";
 import { waitFor } from "./wait";
 
+/** The seconds beyond a command's time limit after which the other container counts as stopped. */
+const LATE_SECONDS = 10;
+
 /** The number of lines at the end of a failed command's errors that are reported. */
 const LAST_LINES = 4;
+
+/** A command has ended with another status than 0. The message has its last words. */
+export class CommandError extends Error {
+    public constructor(
+        message: string,
+        public readonly status: number,
+        public readonly output: string,
+        public readonly errors: string,
+    ) {
+        super(message);
+    }
+}
 
 /** A command that was started. */
 export interface Process {
@@ -51,7 +66,7 @@ export class Runner {
 
     /** Whether the other container has restarted. This runner is of no use then. */
     public get isLost(): boolean {
-        return readText(`${this.folder}/started`) !== this.started;
+        return readTextIfAny(`${this.folder}/started`) !== this.started;
     }
 
     /** Writes a file that only the pod's user may read, and returns its path. It stays in memory. */
@@ -62,15 +77,15 @@ export class Runner {
         return path;
     }
 
-    /** Runs a command to its end, and resolves to its output. */
+    /** Runs a command to its end, and resolves to its output. Rejects with a {@link CommandError} if it fails. */
     public async run(command: readonly string[], { input, seconds }: RunOptions = {}) {
         const limit = seconds === undefined ? [] : ["timeout", "--signal=KILL", `${seconds}`];
         const { read, end, failure, forget } = this.request([...limit, ...command], input);
         try {
-            const status = await end();
+            const status = await end((seconds ?? Infinity) + LATE_SECONDS);
             if (status === 0) return read("out");
-            throw status === 137 && seconds !== undefined
-                ? new Error(`${command[0]!} has no answer after ${seconds} s`)
+            throw status === undefined || (status === 137 && seconds !== undefined)
+                ? new Error(`${command[0]!} has no answer after ${seconds!} s`)
                 : failure(command[0]!);
         } finally {
             forget();
@@ -114,10 +129,8 @@ export class Runner {
         return {
             read,
             hasEnded,
-            end: async () => {
-                await waitFor({ seconds: Infinity, every: 0.05 }, hasEnded);
-                return Number(read("exit"));
-            },
+            end: async (seconds = Infinity) =>
+                (await waitFor({ seconds, every: 0.05 }, hasEnded)) && Number(read("exit")),
             failure: (name: string) => {
                 const said = read("err").trim() || read("out").trim();
                 const lines = said.split("\n");
@@ -130,7 +143,9 @@ export class Runner {
                     .slice(error === -1 ? -LAST_LINES : error)
                     .slice(0, LAST_LINES)
                     .join(" ");
-                return new Error(words || `${name} ended with status ${read("exit").trim()}`);
+                const status = Number(read("exit"));
+                const message = words || `${name} ended with status ${status}`;
+                return new CommandError(message, status, read("out"), read("err"));
             },
             forget: () => {
                 for (const kind of ["command", "in", "out", "err", "pid", "exit"]) {

@@ -1,19 +1,45 @@
-// Bounded waits.
+// Time, and bounded waits.
 
 import { setTimeout } from "node:timers/promises";
 
 export const sleep = (seconds: number): Promise<void> => setTimeout(seconds * 1000);
 
+export interface Clock {
+    /** The time in seconds since any moment. It is never set back. */
+    readonly now: () => number;
+    readonly sleep: (seconds: number) => Promise<void>;
+}
+
+export const SYSTEM_CLOCK: Clock = { now: () => performance.now() / 1000, sleep };
+
+interface Patience {
+    readonly seconds: number;
+    /** The pause between two looks, in seconds. Default: 1. */
+    readonly every?: number;
+    readonly clock?: Clock;
+}
+
 /** Repeats `look` until it finds something; resolves to `undefined` when the time is up. An error of `look` ends the wait. */
 export async function waitFor<T>(
-    { seconds, every = 1 }: { readonly seconds: number; readonly every?: number },
+    { seconds, every = 1, clock = SYSTEM_CLOCK }: Patience,
     look: () => Promise<T | undefined | false> | T | undefined | false,
 ): Promise<T | undefined> {
-    const end = performance.now() + seconds * 1000;
+    const end = clock.now() + seconds;
     for (;;) {
         const found = await look();
         if (found !== undefined && found !== false) return found;
-        if (performance.now() >= end) return undefined;
-        await sleep(every);
+        if (clock.now() >= end) return undefined;
+        await clock.sleep(every);
     }
+}
+
+export class TimeLimitError extends Error {}
+
+/** Rejects with a {@link TimeLimitError} if `work` takes longer. The work itself goes on. */
+export function within<T>(seconds: number, work: Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+        const late = () => reject(new TimeLimitError(`no answer within ${seconds} s`));
+        const timer = globalThis.setTimeout(late, seconds * 1000);
+        void work.then(resolve, reject).finally(() => clearTimeout(timer));
+    });
 }

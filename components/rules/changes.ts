@@ -442,9 +442,6 @@ const memoryRule = restarting("resources.memory", (old, wanted) =>
         : "",
 );
 
-const agentImageRule: Rule = (old, wanted, ...more) =>
-    wanted.engine === "mysql" ? restarting("agentImage")(old, wanted, ...more) : [];
-
 const privilegedRule = restarting("privileged", (_, { privileged, namespace }) =>
     privileged
         ? ` They run as root and privileged, and namespace ${namespace} lets any pod in it do so: anyone who may create pods there ` +
@@ -643,8 +640,7 @@ export const RULES: RulesOf<Key> = {
     version: ["upgrade, member by member; going back is refused", versionRule],
     image: ["restarts members; another vendor's is refused", versionRule],
     finalizeUpgrade: ["finalizes an upgrade; cannot be taken back", finalizeRule],
-    toolsImage: [RESTARTS, restarting("toolsImage")],
-    agentImage: ["restarts the members of MySQL, one by one", agentImageRule],
+    agentImage: [RESTARTS, restarting("agentImage")],
     rcloneImage: ["replaces the receiver of backups"],
     imagePullPolicy: [
         RESTARTS,

@@ -6,6 +6,7 @@ import { allowance } from "../specification/allowances";
 import { binaryQuantity, MIB } from "../specification/quantity";
 import { factsOf } from "../plan/facts";
 import type { Member } from "../plan/topology";
+import { jobContainers, memberContainers } from "../engines/containers";
 import { requestsOf } from "../engines/requests";
 import type { Counted, Quota, Running } from "../running/running";
 import type { Finding, Side } from "./rule";
@@ -30,10 +31,10 @@ export function quotaShortages(
 function neededBy(startingMembers: readonly Member[], wanted: Side): Record<Counted, number> {
     const { definition, plan } = wanted;
     const facts = factsOf(wanted, plan);
-    const jobs = [definition.membership(facts), definition.upgradeCheck?.(facts)];
     const pods = [
-        ...startingMembers.map((member) => definition.member(facts, member).containers),
-        ...jobs.flatMap((job) => (job ? [[job]] : [])),
+        ...startingMembers.map((member) => memberContainers(definition, facts, member)),
+        jobContainers(definition, facts, "membership", definition.membership(facts)),
+        jobContainers(definition, facts, "upgrade-check", definition.upgradeCheck(facts)),
     ];
     const [requests, limits] = (["requests", "limits"] as const).map((part) =>
         requestsOf(wanted, pods.flat(), part),

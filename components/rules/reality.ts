@@ -9,6 +9,7 @@ import type { Wording } from "../specification/wording";
 import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
+import { AGENT_CONTAINER, programFile } from "../engines/containers";
 import { versionOfImage } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
@@ -399,7 +400,7 @@ export function checkPasswords(
     if (member !== undefined) {
         const kubectl = `kubectl --namespace ${namespace}`;
         throw new Refusal(
-            `${gone} This command restores it from a running member: ${kubectl} exec ${member.name}-0 -- bash /quorum/scripts/show-passwords.sh ` +
+            `${gone} This command restores it from a running member: ${kubectl} exec ${member.name}-0 --container ${AGENT_CONTAINER} -- node ${programFile("agent")} show-passwords ` +
                 `${engine} | ${kubectl} create --filename - . Then run the update again${adopt ? say(", without quorum:adopt") : ""}.`,
         );
     }

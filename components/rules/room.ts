@@ -7,19 +7,15 @@ import { compareSeries } from "../specification/series";
 import { factsOf } from "../plan/facts";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import { ANY_ZONE, type Member } from "../plan/topology";
+import { jobContainers, memberContainers } from "../engines/containers";
 import { requestsOf, SMALL } from "../engines/requests";
 import type { Inventory, InventoryNode } from "../running/inventory";
 import type { Running } from "../running/running";
 import { quotaShortages } from "./quotas";
 import type { Finding, Rule, Side } from "./rule";
 
-/** The first Kubernetes release that accepts everything that Quorum sends. */
-const OLDEST_RELEASE = "1.27";
-/**
- * The first release whose kubelets let pods set the keepalive of their connections, as MySQL's members do. Older kubelets do
- * not start such a pod.
- */
-const OLDEST_WITH_SYSCTLS = "1.29";
+/** The first Kubernetes release that has sidecars by default. With an older one, a member's server would wait for ever for its agent to end. */
+const OLDEST_RELEASE = "1.29";
 
 /** A new member that has no node yet, and the reason. */
 interface Waiting {
@@ -44,7 +40,7 @@ export function shortages(running: Running, wanted: Side): Finding[] {
         return [];
     }
     return [
-        ...releaseShortage(inventory, wanted),
+        ...releaseShortage(inventory),
         ...addressShortage(inventory, running),
         ...nodeShortages(inventory, running, wanted),
         ...hostShortages(inventory, running, wanted),
@@ -66,20 +62,16 @@ function refuse(path: string, value: unknown, reason: string, missing?: string):
     return { severity: "refused", path, old: undefined, new: value, reason, ...override };
 }
 
-function releaseShortage({ release, nodes = [] }: Inventory, wanted: Side): Finding[] {
-    const { definition, plan } = wanted;
-    const { sysctls } = definition.member(factsOf(wanted, plan), plan.first);
-    const least = sysctls ? OLDEST_WITH_SYSCTLS : OLDEST_RELEASE;
+function releaseShortage({ release, nodes = [] }: Inventory): Finding[] {
     const [oldest] = [release, ...nodes.map((node) => node.release)]
         .filter((each) => each !== undefined)
         .sort(compareSeries);
-    return oldest !== undefined && compareSeries(oldest, least) < 0
+    return oldest !== undefined && compareSeries(oldest, OLDEST_RELEASE) < 0
         ? [
               refuse(
                   "",
                   undefined,
-                  `Kubernetes ${oldest} is too old: ${definition.title} needs ${least} or newer, on every node.`,
-                  sysctls ? undefined : `kubernetes-${oldest}`,
+                  `Kubernetes ${oldest} is too old: Quorum needs ${OLDEST_RELEASE} or newer, on every node.`,
               ),
           ]
         : [];
@@ -258,10 +250,15 @@ const showRoom = ({ cpu, memory }: Room): string =>
     `${Math.max(0, Math.floor(cpu * 1000))}m CPU and ${binaryQuantity(Math.max(0, Math.floor(memory / MIB)) * MIB)} memory`;
 
 const askedBy = (wanted: Side, member: Member): Room =>
-    requestsOf(wanted, wanted.definition.member(factsOf(wanted, wanted.plan), member).containers);
+    requestsOf(wanted, memberContainers(wanted.definition, factsOf(wanted, wanted.plan), member));
 
-const askedByJob = (wanted: Side): Room =>
-    requestsOf(wanted, [wanted.definition.membership(factsOf(wanted, wanted.plan))]);
+function askedByJob(wanted: Side): Room {
+    const [{ definition }, facts] = [wanted, factsOf(wanted, wanted.plan)];
+    return requestsOf(
+        wanted,
+        jobContainers(definition, facts, "membership", definition.membership(facts)),
+    );
+}
 
 const holds = (room: Room, asked: Room): boolean =>
     room.cpu >= asked.cpu && room.memory >= asked.memory;

@@ -10,7 +10,6 @@ const TEXT_KEYS: ReadonlySet<string> = new Set([
     "version",
     "finalizeUpgrade",
     "image",
-    "toolsImage",
     "agentImage",
     "rcloneImage",
     "imagePullPolicy",

@@ -84,8 +84,6 @@ const BOUNDS = {
     disk: ["1Gi", "1Pi"],
 } as const;
 
-/** Default of `toolsImage`: a Docker official image with bash, coreutils, curl and openssl (for its ca-certificates). */
-const TOOLS_IMAGE = "buildpack-deps:bookworm-curl";
 /** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
 const AGENT_IMAGE = "node:24.22.2-bookworm-slim";
 
@@ -226,13 +224,8 @@ export const specSchema = z.strictObject({
      */
     image: imageReference.optional(),
     /**
-     * Image from which every pod takes curl and openssl, so that the members' own image needs neither. It must contain both,
-     * ldd, a shell, and glibc 2.34 or newer, or musl. The default is one of Docker's official images.
-     */
-    toolsImage: imageReference.default(TOOLS_IMAGE),
-    /**
-     * Image in which the agent beside each MySQL server runs, and the program that backs up and restores. It must have `node`, release 20
-     * or newer, and `tar` on its PATH. The default is one of Docker's official images.
+     * Image in which Quorum's own programs run: the agent beside each member, the jobs, and backups. It must have `node`, release 20.19 or
+     * newer, and `tar` on its PATH. The default is one of Docker's official images.
      */
     agentImage: imageReference.default(AGENT_IMAGE),
     /**
@@ -450,7 +443,6 @@ export type PodSpec = Pick<
     | "database"
     | "version"
     | "image"
-    | "toolsImage"
     | "agentImage"
     | "imagePullPolicy"
     | "replication"

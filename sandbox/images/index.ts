@@ -14,12 +14,10 @@ import { pooler } from "./pooler.js";
 import { postgresql } from "./postgresql.js";
 import type { ImageRecipe } from "./recipe.js";
 import { s3Server } from "./s3-server.js";
-import { tools, TOOLS_IMAGE } from "./tools.js";
 import { yugabytedb } from "./yugabytedb.js";
 
 export const RECIPES: readonly ImageRecipe[] = [
     base,
-    tools,
     mysql,
     postgresql,
     cockroachdb,
@@ -34,19 +32,14 @@ export const RECIPES: readonly ImageRecipe[] = [
     backup,
 ];
 
-/** The images in every sandbox: one for the sandbox's own pods, and one from which all clusters' pods take their tools. */
-export const IN_EVERY_SANDBOX: readonly ImageRecipe[] = [base, tools];
+/** The images in every sandbox: one for the sandbox's own pods, and one in which Quorum's programs run. */
+export const IN_EVERY_SANDBOX: readonly ImageRecipe[] = [base, node];
 
 /** The values of the keys that name images beside the members' own. */
 export const HELPER_IMAGES = {
-    toolsImage: TOOLS_IMAGE,
     agentImage: NODE_IMAGE,
     rcloneImage: RCLONE_IMAGE,
 } as const;
-
-/** A recipe, and those of the other containers in its pods. */
-export const withSidecars = (recipe: ImageRecipe): ImageRecipe[] =>
-    recipe === mysql || recipe === backup ? [recipe, node] : [recipe];
 
 /** Engine or add-on -> its recipe. Names that are not listed have no sandbox image. */
 const RECIPE_OF: Readonly<Record<string, ImageRecipe>> = {

@@ -1,6 +1,7 @@
 // Runs the scripts of a cluster's jobs and members in the engine's image, with the mounts and the environment of their pods.
 import { readdirSync, readFileSync } from "node:fs";
-import { type ContainerPlan, PATHS } from "../../components/engines/engine.js";
+import { PATHS } from "../../components/pod/paths.js";
+import { type ContainerPlan } from "../../components/engines/engine.js";
 import { objectNames } from "../../components/plan/names.js";
 import { recipeFor } from "../../sandbox/images/index.js";
 import { tools } from "../../sandbox/images/tools.js";

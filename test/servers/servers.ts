@@ -1,7 +1,7 @@
 // Plain database servers for the tests of this folder: the member of a LocalCluster, and an old server that Quorum has not made. Both
 // accept TLS, with a certificate of the bench's CA.
 import { existsSync } from "node:fs";
-import { PATHS } from "../../components/engines/engine.js";
+import { PATHS } from "../../components/pod/paths.js";
 import { recipeFor } from "../../sandbox/images/index.js";
 import { type OlderRelease, olderServers } from "../../sandbox/images/older-servers.js";
 import type { ImageRecipe } from "../../sandbox/images/recipe.js";

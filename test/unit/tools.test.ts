@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { PATHS } from "../../components/engines/engine.js";
+import { PATHS } from "../../components/pod/paths.js";
 
 const ROOT = path.resolve(import.meta.dirname, "../../components");
 const LAY = path.join(ROOT, "engines/shared/lay-tools.sh");

@@ -5,7 +5,6 @@ import type { Problem } from "../../specification/problems";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
-import { archiveProgram } from "../backup-program";
 import { familyEngine, memoryFlags, rootClient } from "./family";
 
 /** The newest regular release in the documentation of 2026-06-12. */
@@ -90,7 +89,6 @@ export const cockroachdb = familyEngine({
         finalizeUpgrade: { series: seriesOf, effect: "its features are switched on" },
     },
     backup: {
-        program: () => archiveProgram(__dirname),
         tools: rootClient,
         requests: { cpu: "10m", memory: "128Mi" },
         dumps: { means: "a full backup by CockroachDB's BACKUP", isDirect: true },

@@ -7,22 +7,11 @@ import { seriesOf } from "../../specification/series";
 import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../backup-program";
+import { PATHS } from "../../pod/paths";
+import { type ContainerPlan, type Engine, type MemberPlan, type Port, script } from "../engine";
 import {
-    type ContainerPlan,
-    type Engine,
-    type MemberPlan,
-    PATHS,
-    type Port,
-    script,
-} from "../engine";
-import {
-    endingAccess,
     clusterEnvironment,
-    membersCertificates,
     recordAccess,
-    SHARED_SCRIPTS,
-    CLIENT_MOUNTS,
 } from "../shared";
 
 const MONGODB: Port = { name: "mongodb", port: 27017, scope: "client" };
@@ -247,7 +236,6 @@ function job(facts: PodFacts, name: string, env: Record<string, string>): Contai
     return {
         name,
         command: script(`${name}.sh`),
-        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "256Mi" },
         env: { ...besideMembers(facts), ...env },
     };
@@ -366,7 +354,7 @@ export const mongodb: Engine = {
             effect: "setFeatureCompatibilityVersion, after which no older series can read the data",
         },
     },
-    certificates: membersCertificates("EC"),
+    certificates: { keys: "EC" },
     upgradeCheck,
     configuration,
     scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts")],
@@ -375,7 +363,6 @@ export const mongodb: Engine = {
     client: (facts) => ({ ...CLIENT_MOUNTS, env: besideMembers(facts) }),
     membership,
     backup: {
-        program: () => archiveProgram(__dirname),
         tools: () => ({ certificates: true, env: ON_EVERY_KERNEL }),
         requests: { cpu: "10m", memory: "256Mi" },
         dumps: { means: "a dump by mongodump --oplog" },

@@ -7,28 +7,14 @@ import { MIB, parseQuantity } from "../../specification/quantity";
 import { type CompleteSpec, replicationOf } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../backup-program";
-import {
-    type ContainerPlan,
-    type Engine,
-    KINE_DATABASE,
-    KINE_USER,
-    type KinePart,
-    type MemberPlan,
-    PATHS,
-    type Port,
-    script,
-} from "../engine";
-import { AGENT_FILE, agentProgram } from "./agent-program";
+import { PATHS } from "../../pod/paths";
+import { type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER, type KinePart, type MemberPlan, type Port, script } from "../engine";
 import { differencesQuery } from "./in-force";
 import { settingRefusal } from "./settings";
 import {
     clusterEnvironment,
-    membersCertificates,
     recordAccess,
     removalAccess,
-    SHARED_SCRIPTS,
-    CLIENT_MOUNTS,
 } from "../shared";
 import { PERMANENT, STORED } from "./stored";
 
@@ -333,7 +319,6 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
     return {
         name: "upgrade-check",
         command: script("upgrade-check.sh"),
-        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "128Mi" },
         env: { ...environment(facts), ...(zone !== undefined && { TIME_ZONE: zone }) },
     };
@@ -343,7 +328,6 @@ function membership(facts: JobFacts): ContainerPlan {
     return {
         name: "membership",
         command: script("membership.sh"),
-        ...CLIENT_MOUNTS,
         resources: { cpu: "50m", memory: "128Mi" },
         env: environment(facts),
     };
@@ -509,7 +493,7 @@ export const mysql: Engine = {
     memberAccess: (facts, self) => [recordAccess(facts), ...removalAccess(facts, self)],
     client: (facts) => ({ ...CLIENT_MOUNTS, env: environment(facts) }),
     membership,
-    certificates: membersCertificates("EC", { reloaded: true }),
+    certificates: { keys: "EC", reloaded: true },
     protocol: {
         name: "mysql",
         // Drivers have no common names for parameters, and some drivers refuse unknown ones.
@@ -518,7 +502,6 @@ export const mysql: Engine = {
         verifying: (authority) => ({ "ssl-mode": "VERIFY_IDENTITY", "ssl-ca": authority }),
     },
     backup: {
-        program: () => archiveProgram(__dirname),
         tools: () => ({}),
         // The receiver's empty server.
         requests: { cpu: "10m", memory: "192Mi" },

@@ -14,30 +14,14 @@ import {
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { clusterLabels } from "../../plan/names";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { archiveProgram } from "../backup-program";
-import {
-    type AccessRule,
-    type Condition,
-    type ContainerPlan,
-    type Engine,
-    KINE_DATABASE,
-    KINE_USER,
-    type KinePart,
-    type MemberPlan,
-    PATHS,
-    type Port,
-    type Probe,
-    script,
-} from "../engine";
+import { PATHS } from "../../pod/paths";
+import { type AccessRule, type Condition, type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER, type KinePart, type MemberPlan, type Port, type Probe, script } from "../engine";
 import {
     clusterEnvironment,
-    membersCertificates,
     recordAccess,
     removalAccess,
     SAME_OWNERS,
     sameBut,
-    SHARED_SCRIPTS,
-    CLIENT_MOUNTS,
 } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
 import { ARCHIVE_SLOT } from "./pod/backup/slot";
@@ -446,7 +430,6 @@ function membership(facts: JobFacts): ContainerPlan {
     return {
         name: "membership",
         command: script("membership.sh"),
-        ...CLIENT_MOUNTS,
         // settings.sh starts a server there to try the settings. The files of a new server take 40 MB [measured].
         scratch: { ...CLIENT_MOUNTS.scratch, data: { path: DISK, size: "128Mi" } },
         files: { "/etc/passwd": "passwd" },
@@ -482,7 +465,6 @@ function upgradeCheck(facts: JobFacts): ContainerPlan {
     return {
         name: "upgrade-check",
         command: script("upgrade-check.sh"),
-        ...CLIENT_MOUNTS,
         files: { "/etc/passwd": "passwd" },
         resources: { cpu: "50m", memory: "128Mi" },
         env: {
@@ -637,7 +619,6 @@ export const postgresql: Engine = {
     member,
     memberAccess,
     client: (facts) => ({
-        ...CLIENT_MOUNTS,
         files: { "/etc/passwd": "passwd" },
         env: { ...environment(facts), HOME: "/tmp" },
     }),
@@ -651,7 +632,7 @@ export const postgresql: Engine = {
             verbs: ["get", "patch"],
         },
     ],
-    certificates: membersCertificates("EC", { reloaded: true }),
+    certificates: { keys: "EC", reloaded: true },
     protocol: {
         name: "postgresql",
         parameters: () => ENCRYPTED,
@@ -662,7 +643,6 @@ export const postgresql: Engine = {
         }),
     },
     backup: {
-        program: () => archiveProgram(__dirname),
         tools: ({ spec }) => ({
             files: { "/etc/passwd": "passwd" },
             env: {

@@ -9,7 +9,6 @@ import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { MAIN_ROLE, type Member, type Role, zonesOf } from "../../plan/topology";
-import { archiveProgram } from "../backup-program";
 import {
     type ContainerPlan,
     type Engine,
@@ -21,13 +20,7 @@ import {
     type Probe,
     script,
 } from "../engine";
-import {
-    clusterEnvironment,
-    endingAccess,
-    membersCertificates,
-    recordAccess,
-    SHARED_SCRIPTS,
-} from "../shared";
+import { clusterEnvironment, recordAccess } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
 
 const YSQL: Port = { name: "ysql", port: 5433, scope: "client" };
@@ -324,7 +317,7 @@ export const yugabytedb: Engine = {
         },
     },
     // RSA keys, as in the vendor's documentation (secure/tls-encryption/server-certificates).
-    certificates: membersCertificates("RSA"),
+    certificates: { keys: "RSA" },
     upgradeCheck: (facts) =>
         job(facts, "upgrade-check.sh", {
             SERIES: releaseOf(facts.spec.version),
@@ -346,7 +339,6 @@ export const yugabytedb: Engine = {
         verifying: (authority) => ({ sslmode: "verify-full", sslrootcert: authority }),
     },
     backup: {
-        program: () => archiveProgram(__dirname),
         tools: () => ({ certificates: true }),
         requests: { cpu: "10m", memory: "64Mi" },
         dumps: {

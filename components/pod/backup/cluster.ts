@@ -2,7 +2,8 @@
 // copy.
 
 import { objectNames } from "../../plan/names";
-import { read, readSecret } from "./kubernetes";
+import { type ClusterRecord, recordOf } from "../record";
+import { read, readSecret } from "./objects";
 import type { Reference } from "./task";
 
 /** The parts of a cluster's specification that are used here. */
@@ -30,10 +31,8 @@ export class Cluster {
         return `${this.reference.name}.${this.domain}`;
     }
 
-    /** The annotations of the cluster record (shared/record.sh). */
-    public async record(name: "members" | "cluster-id" | "forming"): Promise<string> {
-        const { metadata } = await read("endpointslices", this.object("record"));
-        return metadata.annotations?.[`quorum.dev/${name}`] ?? "";
+    public async record(): Promise<ClusterRecord> {
+        return recordOf(await read("endpointslices", this.object("record")));
     }
 
     /** The specification that the last update has reached. */
@@ -45,7 +44,7 @@ export class Cluster {
     public async memberHosts(): Promise<string[]> {
         const { layout, names } = await this.specification();
         const domain = layout === "cluster-per-zone" ? names.domain! : this.domain;
-        const members = (await this.record("members")).split(",").filter(Boolean);
+        const { members } = await this.record();
         return members.map((member) => `${member}.${domain}`);
     }
 

@@ -9,7 +9,7 @@ import { Damaged } from "./checksums";
 import { Cluster } from "./cluster";
 import type { Database, Opened } from "./database";
 import { readTextIfAny, writeShared } from "../shared-files";
-import { send } from "./kubernetes";
+import { deleteObject } from "./objects";
 import { log, Refused } from "../log";
 import { type Pod, recordId } from "./pod";
 import { restore, restoredIn } from "./restore";
@@ -45,9 +45,9 @@ export async function fillDisk(pod: Pod): Promise<void> {
         },
     ]);
     const isFilled = existsSync(target) && readTextIfAny(MARK) === mark;
-    if (isFilled || (await cluster.record("cluster-id")) !== "") {
+    if (isFilled || (await cluster.record()).clusterId !== "") {
         log("the cluster has its data already");
-    } else if (existsSync(target) || (await cluster.record("forming")) !== "") {
+    } else if (existsSync(target) || (await cluster.record()).forming !== "") {
         throw new Refused(
             "the first member's disk has other data already, and it is never overwritten. Destroy this stack, and choose another " +
                 "quorum:name. The same name works again if the disk is gone; with the storage driver local, delete the member's directory on its node",
@@ -238,5 +238,5 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
 async function giveUpAccess(own: Reference, { namespace }: Reference): Promise<void> {
     const name = guestRole({ namespace: own.namespace, name: `${own.name}-origin` });
     // An earlier run may have deleted it, and with it the right to ask.
-    await send("DELETE", "rolebindings", { namespace, name }).catch(() => undefined);
+    await deleteObject("rolebindings", { namespace, name }).catch(() => undefined);
 }

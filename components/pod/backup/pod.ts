@@ -4,7 +4,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { Archive } from "./archive";
 import { Cluster } from "./cluster";
 import type { Database } from "./database";
-import { send } from "./kubernetes";
+import { getObject, patchObject } from "./objects";
 import { Runner } from "../runner";
 import { readStatus, type Status } from "./status";
 import { Store } from "./store";
@@ -54,7 +54,7 @@ const statusObject = ({ cluster }: Task) => ({
 });
 
 export async function currentStatus(task: Task): Promise<Status> {
-    const { data = {} } = await send("GET", "configmaps", statusObject(task));
+    const { data = {} } = await getObject("configmaps", statusObject(task));
     return readStatus(data, ownArchive(task).store.url);
 }
 
@@ -65,12 +65,12 @@ export async function writeStatus<Key extends keyof Status>(
     part: Omit<NonNullable<Status[Key]>, "archive">,
 ): Promise<void> {
     const value = JSON.stringify({ archive: ownArchive(task).store.url, ...part });
-    await send("PATCH", "configmaps", statusObject(task), { data: { [key]: value } });
+    await patchObject("configmaps", statusObject(task), { data: { [key]: value } });
 }
 
 /** Starts or ends the pod that takes a base out of turn. */
 export async function wantExtraBase({ cluster }: Task, isWanted: boolean): Promise<void> {
     const name = `${backupNames(cluster.name).extraBase}/scale`;
     const scale = { spec: { replicas: Number(isWanted) } };
-    await send("PATCH", "deployments", { namespace: cluster.namespace, name }, scale);
+    await patchObject("deployments", { namespace: cluster.namespace, name }, scale);
 }

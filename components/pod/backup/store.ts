@@ -10,7 +10,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { checksumKeyOf, Damaged } from "./checksums";
-import { readSecret } from "./kubernetes";
+import { readSecret } from "./objects";
 import { Refused } from "../log";
 import type { Stored } from "./survey";
 import { FOLDERS, type StoreSettings, urlOf } from "./task";

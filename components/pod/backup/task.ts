@@ -1,5 +1,7 @@
 // The task of a pod that backs up or restores: what the Pulumi program tells it, in the environment variable QUORUM_TASK.
 
+import { PATHS } from "../paths";
+
 /** An object in Kubernetes. */
 export interface Reference {
     readonly namespace: string;
@@ -84,21 +86,13 @@ export type Role =
 
 /** The folders that both containers of a pod mount. */
 export const FOLDERS = {
-    /** The program and runner.sh. */
-    program: "/quorum/archive",
     /** In memory: commands for the database's container, their output, sockets and passwords. */
-    run: "/quorum/run",
+    run: PATHS.run,
     /** On a disk: data and logs. In the origin job it is the disk of the first member. */
     work: "/quorum/work",
     /** Only in the program's container: rclone, the certificates of public CAs, and pieces on their way. */
     rclone: "/quorum/rclone",
 } as const;
-
-/**
- * Options of Node.js for a pod's program. Node.js 24 was seen to hang for ever in `process.exit`, waiting for a worker thread of V8. That
- * is known of its background compilers (nodejs/node#54918).
- */
-export const NODE_FLAGS = ["--no-concurrent-recompilation", "--no-concurrent-sparkplug"] as const;
 
 /** The names of the add-on's objects. */
 export const backupNames = (cluster: string) => ({

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The database's container in a pod that backs up or restores. It runs the commands that the program in the other container asks for
-# (runner.ts). So the database's own tools do the work, and never see the keys of the object store.
+# Runs the vendor's programs in the database's image, as the program in the pod's other container asks (../runner.ts). So Node.js never runs
+# in a vendor's image, and the vendor's programs never see the other container's token and keys.
 set -u
 cd "${QUORUM_RUN:-/quorum/run}" || exit
 PATH=${QUORUM_PROGRAMS:+$QUORUM_PROGRAMS:}$PATH

@@ -6,7 +6,7 @@ import { Archive } from "../archive";
 import type { Base } from "../catalogue";
 import { Damaged } from "../checksums";
 import { Cluster } from "../cluster";
-import { send } from "../kubernetes";
+import { getObject, patchObject } from "../objects";
 import { log, Refused } from "../../log";
 import { findArchive, refuseOtherKind } from "../origin";
 import { recordId, type TaskContext } from "../pod";
@@ -68,13 +68,13 @@ export function mustChoose(load: Load | undefined, asked: string, isFormed: bool
 }
 
 async function readLoad({ cluster }: Task): Promise<Load | undefined> {
-    const { data } = await send("GET", "configmaps", originStatus(cluster));
+    const { data } = await getObject("configmaps", originStatus(cluster));
     const load = JSON.parse(data?.["load"] ?? "{}") as Load;
     return load.cluster === recordId() ? load : undefined;
 }
 
 const writeLoad = ({ cluster }: Task, load: Load) =>
-    send("PATCH", "configmaps", originStatus(cluster), { data: { load: JSON.stringify(load) } });
+    patchObject("configmaps", originStatus(cluster), { data: { load: JSON.stringify(load) } });
 
 const originOf = ({ origin }: Task) => origin as OriginTask & { from: "archive" };
 
@@ -83,7 +83,7 @@ export async function checkOrigin(task: Task): Promise<void> {
     const origin = originOf(task);
     const asked = `${urlOf(origin.store, origin.archive)}${origin.time ? ` at ${origin.time}` : ""}`;
     const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
-    const isFormed = (await cluster.record("cluster-id")) !== "";
+    const isFormed = (await cluster.record()).clusterId !== "";
     if (!mustChoose(await readLoad(task), asked, isFormed)) return;
     const { id, archive, survey } = await findArchive(origin);
     const base = chooseDump(survey, origin.time);

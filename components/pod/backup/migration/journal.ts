@@ -1,14 +1,14 @@
 // The follower's ConfigMap. The follower writes its progress there, and the job of `pulumi up` its request for a cutover.
 
 import { randomUUID } from "node:crypto";
-import { send } from "../kubernetes";
+import { getObject, patchObject } from "../objects";
 import { log } from "../../log";
 import { followerStatus, type Task } from "../task";
 import { now, SECOND } from "../time";
 import type { Progress, Request } from "./progress";
 
 export async function readJournal(task: Task) {
-    const { metadata, data = {} } = await send("GET", "configmaps", followerStatus(task.cluster));
+    const { metadata, data = {} } = await getObject("configmaps", followerStatus(task.cluster));
     const part = (key: string): unknown => (key in data ? JSON.parse(data[key]!) : undefined);
     return {
         progress: part("follower") as Progress | undefined,
@@ -19,7 +19,7 @@ export async function readJournal(task: Task) {
 
 export async function writeRequest(task: Task, request: Request | undefined): Promise<void> {
     const data = { request: request ? JSON.stringify(request) : null };
-    await send("PATCH", "configmaps", followerStatus(task.cluster), { data });
+    await patchObject("configmaps", followerStatus(task.cluster), { data });
 }
 
 /** A request ends when its job has not renewed it for so long. The job does that every 5 s. */
@@ -85,7 +85,7 @@ export class ProgressWriter {
 
     private async patch(resourceVersion: string | undefined): Promise<void> {
         const data = { follower: JSON.stringify({ ...this.progress, at: now() }) };
-        await send("PATCH", "configmaps", followerStatus(this.task.cluster), {
+        await patchObject("configmaps", followerStatus(this.task.cluster), {
             metadata: { resourceVersion },
             data,
         });

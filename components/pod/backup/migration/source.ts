@@ -1,6 +1,6 @@
 // The server outside of Quorum whose database is brought along (`origin.server`): its login, and refusals of it.
 
-import { readSecret } from "../kubernetes";
+import { readSecret } from "../objects";
 import { Refused } from "../../log";
 import { recordId } from "../pod";
 import type { ServerOrigin, Task } from "../task";

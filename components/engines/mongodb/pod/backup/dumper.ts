@@ -7,7 +7,7 @@ import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { readBytes, readText, readTextIfAny, writeShared } from "../../../../pod/shared-files";
 import { log, messageOf } from "../../../../pod/log";
 import { waitFor } from "../../../../pod/wait";
-import { PATHS } from "../../../engine";
+import { PATHS } from "../../../../pod/paths";
 
 /** The port of a verification's private server. */
 const PRIVATE_PORT = 27099;

@@ -3,7 +3,7 @@
 
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { readText, writeShared } from "../../../../pod/shared-files";
-import { PATHS } from "../../../engine";
+import { PATHS } from "../../../../pod/paths";
 
 const TOOLS = "/home/yugabyte/postgres/bin";
 const YSQLSH = [

@@ -1,0 +1,57 @@
+// Parts that several engines share: the environment of pods, and access to the API server.
+
+import type { PodFacts } from "../plan/facts";
+import { objectNames } from "../plan/names";
+import type { Member } from "../plan/topology";
+import type { AccessRule, Engine } from "./engine";
+
+/** Environment variables of every container that say which cluster it belongs to (pod/pod.ts, and the scripts). */
+export const clusterEnvironment = ({ spec, memberDomain }: PodFacts): Record<string, string> => ({
+    QUORUM_CLUSTER: spec.name,
+    QUORUM_NAMESPACE: spec.namespace,
+    QUORUM_CLUSTER_DOMAIN: spec.clusterDomain,
+    QUORUM_MEMBER_DOMAIN: memberDomain,
+    QUORUM_DATABASE: spec.database,
+});
+
+/** Access to the cluster record, and to nothing else. */
+export const recordAccess = (facts: PodFacts): AccessRule => ({
+    apiGroup: "discovery.k8s.io",
+    resource: "endpointslices",
+    names: [facts.record],
+    verbs: ["get", "patch"],
+});
+
+/** All rights of a member. */
+export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): AccessRule[] => [
+    recordAccess(facts),
+    {
+        apiGroup: "",
+        resource: "configmaps",
+        names: [objectNames(facts.spec).reports],
+        verbs: ["get", "patch"],
+    },
+    // A member that will not start again does not wait for others before it stops (pod/agent/turns.ts).
+    { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
+    ...(engine.memberAccess?.(facts, self) ?? []),
+];
+
+/** Access to the object by which a member sees that the whole database is being removed (pod/agent/removal.ts). */
+export const removalAccess = ({ spec }: PodFacts): AccessRule => ({
+    apiGroup: "batch",
+    resource: "cronjobs",
+    names: [objectNames(spec).client],
+    verbs: ["get"],
+});
+
+/** CEL: the request changes no label (or annotation) of the object except these. */
+export function sameBut(part: "labels" | "annotations", ...but: readonly string[]): string {
+    const isSame = `object.metadata.?${part}[?key] == oldObject.metadata.?${part}[?key]`;
+    const all = `all(key, key in ${JSON.stringify(but)} || ${isSame})`;
+    return `[oldObject, object].all(each, each.metadata.?${part}.orValue({}).${all})`;
+}
+
+/** CEL: the request changes no owner and no finalizer. With another owner, the garbage collector would delete the object. */
+export const SAME_OWNERS = ["ownerReferences", "finalizers"]
+    .map((part) => `object.metadata.?${part} == oldObject.metadata.?${part}`)
+    .join(" && ");

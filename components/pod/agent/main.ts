@@ -1,0 +1,111 @@
+// The agent beside each member. Each engine's pod/agent/main.ts calls it with its verbs.
+//
+//   node agent.js run                     the agent: it lets the database start and stop, answers probes, and reports the member's state
+//   node agent.js show-passwords ENGINE   prints the Secret with the passwords, from this pod's files
+
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { messageOf } from "../log";
+import { AGENT_PORT, type AgentPlan } from "../plans";
+import { type Pod, runCommand, variable } from "../pod";
+import { writeShared } from "../shared-files";
+import { within } from "../wait";
+import { answerHooks } from "./hooks";
+import { every } from "./loops";
+import { Member } from "./member";
+import { Observer } from "./observer";
+import { answerProbes } from "./probes";
+import { LOOK_SECONDS, reporter } from "./reports";
+import { awaitTurn } from "./turns";
+import type { Agent, AgentVerbs } from "./verbs";
+
+/** The end of the grace period that is left for the server's own shutdown, in seconds. */
+const SHUTDOWN_SECONDS = 30;
+
+/** The member that the environment describes. */
+export const openMember = <Own>(pod: Pod): Member<Own> =>
+    new Member(
+        pod,
+        JSON.parse(variable("QUORUM_PLAN")) as AgentPlan<Own>,
+        variable("QUORUM_POD_IP"),
+    );
+
+export function runAgent({ verbs, commands }: Agent): void {
+    runCommand({
+        run: (pod) => {
+            // Kubernetes stops the agent after the database's container has ended.
+            process.removeAllListeners("SIGTERM").on("SIGTERM", () => process.exit(0));
+            process.on("unhandledRejection", (error) => pod.log(messageOf(error)));
+            const member = openMember<never>(pod);
+            return run(member, verbs(member));
+        },
+        "show-passwords": (pod, [engine = ""]) =>
+            Promise.resolve(console.log(JSON.stringify(secretOf(pod, engine)))),
+        ...commands,
+    });
+}
+
+async function run(member: Member, verbs: AgentVerbs): Promise<never> {
+    const { pod, plan } = member;
+    const observer = new Observer(member, () => verbs.observe());
+    await answerProbes(member, observer, AGENT_PORT).catch((error: unknown) => {
+        throw new Error(`an agent seems to run in this pod (${messageOf(error)})`);
+    });
+    answerHooks(pod, {
+        ...verbs.hooks,
+        start: async () => {
+            const command = await awaitStart(member, verbs);
+            writeShared(`${pod.paths.run}/command`, command.map((word) => `${word}\0`).join(""));
+            return true;
+        },
+        stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
+    });
+    every(pod, LOOK_SECONDS, reporter(member, observer));
+    verbs.run?.();
+    return new Promise(() => undefined);
+}
+
+/** Resolves to the server's command line. */
+export async function awaitStart(member: Member, verbs: AgentVerbs): Promise<readonly string[]> {
+    for (;;) {
+        try {
+            const command = await verbs.start();
+            member.waiting = undefined;
+            return command;
+        } catch (error) {
+            await member.waitBecause(`cannot start: ${messageOf(error)}`);
+        }
+    }
+}
+
+/** Resolves when Kubernetes may stop the server. A step that fails does not keep the next one from running. */
+export async function stop(member: Member, verbs: AgentVerbs): Promise<true> {
+    const since = member.pod.clock.now();
+    const failed = (error: unknown) => member.log(`before its stop: ${messageOf(error)}`);
+    member.noteStopping();
+    await verbs.prepareStop?.().catch(failed);
+    const turn = await awaitTurn(member, verbs.turns, since);
+    if (member.isStopping) await verbs.stop?.(turn === "ends" ? "end" : "restart").catch(failed);
+    return true;
+}
+
+/** The manifest that restores a deleted Secret (rules/reality.ts). */
+function secretOf({ cluster, names, paths }: Pod, engine: string): object {
+    const pathOf = (key: string) => `${paths.credentials}/${key}`;
+    const keys = readdirSync(paths.credentials).filter((key) => statSync(pathOf(key)).isFile());
+    return {
+        apiVersion: "v1",
+        kind: "Secret",
+        type: "Opaque",
+        metadata: {
+            name: names.credentials,
+            namespace: cluster.namespace,
+            labels: {
+                "app.kubernetes.io/name": engine,
+                "app.kubernetes.io/instance": cluster.name,
+                "app.kubernetes.io/part-of": "quorum",
+                "app.kubernetes.io/managed-by": "pulumi",
+            },
+        },
+        data: Object.fromEntries(keys.map((key) => [key, readFileSync(pathOf(key), "base64")])),
+    };
+}

@@ -1,0 +1,105 @@
+// What an agent works with: its member's name and disk, and the cluster record.
+
+import { existsSync, rmSync } from "node:fs";
+import { isConflict } from "../kubernetes";
+import type { AgentPlan } from "../plans";
+import type { Pod } from "../pod";
+import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues } from "../record";
+import type { Waiting } from "../report";
+import { readTextIfAny, writeAt, writeShared } from "../shared-files";
+
+/** Quorum's own small files on the member's disk, by name. */
+export interface Markers {
+    has(name: string): boolean;
+    /** Empty if there is no such file. */
+    read(name: string): string;
+    write(name: string, text: string): void;
+    remove(name: string): void;
+}
+
+export const markersIn = (folder: string): Markers => ({
+    has: (name) => existsSync(`${folder}/${name}`),
+    read: (name) => readTextIfAny(`${folder}/${name}`).trimEnd(),
+    write: (name, text) => {
+        const file = `${folder}/${name}`;
+        // A file that has its content already is not truncated: on a full disk it would stay empty.
+        if (readTextIfAny(file) === text) writeAt(file, 0, Buffer.from(text));
+        else writeShared(file, text);
+    },
+    remove: (name) => rmSync(`${folder}/${name}`, { force: true }),
+});
+
+/** In the folder that the containers share, from the preStop hook until the database's container starts again (scripts/start.sh). */
+const STOPPING = "stopping";
+
+const WRITE_ATTEMPTS = 5;
+
+export class Member<Own = unknown> {
+    public readonly name: string;
+    /** The record as it was read or written last. */
+    public record: ClusterRecord = EMPTY_RECORD;
+    /** Why the database is not started yet. */
+    public waiting: Waiting | undefined;
+
+    public constructor(
+        public readonly pod: Pod,
+        public readonly plan: AgentPlan<Own>,
+        /** The IP address of the pod. */
+        public readonly ip: string,
+        public readonly disk: Markers = markersIn(plan.disk),
+        private readonly shared: Markers = markersIn(pod.paths.run),
+    ) {
+        this.name = plan.member;
+    }
+
+    /** Whether the database's container was told to stop. Its server may go on for minutes, until its turn. */
+    public get isStopping(): boolean {
+        return this.shared.has(STOPPING);
+    }
+
+    public noteStopping(): void {
+        this.shared.write(STOPPING, "");
+    }
+
+    public log(text: string): void {
+        this.pod.log(text);
+    }
+
+    /**
+     * Reads the record once. Rejects if the API server does not answer. Several parts of an agent read at the same time, so a decision must
+     * use the result, and not {@link record}.
+     */
+    public async readRecord(): Promise<ClusterRecord> {
+        return (this.record = await this.pod.records.read());
+    }
+
+    /** Writes changes that were decided from this version of the record. Rejects with a conflict if there is a newer one. */
+    public async writeRecord(record: ClusterRecord, changes: Changes): Promise<ClusterRecord> {
+        return (this.record = await this.pod.records.write(record, changes));
+    }
+
+    /** Changes the record, and works the change out again when another writer was faster. Rejects after a few attempts. */
+    public async changeRecord(change: (record: ClusterRecord) => Changes): Promise<ClusterRecord> {
+        for (let attempts = 1; ; attempts++) {
+            try {
+                const record = await this.readRecord();
+                const changes = change(record);
+                return hasValues(record, changes)
+                    ? record
+                    : await this.writeRecord(record, changes);
+            } catch (error) {
+                if (attempts === WRITE_ATTEMPTS) throw error;
+                if (!isConflict(error)) await this.pod.clock.sleep(0.5);
+            }
+        }
+    }
+
+    /** Delays the start of the database by a second. The reason goes into the log if it is a new one, and into the member's report. */
+    public async waitBecause(reason: string, remedy?: string): Promise<void> {
+        if (reason !== this.waiting?.reason) {
+            this.log(`${this.name} ${reason}${remedy === undefined ? "" : `. ${remedy}`}`);
+        }
+        this.waiting = { reason, remedy };
+        await this.pod.clock.sleep(1);
+    }
+}

@@ -1,0 +1,47 @@
+// The program of an engine's jobs. Each engine's pod/jobs/main.ts calls it with its verbs.
+//
+//   node jobs.js membership      forms the cluster, lets members join, and retires them
+//   node jobs.js upgrade-check   refuses if a restart of the members would do harm
+//   node jobs.js rotation        gives all accounts new passwords
+//   node jobs.js kine            creates Kine's database
+
+import { readFileSync } from "node:fs";
+import { keepSecret } from "../log";
+import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan } from "../plans";
+import { type Pod, runCommand } from "../pod";
+import { Passwords } from "./passwords";
+import { runMembership } from "./procedure";
+import { startJob } from "./start";
+import { runUpgradeCheck } from "./upgrade-check";
+import type { Jobs } from "./verbs";
+
+export function runJobs({ membership, upgradeCheck, rotate, prepareKine }: Jobs): void {
+    runCommand({
+        membership: async (pod) => {
+            const job = await startJob<MembershipPlan<never>>(pod);
+            await runMembership(job, membership(job));
+        },
+        "upgrade-check": async (pod) => {
+            const job = await startJob<UpgradeCheckPlan<never>>(pod);
+            await runUpgradeCheck(job, upgradeCheck(job));
+        },
+        ...(rotate && {
+            rotation: async (pod: Pod) => {
+                const job = await startJob<RotationPlan<never>>(pod);
+                await job.readRecord();
+                await rotate(job, await Passwords.read(job));
+                job.log(
+                    `done: the passwords are those of number ${job.plan.number} (quorum:credentials.rotate)`,
+                );
+            },
+        }),
+        ...(prepareKine && {
+            kine: async (pod: Pod) => {
+                const job = await startJob<KinePlan<never>>(pod);
+                const password = readFileSync(`${pod.paths.kinePassword}/password`, "utf8");
+                await prepareKine(job, keepSecret(password));
+                job.log(`done: database ${job.plan.database} of user ${job.plan.user}`);
+            },
+        }),
+    });
+}

@@ -1,0 +1,80 @@
+// What an engine implements for its jobs. The order of the steps, and the state of members in the record, are not the engine's business.
+
+import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan } from "../plans";
+import type { Changes } from "../record";
+import type { Job } from "./job";
+import type { Passwords } from "./passwords";
+
+export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
+export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;
+export type RotationJob<Own = unknown> = Job<RotationPlan<Own>>;
+export type KineJob<Own = unknown> = Job<KinePlan<Own>>;
+
+/** A cluster that was formed or found. */
+export interface Formed {
+    readonly clusterId: string;
+    /** The members with its data: at first the one that formed it, after a take-over all whose data was kept. */
+    readonly holders: readonly string[];
+    /** Further values, which the record gets in the same write. */
+    readonly changes?: Changes;
+}
+
+/**
+ * What the steps of the membership procedure mean to one database. Each verb may be called again at any time, even when its work is already
+ * done. A question resolves to true only when the database has said yes. Without an answer it rejects or resolves to false, and is asked
+ * again.
+ */
+export interface MembershipVerbs {
+    /** Runs first. */
+    prepare?(): Promise<void>;
+    /** Finds a cluster that exists, although the record has none. */
+    findRunning(): Promise<Formed | undefined>;
+    /** Forms the cluster on this member, or finds it formed. For the data of an earlier stack it calls `refuseUnlessAdopted`. */
+    form(member: string): Promise<Formed>;
+    /** Runs before the job waits for any member: handles lost members, a missing leader, the second step of an upgrade. */
+    gather?(): Promise<void>;
+    /** Whether a member that was to leave still takes part, and can go on. If this rejects, it is asked again. */
+    takesPart(member: string): Promise<boolean>;
+    /** Whether the member takes part, with everything that it needs for that. */
+    hasJoined(member: string): Promise<boolean>;
+    /** Whether the member has joined and has its data. Default: {@link hasJoined}. */
+    holdsData?(member: string): Promise<boolean>;
+    /** How much of its data the member has copied, as the end of a sentence. */
+    progress?(member: string): Promise<string | undefined>;
+    /** Runs when all members have joined: settings, accounts, the application's database. */
+    settle?(): Promise<void>;
+    /** Moves leadership to the preferred member. */
+    lead?(): Promise<void>;
+    /** The members that the database lists. The record may lack some. If this rejects, it is asked again. */
+    listed(): Promise<readonly string[]>;
+    /** Refuses if these members must not leave, before anything is changed. */
+    mayLeave?(members: readonly string[]): Promise<void>;
+    /** Resolves when other members verifiably hold everything that these members hold. */
+    moveAway?(members: readonly string[]): Promise<void>;
+    /** Makes the member do what the record says now. If this rejects, it is tried again. Default: its pod is restarted. */
+    shutOut?(member: string): Promise<void>;
+    /** Whether the member no longer takes part. */
+    isOut(member: string): Promise<boolean>;
+    /** Runs when the member is out: removes what the database stores about it, and waits until the next member may leave. */
+    forget?(member: string): Promise<void>;
+    /** Runs last, when only planned members are left. */
+    finish?(): Promise<void>;
+}
+
+/** The check before members are restarted. Both verbs throw `Refused` if a restart would do harm. */
+export interface UpgradeCheckVerbs {
+    /** Checks the next image and settings by themselves. It also runs for a new cluster. */
+    checkImage?(): Promise<void>;
+    /** Checks the running cluster, usually with `awaitMembers`. */
+    checkCluster(): Promise<void>;
+}
+
+/** The jobs of one engine. Each gets the `own` part of its plan from the engine's definition. */
+export interface Jobs {
+    readonly membership: (job: MembershipJob<never>) => MembershipVerbs;
+    readonly upgradeCheck: (job: UpgradeCheckJob<never>) => UpgradeCheckVerbs;
+    /** Gives new passwords to the servers and to the Secret. It may run again at any point, and also when it is done. */
+    readonly rotate?: (job: RotationJob<never>, passwords: Passwords) => Promise<void>;
+    /** Creates Kine's database, its user and the schema where they are missing. */
+    readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
+}

@@ -1,0 +1,118 @@
+// What the Pulumi program tells the programs in pods. Both sides compile against these types. A plan is JSON in the environment variable
+// QUORUM_PLAN. Its part `own` has the engine's type.
+
+/** The variables QUORUM_CLUSTER, QUORUM_NAMESPACE and so on. Shell scripts read them, too. */
+export interface ClusterNames {
+    readonly name: string;
+    readonly namespace: string;
+    readonly clusterDomain: string;
+    /** The domain of the members' host names. */
+    readonly memberDomain: string;
+    /** The name of the application's database and user. */
+    readonly database: string;
+}
+
+/** The port at which an agent answers the kubelet's probes. No Service leads there. */
+export const AGENT_PORT = 8081;
+
+export interface AgentPlan<Own = unknown> {
+    readonly member: string;
+    /** The kind of process, in engines with several kinds. */
+    readonly role: string;
+    readonly zone: string;
+    /** Where the member's disk is mounted. */
+    readonly disk: string;
+    readonly graceSeconds: number;
+    readonly own: Own;
+}
+
+/** Names that quorum:allowChanges allows for a rule. `*` is all. */
+export type Allowed = readonly string[];
+
+export interface JobPlan<Own = unknown> {
+    /** How long the job waits without progress, in seconds. */
+    readonly timeout: number;
+    readonly own: Own;
+}
+
+export interface MembershipPlan<Own = unknown> extends JobPlan<Own> {
+    /** The members that hold data, in the order in which they start: some wait until the previous one has joined. */
+    readonly members: readonly string[];
+    /** All members, including those of other roles, which never leave. */
+    readonly planned: readonly string[];
+    /** The member on which the cluster is formed. */
+    readonly forms: string;
+    /** The preferred leader. Empty where no member leads. */
+    readonly primary: string;
+    /** Whether the data of an earlier stack may be taken over. */
+    readonly adopt: boolean;
+    /** Whether the job deletes the claims of retired members, because Pulumi keeps them. */
+    readonly deletesClaims: boolean;
+    /** The release series to finalize; empty if there is none. */
+    readonly finalize: string;
+    /** Members that may leave although they are half of the cluster or more. */
+    readonly mayLeave: Allowed;
+    /** Members that are lost for good. Writes that only they have are given up. */
+    readonly givenUp: Allowed;
+    /** Members that a killed update has created, and that Pulumi may not know. */
+    readonly forgotten: readonly string[];
+}
+
+export interface UpgradeCheckPlan<Own = unknown> extends JobPlan<Own> {
+    /** Members that may be away, beside the one that is restarted first. */
+    readonly mayBeAway: Allowed;
+}
+
+export interface RotationPlan<Own = unknown> extends JobPlan<Own> {
+    /** The value of `credentials.rotate`. */
+    readonly number: string;
+    /** Key in the Secret -> length of its password. */
+    readonly lengths: Readonly<Record<string, number>>;
+}
+
+export interface KinePlan<Own = unknown> extends JobPlan<Own> {
+    readonly database: string;
+    readonly user: string;
+    /** The statements that create Kine's tables where they are missing. */
+    readonly schema: string;
+}
+
+/** A certificate that is stored as `FILE.crt` and `FILE.key`. */
+export interface WantedCertificate {
+    readonly file: string;
+    /** The distinguished name, for example `O=quorum, CN=orders`. */
+    readonly subject: string;
+    readonly usages: readonly ("server" | "client")[];
+    /** DNS names and IP addresses. */
+    readonly names?: readonly string[];
+    /** Services whose names and addresses are added. */
+    readonly services?: readonly string[];
+}
+
+export interface CertificatesPlan {
+    readonly timeout: number;
+    /** The Secret with the certificates. */
+    readonly secret: string;
+    /** The Secret with the CA's key. */
+    readonly keySecret: string;
+    /** The common name of the CA. */
+    readonly authority: string;
+    readonly keys: "EC" | "RSA";
+    /** The validity of the certificates. */
+    readonly days: number;
+    readonly certificates: readonly WantedCertificate[];
+    /**
+     * Only for the members' certificates. The first one then also gets the names outside of Kubernetes ({@link Update}), the CA's certificate is
+     * written into the ConfigMap with the Secret's name, and the certificates are copied to the other Kubernetes clusters.
+     */
+    readonly ofMembers?: { readonly areReloaded: boolean };
+}
+
+/**
+ * The variable QUORUM_UPDATE of a job is `FIELD=VALUE`: a field of the cluster record as the job's own update has written it. With another
+ * value in the record, the job is out of date.
+ */
+export interface Update {
+    readonly field: "plan" | "pods" | "rotate" | "outside";
+    readonly value: string;
+}

@@ -1,0 +1,250 @@
+// The cluster record: annotations `quorum.dev/NAME` of the write Service's EndpointSlice, and the one address in that EndpointSlice.
+// The API server orders all writes to it (optimistic locking by resourceVersion), so only one of two concurrent writers succeeds.
+
+import type { Kubernetes, KubernetesObject } from "./kubernetes";
+
+/** How a field is stored in its annotation. A missing annotation is the empty text. */
+interface Field<T> {
+    readonly annotation: string;
+    read(text: string): T;
+    write(value: T): string;
+}
+
+export type Entries = Readonly<Partial<Record<string, string>>>;
+
+const text = (annotation: string): Field<string> => ({
+    annotation,
+    read: (stored) => stored,
+    write: (value) => value,
+});
+
+const flag = (annotation: string): Field<boolean> => ({
+    annotation,
+    read: (stored) => stored !== "",
+    write: (value) => (value ? "true" : ""),
+});
+
+/** Stored as `A,B`. */
+const list = (annotation: string): Field<readonly string[]> => ({
+    annotation,
+    read: (stored) => stored.split(",").filter(Boolean),
+    write: (values) => [...new Set(values)].join(","),
+});
+
+/** Stored as `A=1,B=2`. An entry with the value `undefined` is left out. */
+const entries = (annotation: string): Field<Entries> => ({
+    annotation,
+    read: (stored) =>
+        Object.fromEntries(
+            [...stored.matchAll(/([^,=]+)=([^,]*)/g)].map(([, key, value]) => [key!, value]),
+        ),
+    write: (values) =>
+        Object.entries(values)
+            .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
+            .join(","),
+});
+
+/** The fields that Pulumi writes. Pods only read them. */
+const PLANNED = {
+    /** When this record was created. */
+    made: text("made"),
+    /** A cluster existed already when this record was created. */
+    wasFormed: flag("formed"),
+    /** The hash of the input of the newest update's membership job. */
+    plan: text("plan"),
+    /** The number of the passwords that the newest update asks for. */
+    rotate: text("rotate"),
+    /** The names outside of Kubernetes that the newest update wants in the members' certificate. */
+    outside: text("outside"),
+    /** The hash of the pods that the newest update wants. */
+    pods: text("pods"),
+    /** The member that the newest update restarts first. */
+    first: text("first"),
+    /** There is an admission policy. */
+    hasPolicy: flag("policy"),
+    /** Changes with each update that must run the membership job to repair the cluster. */
+    repairs: text("repairs"),
+    /** The zones and the spread that Quorum chose, when quorum:zones names none. */
+    zones: list("zones"),
+    spread: text("spread"),
+};
+
+/** The fields that jobs and agents write. */
+const KEPT = {
+    /** The identity of the cluster. It is written once, when the cluster is formed. */
+    clusterId: text("cluster-id"),
+    /** The member on which the cluster is being formed, until that is done. */
+    forming: text("forming"),
+    /** Members whose data is part of the cluster. */
+    members: list("members"),
+    /** Members that the newest update wants. No other member is admitted. */
+    planned: list("planned"),
+    /** Members that are leaving. They are not admitted. */
+    leaving: list("leaving"),
+    /** Members that have left for good. They are not admitted either. */
+    retired: list("retired"),
+    /** Retired member that is planned again -> the number of its return. Its disk is emptied once for each number. */
+    returning: entries("returning"),
+    /** Member -> the other cluster whose data is on its disk; empty for an empty disk. */
+    found: entries("found"),
+    /** The data of an earlier stack is being taken over, so members with an empty disk report that, too. */
+    isAdopting: flag("adopting"),
+    /** The member that leads. */
+    primary: text("primary"),
+    /** The member that leads when all members are healthy. */
+    preferred: text("preferred"),
+    /** Members whose disk is full. They must not lead. */
+    full: list("full"),
+    /** Since when the whole database is being removed, in seconds since 1970. No member accepts writes then. */
+    closing: text("closing"),
+    /** The member that is about to stop, until it has started again. No other member stops before that. */
+    turn: text("turn"),
+    /** The value of `pods` for which the last check before a restart has passed. */
+    checked: text("checked"),
+};
+
+/** Fields that only some engines use. */
+const OF_ENGINES = {
+    /** MySQL: the member that may start the group again when no member is in it. */
+    bootstrap: text("bootstrap"),
+    /** MySQL: the next leader, while leadership moves. Only the membership job changes roles then. */
+    switchover: text("switchover"),
+    /** PostgreSQL: hash and names of the settings that its members took from quorum:settings. */
+    settings: text("settings"),
+    /** PostgreSQL: member -> how far its data goes, while no member leads. */
+    positions: entries("positions"),
+    /** PostgreSQL: the member with the newest data, until it leads. */
+    elected: text("elected"),
+    /** PostgreSQL: each of the leader's newest timelines -> where it began. */
+    timelines: entries("timelines"),
+    /** PostgreSQL: members that are about to leave, and must confirm no more writes. */
+    draining: list("draining"),
+    /** PostgreSQL: the member that could not follow the leader and is copied again. */
+    copying: text("copying"),
+    /** CockroachDB, KaiwuDB: the member on which `init` has succeeded, until the cluster is formed. */
+    initialized: text("initialized"),
+    /** CockroachDB, KaiwuDB: node id -> its member. */
+    nodes: entries("nodes"),
+    /** CockroachDB, KaiwuDB: ids of the nodes that are out for good. */
+    final: list("final"),
+    /** KaiwuDB: the sizes that its caches were given last. */
+    caches: entries("caches"),
+    /** YugabyteDB: a value that each disk keeps from its first use. */
+    token: text("token"),
+    /** YugabyteDB: a master has written the token back into a record that was deleted. */
+    isRestored: flag("restored"),
+    /** YugabyteDB: members may take the data of an earlier stack over. */
+    mayAdopt: flag("adopt"),
+    /** YugabyteDB: the release series that the members were last allowed to run, and the one that was finalized last. */
+    series: text("series"),
+    finalized: text("finalized"),
+};
+
+const FIELDS = { ...PLANNED, ...KEPT, ...OF_ENGINES };
+
+type Values<Fields> = {
+    readonly [Name in keyof Fields]: Fields[Name] extends Field<infer T> ? T : never;
+};
+
+interface Address {
+    /** The address behind the write Service; empty while that Service is closed. */
+    readonly address: string;
+}
+
+/** One version of the record. A text or a list is empty if the record lacks it. */
+export interface ClusterRecord extends Values<typeof FIELDS>, Address {
+    /** The API server refuses a write if the record has another version by then. */
+    readonly version: string;
+    /** The UID of the object. No other cluster has it. */
+    readonly uid: string;
+    /** The API server's time of the object's creation, in RFC 3339. */
+    readonly created: string;
+}
+
+/** New values of fields. An empty value removes its annotation. */
+export type Changes = Partial<Values<typeof KEPT & typeof OF_ENGINES> & Address>;
+
+export type FieldName = keyof typeof FIELDS;
+
+/** The name of a field's annotation. */
+export const annotationOf = (name: FieldName): string => `quorum.dev/${FIELDS[name].annotation}`;
+
+export function recordOf({
+    metadata,
+    endpoints,
+}: KubernetesObject<"endpointslices">): ClusterRecord {
+    const values = (Object.keys(FIELDS) as FieldName[]).map((name) => [
+        name,
+        FIELDS[name].read(metadata.annotations?.[annotationOf(name)] ?? ""),
+    ]);
+    return {
+        ...(Object.fromEntries(values) as Values<typeof FIELDS>),
+        address: endpoints?.[0]?.addresses[0] ?? "",
+        version: metadata.resourceVersion ?? "",
+        uid: metadata.uid ?? "",
+        created: metadata.creationTimestamp ?? "",
+    };
+}
+
+/** A record in which nothing was written yet. */
+export const EMPTY_RECORD: ClusterRecord = recordOf({ metadata: {} });
+
+const stored = (name: FieldName, value: unknown): string =>
+    (FIELDS[name] as Field<unknown>).write(value);
+
+/** Annotation -> its text; `null` where the annotation is removed. */
+export const annotationsOf = (
+    values: Partial<Values<typeof FIELDS>>,
+): Record<string, string | null> =>
+    Object.fromEntries(
+        (Object.entries(values) as [FieldName, unknown][])
+            .filter(([, value]) => value !== undefined)
+            .map(([name, value]) => [annotationOf(name), stored(name, value) || null]),
+    );
+
+/** The merge patch that makes these changes in this version of the record, and in no other. */
+export const patchOf = (version: string, { address, ...fields }: Changes): object => ({
+    metadata: { resourceVersion: version, annotations: annotationsOf(fields) },
+    ...(address !== undefined && {
+        endpoints: address ? [{ addresses: [address], conditions: { ready: true } }] : [],
+    }),
+});
+
+/** Whether the record has all these values already. */
+export const hasValues = (record: ClusterRecord, { address, ...fields }: Changes): boolean =>
+    (address ?? record.address) === record.address &&
+    (Object.entries(fields) as [FieldName, unknown][]).every(
+        ([name, value]) =>
+            value === undefined || stored(name, value) === stored(name, record[name]),
+    );
+
+/** Whether the cluster exists. The member that forms it may write the identity before the membership job has entered that member. */
+export const isFormed = ({ clusterId, forming }: ClusterRecord): boolean =>
+    clusterId !== "" && forming === "";
+
+/** A list of members without some of them. */
+export const without = (members: readonly string[], ...others: readonly string[]): string[] =>
+    members.filter((member) => !others.includes(member));
+
+/** The members of all lists, each once, in their first order. An empty name is left out. */
+export const union = (...lists: readonly (readonly string[])[]): string[] => [
+    ...new Set(lists.flat().filter(Boolean)),
+];
+
+/** Reads and writes the record. Every method rejects if the API server does not answer. */
+export class RecordClient {
+    public constructor(
+        private readonly kubernetes: Kubernetes,
+        private readonly name: string,
+    ) {}
+
+    public async read(): Promise<ClusterRecord> {
+        return recordOf(await this.kubernetes.get("endpointslices", this.name));
+    }
+
+    /** Resolves to the changed record. Rejects with a conflict if another writer has changed the record since `record` was read. */
+    public async write(record: ClusterRecord, changes: Changes): Promise<ClusterRecord> {
+        const patch = patchOf(record.version, changes);
+        return recordOf(await this.kubernetes.patch("endpointslices", this.name, patch));
+    }
+}

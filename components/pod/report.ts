@@ -1,0 +1,62 @@
+// What each agent reports about its member. The reports are in the ConfigMap `<cluster>-reports`, with one key for each member. So
+// `quorum status` needs only the right to read, and no member has to answer it.
+
+/** Something that a person should put right. */
+export interface Problem {
+    /** What is wrong, as a sentence without its full stop. */
+    readonly what: string;
+    /** What to do, as a sentence without its full stop, or as a command. */
+    readonly remedy: string;
+}
+
+/** What a member's server says about itself. */
+export interface Observation {
+    /** `peer` where no member leads. Left out while the member takes no part. */
+    readonly role?: "primary" | "replica" | "peer" | undefined;
+    /** Why the member must get no clients, as a clause: "it is 45 s behind". Left out if it is ready. */
+    readonly unready?: string | undefined;
+    /** Whether this member would acknowledge a write now. */
+    readonly acceptsWrites: boolean;
+    /** Whether the member counts towards {@link quorum}: it takes part, has the data, and votes where members vote. */
+    readonly counts: boolean;
+    /** How many members of this role must count, so that the cluster accepts writes with its present configuration. */
+    readonly quorum: number;
+    /** Set where only a person replaces a lost primary. */
+    readonly needsManualFailover?: true | undefined;
+    /** How far the member is behind the primary, in seconds. Left out if that is unknown or has no meaning. */
+    readonly lagSeconds?: number | undefined;
+    /** The version of the running server, for example `18.6`. */
+    readonly version?: string | undefined;
+    /** What only the engine can know. The agent and `quorum status` notice full disks, pods that do not run, and the like. */
+    readonly problems?: readonly Problem[] | undefined;
+}
+
+/** Why a member's database is not started yet. */
+export interface Waiting {
+    /** A clause that follows the member's name: "waits for the cluster to be formed". */
+    readonly reason: string;
+    /** What a person must do. Left out if the wait ends by itself. */
+    readonly remedy?: string | undefined;
+}
+
+export interface Report {
+    /** When the agent looked, by the API server's clock, in RFC 3339. */
+    readonly at: string;
+    /** Left out if the server does not answer. */
+    readonly server?: Observation | undefined;
+    /** The error of a server that does not answer. */
+    readonly silence?: string | undefined;
+    readonly waiting?: Waiting | undefined;
+    /** In bytes. `isFull`: too little is free for writes. */
+    readonly disk?: { readonly free: number; readonly size: number; readonly isFull: boolean };
+    /** The ends of the mounted certificates, in RFC 3339. */
+    readonly certificates?: { readonly member: string; readonly authority: string };
+    /** Those of the server, and those that the agent has noticed. */
+    readonly problems: readonly Problem[];
+}
+
+/** An agent writes its report at least this often, in seconds, and as soon as it sees another state. */
+export const REPORT_SECONDS = 10;
+
+/** A report that is older than this, in seconds, says nothing: the agent has missed two of them. */
+export const STALE_SECONDS = 3 * REPORT_SECONDS;

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# The database's container of a member: waits until the agent lets the server start, and executes the command line that the agent gives it.
+set -u
+readonly RUN=${QUORUM_RUN:-/quorum/run} SCRIPTS=${BASH_SOURCE%/*}
+trap 'exit 0' TERM INT
+umask 077
+# containerd 2 allows 1024 open files unless a process asks for more, and mongod aborts at that limit.
+ulimit -Sn hard
+
+# The folder outlasts a restart of this container.
+rm -f "$RUN"/{started,stopping,command,*.asked}
+bash "$SCRIPTS/runner.sh" &
+echo 'The database starts when its agent allows that. The container "agent" logs what it waits for.' >&2
+until QUORUM_SILENCE=3600 bash "$SCRIPTS/ask.sh" start & wait $!; do sleep 1; done
+mapfile -d '' command <"$RUN/command"
+exec "${command[@]}"
