@@ -1,0 +1,74 @@
+// The database of the model: the simplest one that keeps its data on several members. It notes each promise that is broken. test/engines
+// shows on pods what real engines do behind the verbs.
+import type { Markers } from "../../../../components/pod/agent/member.js";
+
+export class Disk implements Markers {
+    /** The cluster whose data is on the disk. */
+    public cluster: string | undefined;
+    private readonly files = new Map<string, string>();
+
+    public has = (name: string): boolean => this.files.has(name);
+    public read = (name: string): string => this.files.get(name) ?? "";
+    public write = (name: string, text: string): void => void this.files.set(name, text);
+    public remove = (name: string): void => void this.files.delete(name);
+}
+
+export interface Server {
+    disk: Disk;
+    runs: boolean;
+    /** Whether the member's next pod gets a new disk. */
+    isClaimDeleted: boolean;
+}
+
+export class Database {
+    public readonly violations: string[] = [];
+    /** Each member that has a pod. */
+    public readonly servers = new Map<string, Server>();
+    /** The members that take part, whether they run or not. */
+    public readonly inside = new Set<string>();
+    private formed = 0;
+
+    /** Whether the member has every acknowledged write. A member that takes part has them all as soon as it runs. */
+    public isWhole(member: string): boolean {
+        const server = this.servers.get(member);
+        return Boolean(server?.runs && this.inside.has(member) && server.disk.cluster);
+    }
+
+    public get whole(): string[] {
+        return [...this.inside].filter((member) => this.isWhole(member));
+    }
+
+    public get hasData(): boolean {
+        return [...this.servers.values()].some(
+            ({ disk, isClaimDeleted }) => disk.cluster !== undefined && !isClaimDeleted,
+        );
+    }
+
+    /** The server starts with the data on its disk. */
+    public start(member: string, forms: boolean): void {
+        const server = this.servers.get(member)!;
+        server.runs = true;
+        if (forms && server.disk.cluster === undefined) {
+            if ([...this.servers.values()].some(({ disk }) => disk.cluster)) {
+                this.violations.push(`${member} forms a second cluster`);
+            }
+            server.disk.cluster = `cluster-${(this.formed += 1)}`;
+            this.inside.clear();
+            this.inside.add(member);
+        } else if (server.disk.cluster !== undefined && !this.inside.has(member)) {
+            this.violations.push(`${member} was retired, and comes back with its old data`);
+        }
+        this.copy();
+    }
+
+    /** Members that run with an empty disk get all data from a member that has it, and take part. */
+    private copy(): void {
+        const [source] = this.whole;
+        if (source === undefined) return;
+        for (const [member, { runs, disk }] of this.servers) {
+            if (!runs || disk.cluster !== undefined) continue;
+            disk.cluster = this.servers.get(source)!.disk.cluster;
+            this.inside.add(member);
+        }
+    }
+}
