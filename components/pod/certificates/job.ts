@@ -89,17 +89,17 @@ async function ensureAuthority(job: CertificatesJob, store: Store, keyStore: Sto
     job.log(`the CA exists, and is valid until ${end}`);
     if (store.file("ca.crt") === undefined) store.changed["ca.crt"] = certificate;
     if (key === undefined || !authority.endsSoon(certificate, authority.AUTHORITY_DAYS)) return;
-    const renewed = await authority.renewedAuthority(signerOf(store, keyStore, "ca"));
+    const renewed = await authority.renewedAuthority(signerOf(store, keyStore, "ca", "ends soon"));
     store.changed["ca.crt"] = keyStore.changed["ca.crt"] = renewed;
     job.log(`clients that have a copy of ca.crt need the new one before ${end}`);
 }
 
-/** The CA, to sign `file`.crt. */
-function signerOf(store: Store, keyStore: Store, file: string): authority.Pair {
+/** The CA, to sign a successor of `file`.crt, which has this flaw. */
+function signerOf(store: Store, keyStore: Store, file: string, flaw: string): authority.Pair {
     const [certificate, key] = [store.file("ca.crt")!, keyStore.file("ca.key")];
     if (key !== undefined && authority.isKeyOf({ certificate, key })) return { certificate, key };
     throw new Refused(
-        `${file}.crt must be made, and Secret ${keyStore.name} has no ca.key${key === undefined ? "" : " that belongs to ca.crt"}. ` +
+        `${file}.crt ${flaw}, and Secret ${keyStore.name} has no ca.key${key === undefined ? "" : " that belongs to ca.crt"}. ` +
             `Put the key there, or a ${file}.crt and ${file}.key of this CA.`,
     );
 }
@@ -142,7 +142,7 @@ async function ensureCertificate(
             `${file} exists, and is valid until ${authority.endOf(certificate!).toISOString()}`,
         );
     }
-    const signer = signerOf(store, keyStore, wanted.file);
+    const signer = signerOf(store, keyStore, wanted.file, flaw);
     await job.step(`make ${file}, which ${flaw}`);
     const made = await authority.issue(signer, wanted, job.plan);
     Object.assign(store.changed, { [file]: made.certificate, [keyFile]: made.key });
@@ -156,7 +156,7 @@ function flawOf(
 ): string | undefined {
     try {
         if (!authority.isSignedBy(pair.certificate, authorityCertificate))
-            return "another CA has signed";
+            return "is signed by another CA";
         if (!authority.isKeyOf(pair)) return "has another key";
         if (authority.endsSoon(pair.certificate, days)) return "ends soon";
         const lacking = authority.lackingNames(pair.certificate, names);
