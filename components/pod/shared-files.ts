@@ -86,6 +86,17 @@ export function writeToPipe(path: string, text: string): void {
     closing(openShared(path, O_RDWR, "isFIFO"), (pipe) => fs.writeSync(pipe, text));
 }
 
+/** Writes into a pipe only if a process has it open for reading. Returns whether one has. */
+export function writeToReader(path: string, text: string): boolean {
+    try {
+        closing(openShared(path, O_WRONLY, "isFIFO"), (pipe) => fs.writeSync(pipe, text));
+        return true;
+    } catch (error) {
+        if (["ENXIO", "ENOENT"].includes((error as NodeJS.ErrnoException).code!)) return false;
+        throw error;
+    }
+}
+
 /** The bytes of all files below a folder. It is refused if it has anything but regular files and folders. */
 export function sizeOfPlainFolder(folder: string): number {
     let bytes = 0;

@@ -4,10 +4,9 @@
 set -u
 cd "${QUORUM_RUN:-/quorum/run}" || exit
 readonly id=$$$RANDOM$RANDOM
-readonly pipe=$1.$id question=$1.asked
-trap 'rm -f "$pipe" "$question"' EXIT
-mkfifo "$pipe" && exec 3<>"$pipe" || exit
-printf '%s\0' "$id" "${@:2}" >"$pipe.new" && mv "$pipe.new" "$question" || exit
+trap 'rm -f "$id".{asked,answer}' EXIT
+mkfifo "$id.answer" && exec 3<>"$id.answer" || exit
+printf '%s\0' "$@" >"$id.asking" && mv "$id.asking" "$id.asked" || exit
 
 while read -r -t "${QUORUM_SILENCE:-15}" -u 3 answer; do
   [[ -z $answer ]] || { [[ $answer == yes ]]; exit; }

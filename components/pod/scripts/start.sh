@@ -8,7 +8,7 @@ umask 077
 ulimit -Sn hard
 
 # The folder outlasts a restart of this container.
-rm -f "$RUN"/{started,stopping,command,*.asked}
+rm -f "$RUN"/{started,stopping,command}
 bash "$SCRIPTS/runner.sh" &
 echo 'The database starts when its agent allows that. The container "agent" logs what it waits for.' >&2
 until QUORUM_SILENCE=3600 bash "$SCRIPTS/ask.sh" start & wait $!; do sleep 1; done
