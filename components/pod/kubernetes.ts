@@ -180,7 +180,8 @@ export function ownServer({
 export function overHttps({ files, server, seconds = 5, isRare = false }: Login): Transport {
     const agent = new Agent({ keepAlive: !isRare });
     const file = (name: string) => readFileSync(files + name, "utf8").trim();
-    return async ({ method, kind, namespace, name, patch, isDryRun }) => {
+    const send: Transport = async (asked) => {
+        const { method, kind, namespace, name, patch, isDryRun } = asked;
         const query = patch ? "?fieldManager=quorum" : isDryRun ? "?dryRun=All" : "";
         const path = `${APIS[kind]}/namespaces/${namespace}/${kind}/${name}${query}`;
         const sent = request(`${server ?? file("server")}/${path}`, {
@@ -202,18 +203,27 @@ export function overHttps({ files, server, seconds = 5, isRare = false }: Login)
                 sent.on("response", resolve).on("error", reject).end(JSON.stringify(patch));
             });
             return await responseOf(response);
+        } catch (error) {
+            // The server, or a load balancer before it, has closed an idle connection. Every request of pods may be sent twice.
+            const isReset = (error as NodeJS.ErrnoException).code === "ECONNRESET";
+            if (isReset && sent.reusedSocket) return await send(asked);
+            throw error;
         } finally {
             timers.forEach(clearTimeout);
         }
     };
+    return send;
 }
 
 async function responseOf(response: IncomingMessage): Promise<Response> {
     const [status, answer] = [response.statusCode!, await text(response)];
     try {
-        return { status, body: JSON.parse(answer), date: Date.parse(response.headers.date ?? "") };
+        const body = JSON.parse(answer) as { readonly kind?: string };
+        const date = Date.parse(response.headers.date ?? "");
+        if (status < 300 || body.kind === "Status") return { status, body, date };
     } catch {
-        // A proxy's 404 does not say that the object is missing.
-        throw new Error(`HTTP ${status} is no answer of an API server`);
+        // It is not JSON.
     }
+    // A proxy's 404 does not say that the object is missing.
+    throw new Error(`HTTP ${status} is no answer of an API server`);
 }

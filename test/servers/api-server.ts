@@ -32,7 +32,9 @@ export class ApiServer {
                 (body) => {
                     const found = this.answer(request.method!, key, body);
                     response.writeHead(found ? 200 : 404);
-                    response.end(JSON.stringify(found ?? { message: `${key} not found` }));
+                    response.end(
+                        JSON.stringify(found ?? { kind: "Status", message: `${key} not found` }),
+                    );
                 },
                 () => response.destroy(),
             );
