@@ -73,15 +73,19 @@ async function form(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
  * and its pod never had a node, it has formed nothing and stays closed.
  */
 async function releaseForming(job: MembershipJob): Promise<void> {
-    const { forming, clusterId, planned: wanted } = await job.readRecord();
-    if (forming === "" || clusterId !== "" || wanted.includes(forming)) return;
-    // The job may delete pods, but not read them. A dry run of the deletion returns the pod.
-    const pod = await job.retry(`the pod of ${forming} cannot be looked at`, () =>
-        job.pod.kubernetesOf(forming).delete("pods", `${forming}-0`, { isDryRun: true }),
-    );
-    if (!pod || pod.spec.nodeName !== undefined) return;
-    await job.changeRecord((now) =>
-        now.forming === forming && !now.clusterId ? { forming: "" } : {},
+    await job.retry(
+        "the pod of the member that forms the cluster cannot be looked at",
+        async () => {
+            const record = await job.lookAtRecord();
+            const { forming } = record;
+            if (forming === "" || record.clusterId !== "" || record.planned.includes(forming))
+                return;
+            // The job may delete pods, but not read them. A dry run of the deletion returns the pod.
+            const kubernetes = job.pod.kubernetesOf(forming);
+            const pod = await kubernetes.delete("pods", `${forming}-0`, { isDryRun: true });
+            // If this write fails, the pod is looked at again: it may have got a node by then.
+            if (pod && !pod.spec.nodeName) await job.pod.records.write(record, { forming: "" });
+        },
     );
 }
 
