@@ -99,10 +99,10 @@ test("a dump fails if it has an index whose build runs or has failed, and the ne
     await eventually("the build to start", 60, () => people.indexExists("mail_1"));
     await mongodump("--oplog", `--out=${folder}`);
     const refusal = "the index mail_1 of app.people is being built, or its build has failed";
-    await expect(refuseUnbuiltIndexes(dump, uri, start)).rejects.toThrow(refusal);
+    await expect(refuseUnbuiltIndexes(dump, { uri }, start)).rejects.toThrow(refusal);
     await hold("off");
     expect(await build).toContain("E11000");
-    await expect(refuseUnbuiltIndexes(dump, uri, start)).rejects.toThrow(refusal);
+    await expect(refuseUnbuiltIndexes(dump, { uri }, start)).rejects.toThrow(refusal);
     await mongodump("--oplog", `--out=${folder}`);
-    await refuseUnbuiltIndexes(dump, uri, start);
+    await refuseUnbuiltIndexes(dump, { uri }, start);
 });

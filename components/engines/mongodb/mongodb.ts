@@ -7,28 +7,22 @@ import { seriesOf } from "../../specification/series";
 import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { PATHS } from "../../pod/paths";
-import { type ContainerPlan, type Engine, type MemberPlan, type Port, script } from "../engine";
+import { askingAgent, type Engine, type MemberPlan, type Needs, type Port } from "../engine";
 import {
-    clusterEnvironment,
-    recordAccess,
-} from "../shared";
+    DATA,
+    DISK,
+    MAX_VOTERS,
+    type NextRelease,
+    type PlannedSet,
+    PORT,
+    PRIVATE,
+    PRIVATE_FILES,
+} from "./pod/plans";
 
-const MONGODB: Port = { name: "mongodb", port: 27017, scope: "client" };
+const MONGODB: Port = { name: "mongodb", port: PORT, scope: "client" };
 
 /** The user id in MongoDB's official image. */
 const MONGODB_USER = 999;
-
-const DISK = "/quorum/data";
-/** The directory of files that mongod accepts only with a mode that no mounted Secret has. It is in memory. */
-const PRIVATE = "/run/quorum";
-/** The CA's certificate that a member has used since its start. */
-const AUTHORITY = `${PRIVATE}/ca.crt`;
-
-/** The most voting members: "only 7 voting members" (https://www.mongodb.com/docs/v8.0/replica-set-configuration/). */
-const MAX_VOTERS = 7;
-/** The preferred primary's priority, by which it wins an election against members with the same data. The others have 1. */
-const PRIMARY_PRIORITY = 2;
 
 /**
  * WiredTiger's cache: "50% of (RAM - 1 GB)" or 256 MB, whichever is larger. mongod would compute the same from the container's limit
@@ -39,8 +33,8 @@ const MEMORY_BESIDE_CACHE = GIB;
 const LEAST_CACHE = 256 * MIB;
 /**
  * The least memory of a member: for the smallest cache, 200 MB for index builds (maxIndexBuildMemoryUsageMegabytes; an initial sync
- * builds all indexes), 100 MB for each sort, 1 MB for each connection, and 157 MB for mongosh [measured; the others are from the manual].
- * mongosh runs in the same container when the set is formed, after an initial sync to an empty disk, and before a stop.
+ * builds all indexes), 100 MB for each sort, 1 MB for each connection, and 183 MiB for an administrator's mongosh, which runs in the same
+ * container [measured; the others are from the manual].
  */
 const LEAST_MEMORY = "1Gi";
 /** A member's memory by default: enough for all of that at the same time, with a cache of 512 MiB. */
@@ -55,8 +49,8 @@ const LEAST_DISK = "4Gi";
 const ON_EVERY_KERNEL = { GLIBC_TUNABLES: "glibc.pthread.rseq=1" };
 
 /**
- * Time for a member to stop. It may wait up to 180 s until no other member is stopping (turns.sh). Then a primary steps down, which gives a
- * secondary 10 s to catch up, and mongod writes a last checkpoint.
+ * Time for a member to stop. It may wait up to 180 s until no other member is stopping (pod/agent/turns.ts). Then a primary steps down, which
+ * gives a secondary 10 s to catch up, and mongod writes a last checkpoint.
  */
 const GRACE_SECONDS = 300;
 /**
@@ -111,32 +105,21 @@ export function votersOf(members: readonly Member[], primary: Member): Member[] 
     return voters;
 }
 
-/** A member in the replica set's planned configuration. */
-export interface SetMember {
-    readonly name: string;
-    readonly host: string;
-    readonly zone: string;
-    readonly votes: 0 | 1;
-    readonly priority: number;
+/** The replica set that the membership job makes. */
+export function replicaSetOf({ spec, members, primary }: JobFacts): PlannedSet {
+    const voters = votersOf(members, primary);
+    // In layout cluster-per-zone, the members' own names are those outside. With a NodePort, a member's name and port are not known.
+    const hasOtherNames =
+        spec.access.members.type === "LoadBalancer" && spec.layout !== "cluster-per-zone";
+    return {
+        members: members.map((each) => ({
+            name: each.name,
+            zone: each.zone,
+            votes: voters.includes(each) ? 1 : 0,
+        })),
+        outsideDomain: hasOtherNames ? spec.names.domain : undefined,
+    };
 }
-
-/** The replica set's planned configuration, which the membership job applies. */
-export function replicaSetOf(facts: JobFacts): SetMember[] {
-    const voters = votersOf(facts.members, facts.primary);
-    return facts.members.map((member) => {
-        const votes = voters.includes(member) ? 1 : 0;
-        return {
-            name: member.name,
-            host: hostOf(facts, member),
-            zone: member.zone,
-            votes,
-            priority: member === facts.primary ? PRIMARY_PRIORITY : votes,
-        };
-    });
-}
-
-const hostOf = (facts: PodFacts, member: Member): string =>
-    `${facts.address(member)}:${MONGODB.port}`;
 
 /** mongod's configuration file. It is YAML, and JSON is valid YAML. */
 function configuration({ spec }: PodFacts): Record<string, string> {
@@ -149,29 +132,31 @@ function configuration({ spec }: PodFacts): Record<string, string> {
             // Members verify one another's certificates by name, and authenticate with the keyfile. Clients have passwords.
             tls: {
                 mode: "requireTLS",
-                certificateKeyFile: `${PRIVATE}/member.pem`,
-                CAFile: AUTHORITY,
+                certificateKeyFile: `${PRIVATE}/${PRIVATE_FILES.pair}`,
+                CAFile: `${PRIVATE}/${PRIVATE_FILES.authority}`,
                 allowConnectionsWithoutCertificates: true,
             },
         },
         // Otherwise mongod logs a warning for each connection of a client or a probe.
         setParameter: { suppressNoTLSPeerCertificateWarning: true },
         // A keyfile also enables authorization.
-        security: { keyFile: `${PRIVATE}/keyfile` },
+        security: { keyFile: `${PRIVATE}/${PRIVATE_FILES.keyfile}` },
         replication: { replSetName: spec.name },
         storage: {
-            dbPath: `${DISK}/db`,
+            dbPath: `${DISK}/${DATA}`,
             wiredTiger: { engineConfig: { cacheSizeGB: cacheSize(spec.resources.memory) } },
         },
     };
     return { "mongod.conf": `${JSON.stringify(mongod, undefined, 2)}\n` };
 }
 
-const environment = (facts: PodFacts): Record<string, string> => ({
-    ...clusterEnvironment(facts),
-    // mongosh writes its history and settings there.
-    HOME: "/tmp",
-});
+/** What `client.sh` needs. mongosh writes its history and settings below HOME. */
+const CLIENT = {
+    credentials: true,
+    certificates: true,
+    env: { HOME: "/tmp" },
+    scratch: { tmp: "/tmp" },
+} as const satisfies Needs;
 
 function member(facts: PodFacts, self: Member): MemberPlan {
     return {
@@ -181,80 +166,32 @@ function member(facts: PodFacts, self: Member): MemberPlan {
         // members none does (findSelfInConfig, log 21405). So the name is 127.0.0.1 inside the pod, which mongod recognises when it
         // listens on all addresses (isself.cpp).
         ownNames: [facts.address(self)],
-        init: [],
-        containers: [
-            {
-                name: "mongodb",
-                command: script("serve.sh"),
-                env: {
-                    ...environment(facts),
-                    ...ON_EVERY_KERNEL,
-                    AUTHORITY,
-                    QUORUM_MEMBER: self.name,
-                    QUORUM_HOST: hostOf(facts, self),
-                    QUORUM_ZONE: self.zone,
-                },
-                ports: [MONGODB],
-                credentials: true,
-                certificates: true,
-                api: true,
-                data: DISK,
-                scratch: { private: PRIVATE, tmp: "/tmp" },
-                resources: "spec",
-                startup: {
-                    tcp: MONGODB.port,
-                    periodSeconds: 2,
-                    timeoutSeconds: 5,
-                    failureThreshold: STARTUP_SECONDS / 2,
-                },
-                readiness: {
-                    command: script("health.sh", "ready"),
-                    periodSeconds: READINESS_PERIOD_SECONDS,
-                    timeoutSeconds: 5,
-                    failureThreshold: READINESS_SECONDS / READINESS_PERIOD_SECONDS,
-                },
-                liveness: {
-                    command: script("health.sh", "alive"),
-                    periodSeconds: 20,
-                    timeoutSeconds: 5,
-                    failureThreshold: 3,
-                },
-                preStop: script("before-stop.sh"),
+        agent: {},
+        server: {
+            ...CLIENT,
+            env: { ...CLIENT.env, ...ON_EVERY_KERNEL },
+            scratch: { ...CLIENT.scratch, private: PRIVATE },
+            ports: [MONGODB],
+            data: DISK,
+            startup: {
+                tcp: PORT,
+                periodSeconds: 2,
+                timeoutSeconds: 5,
+                failureThreshold: STARTUP_SECONDS / 2,
             },
-        ],
+            readiness: askingAgent({
+                periodSeconds: READINESS_PERIOD_SECONDS,
+                failureThreshold: READINESS_SECONDS / READINESS_PERIOD_SECONDS,
+            }),
+            // A server that accepts connections and does not answer is busy, not dead.
+            liveness: { tcp: PORT, periodSeconds: 20, timeoutSeconds: 5, failureThreshold: 3 },
+        },
     };
 }
 
-/** The environment of jobs and clients. They verify members by the mounted certificate of the CA. */
-const besideMembers = (facts: PodFacts): Record<string, string> => ({
-    ...environment(facts),
-    AUTHORITY: `${PATHS.certificates}/ca.crt`,
-});
-
-/** A job that runs mongosh. Most of the memory is for mongosh, a Node.js program. */
-function job(facts: PodFacts, name: string, env: Record<string, string>): ContainerPlan {
-    return {
-        name,
-        command: script(`${name}.sh`),
-        resources: { cpu: "50m", memory: "256Mi" },
-        env: { ...besideMembers(facts), ...env },
-    };
-}
-
-function membership(facts: JobFacts): ContainerPlan {
-    return job(facts, "membership", {
-        REPLICA_SET: JSON.stringify(replicaSetOf(facts)),
-    });
-}
-
-/** The check before a restart. Its environment does not name the members, because scaling must not run it. */
-function upgradeCheck(facts: JobFacts): ContainerPlan {
-    const { spec } = facts;
-    const series = seriesOf(spec.version);
-    return job(facts, "upgrade-check", {
-        SERIES: series,
-        SOURCES: [series, ...SERIES[series]!].join(","),
-    });
+function nextRelease({ version }: PodSpec): NextRelease {
+    const series = seriesOf(version);
+    return { series, sources: [series, ...SERIES[series]!] };
 }
 
 function validate(spec: CompleteSpec): Problem[] {
@@ -281,6 +218,16 @@ function validate(spec: CompleteSpec): Problem[] {
             path: "storage.size",
             value: size,
             reason: `MongoDB needs at least ${LEAST_DISK}, because its journal and oplog alone take 1.5 GB`,
+        });
+    }
+    const { clients } = spec.access;
+    if (clients.type !== "ClusterIP") {
+        problems.push({
+            path: "access.clients.type",
+            value: clients.type,
+            reason:
+                "MongoDB's drivers connect to each member by its own name, so one address for all members is of no use to them: " +
+                "remove quorum:access.clients, and set quorum:access.members.type to LoadBalancer and quorum:names.domain",
         });
     }
     return problems;
@@ -327,7 +274,7 @@ export const mongodb: Engine = {
     credentials: [
         // The members among themselves
         { key: "keyfile", length: 512 },
-        // quorum: the membership job and the members' hooks
+        // quorum: jobs and agents
         { key: "admin-password", length: 32 },
         // The application's user.
         { key: "app-password", length: 32 },
@@ -354,14 +301,14 @@ export const mongodb: Engine = {
             effect: "setFeatureCompatibilityVersion, after which no older series can read the data",
         },
     },
-    certificates: { keys: "EC" },
-    upgradeCheck,
+    certificates: { keys: "EC", reloaded: true },
+    upgradeCheck: ({ spec }) => ({ own: nextRelease(spec) }),
     configuration,
-    scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts")],
+    folder: path.join(__dirname, "pod"),
+    driver: "mongodb",
     member,
-    memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
-    client: (facts) => ({ ...CLIENT_MOUNTS, env: besideMembers(facts) }),
-    membership,
+    client: () => CLIENT,
+    membership: (facts) => ({ own: replicaSetOf(facts) }),
     backup: {
         tools: () => ({ certificates: true, env: ON_EVERY_KERNEL }),
         requests: { cpu: "10m", memory: "256Mi" },

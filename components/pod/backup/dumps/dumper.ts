@@ -8,7 +8,7 @@ import type { DataKind, Reference } from "../task";
 /** One dump, and the cluster that makes, checks or loads it. */
 export interface Dump {
     readonly runner: Pick<Runner, "run" | "start" | "file">;
-    readonly cluster: Reference & DataKind & Pick<Cluster, "writeHost" | "passwords">;
+    readonly cluster: Reference & DataKind & Pick<Cluster, "writeHost" | "passwords" | "authority">;
     /** The dump's folder on the scratch disk. The tool may make further folders beside it. */
     readonly folder: string;
     /** The dump's own folder in the store, for a database that writes there by itself. */

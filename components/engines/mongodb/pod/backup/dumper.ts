@@ -3,56 +3,29 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { type Db, type Document, MongoClient, Timestamp } from "mongodb";
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
-import { readBytes, readText, readTextIfAny, writeShared } from "../../../../pod/shared-files";
 import { log, messageOf } from "../../../../pod/log";
-import { waitFor } from "../../../../pod/wait";
 import { PATHS } from "../../../../pod/paths";
+import { memberAt } from "../../../../pod/pod";
+import { readBytes, readText, readTextIfAny, writeShared } from "../../../../pod/shared-files";
+import { waitFor } from "../../../../pod/wait";
+import { type Hello, isBefore, primaryIn, type Status } from "../answers";
+import { PORT } from "../plans";
 
-/** The port of a verification's private server. */
+/** The address of a verification's private server, and the seconds that it may take to start, and to become primary. */
 const PRIVATE_PORT = 27099;
+const PRIVATE_HOST = `127.0.0.1:${PRIVATE_PORT}`;
+const START_SECONDS = 120;
 
-/**
- * Prints the member to dump, the time, and the roles of the application's user. A secondary is chosen when it has all writes that the primary has
- * now; after 30 s the primary is. All reads go to that one member: mongodump would otherwise mix members that are not equally far.
- */
-const PREPARE = `
-const members = () => admin.runCommand({ replSetGetStatus: 1 }).members;
-const primary = members().find(({ stateStr }) => stateStr === "PRIMARY");
-const isDonor = ({ stateStr, optime }) => stateStr === "SECONDARY" && optime.ts.greaterThanOrEqual(primary.optime.ts);
-for (let left = members().length > 1 ? 30 : 0; left > 0 && !members().some(isDonor); left--) sleep(1000);
-const { roles } = admin.getSiblingDB(application).getUser(application);
-print(JSON.stringify({ donor: (members().find(isDonor) ?? primary).name, start: primary.optime.ts.t, roles }));`;
+/** How long a dump waits for a secondary to catch up, in seconds. After that it reads the primary. */
+const DONOR_SECONDS = 30;
 
-/** Prints database, collection and name of each index whose build runs now, or has failed since a time in seconds. */
-const unbuiltSince = (start: number) => `
-const building = admin.aggregate([{ $currentOp: { allUsers: true } }, { $match: { "command.createIndexes": { $exists: true } } }]).toArray();
-const failed = admin.getSiblingDB("local").oplog.rs.find({ ts: { $gte: Timestamp({ t: ${start}, i: 0 }) }, op: "c", "o.abortIndexBuild": { $exists: true } }).toArray();
-const builds = [...building.map(({ ns, command }) => ({ ...command, ns })), ...failed.map(({ ns, o }) => ({ ...o, ns }))];
-const named = ({ ns, createIndexes, abortIndexBuild, indexes = [] }) => indexes.map(({ name }) => [ns.split(".")[0], createIndexes ?? abortIndexBuild, name]);
-print(JSON.stringify(builds.flatMap(named)));`;
-
-/** Drops every database but MongoDB's own. Users and roles stay, because they are stored in `admin`. */
-const DROP_DATABASES = `
-for (const { name } of admin.runCommand({ listDatabases: 1, nameOnly: true }).databases) {
-    if (!["admin", "config", "local"].includes(name)) admin.getSiblingDB(name).dropDatabase();
-}`;
+/** The time limit of a command, in seconds. The slowest ones search the oplog, or drop a database. */
+const COMMAND_SECONDS = 1800;
 
 /** The role `root` may not replay every entry of an oplog, for example a database's first view. So a load has a role with all rights. */
-const ALLOW_REPLAY = `
-if (!admin.getRole("quorumRestore")) {
-    admin.createRole({ role: "quorumRestore", roles: [], privileges: [{ resource: { anyResource: true }, actions: ["anyAction"] }] });
-}
-admin.grantRolesToUser("quorum", ["quorumRestore"]);`;
-const END_REPLAY = `admin.dropRole("quorumRestore");`;
-
-/** Gives a private server the replica set and the users of a new cluster. */
-const formWith = (password: string) => `
-admin.runCommand({ replSetInitiate: { _id: "private", members: [{ _id: 0, host: "127.0.0.1:${PRIVATE_PORT}" }] } });
-while (!admin.hello().isWritablePrimary) sleep(200);
-admin.createUser({ user: "quorum", pwd: "${password}", roles: ["root"] });
-admin.auth("quorum", "${password}");
-admin.getSiblingDB(application).createUser({ user: application, pwd: "${password}", roles: ["dbOwner"] });`;
+const REPLAY_ROLE = "quorumRestore";
 
 /** mongorestore skips the application's user, which exists. So its roles are in a file of their own. */
 const rolesIn = (folder: string): string => `${folder}/application-roles`;
@@ -70,46 +43,116 @@ const RESTORE = [
     "--bypassDocumentValidation",
 ];
 
-/** The address of the replica set, or of one member. It has the password, so it is never an argument. */
-async function uriOf({ cluster }: Dump, member?: string): Promise<string> {
+/** A replica set, or one server. */
+interface Place {
+    /** It has the password, so it is never an argument. */
+    readonly uri: string;
+    /** The certificate of the members' CA. Left out for a private server, which has no TLS. */
+    readonly ca?: string;
+}
+
+/** The cluster's replica set, or its member at this host and port. */
+async function placeOf({ cluster }: Dump, member?: string): Promise<Place> {
     const password = encodeURIComponent((await cluster.passwords())("admin"));
-    const place =
+    const address =
         member === undefined
-            ? `${cluster.writeHost}:27017/?replicaSet=${cluster.name}`
+            ? `${cluster.writeHost}:${PORT}/?replicaSet=${cluster.name}`
             : `${member}/?directConnection=true&readPreference=secondaryPreferred`;
-    return `mongodb://quorum:${password}@${place}&authSource=admin&tls=true&tlsCAFile=${PATHS.certificates}/ca.crt`;
+    const uri = `mongodb://quorum:${password}@${address}&authSource=admin&tls=true`;
+    return { uri, ca: await cluster.authority() };
 }
 
 /** Runs one of the database tools. */
-async function run({ runner }: Dump, uri: string, command: readonly string[]): Promise<void> {
-    const config = runner.file("tools.yaml", `uri: ${JSON.stringify(uri)}\n`);
+async function run(
+    { runner }: Dump,
+    { uri, ca }: Place,
+    command: readonly string[],
+): Promise<void> {
+    const verified = ca === undefined ? uri : `${uri}&tlsCAFile=${PATHS.certificates}/ca.crt`;
+    const config = runner.file("tools.yaml", `uri: ${JSON.stringify(verified)}\n`);
     await runner.run([...command, `--config=${config}`]).catch(withoutLogin);
 }
 
-/** Runs JavaScript on the primary, and resolves to its output. It may use `admin`, and the name `application`. */
-async function mongosh({ runner, cluster }: Dump, uri: string, code: string): Promise<string> {
-    const script = `const admin = connect(${JSON.stringify(uri)}).getSiblingDB("admin"), application = ${JSON.stringify(cluster.database)};${code}`;
-    const file = runner.file("script.js", script);
-    return runner.run(["mongosh", "--quiet", "--norc", "--nodb", file]).catch(withoutLogin);
+/** Connects for the time of `work`. */
+async function connected<T>(
+    { uri, ca }: Place,
+    work: (admin: Db, client: MongoClient) => Promise<T>,
+): Promise<T> {
+    const client = new MongoClient(uri, { ca, socketTimeoutMS: COMMAND_SECONDS * 1000 });
+    try {
+        return await work(client.db("admin"), client);
+    } finally {
+        await client.close();
+    }
 }
 
-/** Runs JavaScript whose last line of output is JSON. */
-const ask = async <T>(dump: Dump, uri: string, code: string): Promise<T> =>
-    JSON.parse((await mongosh(dump, uri, code)).trimEnd().split("\n").at(-1)!) as T;
+/**
+ * Chooses the member to dump: a secondary that has all writes that the primary has now, or else the primary. All reads go to that one
+ * member, because mongodump would mix members that are not equally far. `start` is the time of the primary's last write, in seconds.
+ */
+async function chooseDonor(admin: Db): Promise<{ donor: string; start: number }> {
+    const statusNow = () => admin.command({ replSetGetStatus: 1 }) as Promise<Status>;
+    const status = await statusNow();
+    const primary = primaryIn(status);
+    if (!primary) throw new Error("no member is primary");
+    const secondary = await waitFor(
+        { seconds: status.members.length > 1 ? DONOR_SECONDS : 0 },
+        async () =>
+            (await statusNow()).members.find(
+                ({ stateStr, optime }) =>
+                    stateStr === "SECONDARY" && !isBefore(optime, primary.optime),
+            ),
+    );
+    return { donor: (secondary ?? primary).name, start: primary.optime.ts.t };
+}
+
+/** An index build as `$currentOp` has it in `command`, and the oplog in `o`. */
+interface Build {
+    readonly createIndexes?: string;
+    readonly abortIndexBuild?: string;
+    readonly indexes?: readonly { readonly name: string }[];
+}
+
+/** The indexes whose build runs now, or has failed since a time in seconds. */
+async function unbuiltIndexes(admin: Db, client: MongoClient, start: number) {
+    const running = await admin
+        .aggregate<{ ns: string; command: Build }>([
+            { $currentOp: { allUsers: true } },
+            { $match: { "command.createIndexes": { $exists: true } } },
+        ])
+        .toArray();
+    const since = { $gte: new Timestamp({ t: start, i: 0 }) };
+    const failed = await client
+        .db("local")
+        .collection("oplog.rs")
+        .find<{ ns: string; o: Build }>({
+            ts: since,
+            op: "c",
+            "o.abortIndexBuild": { $exists: true },
+        })
+        .toArray();
+    return [...running, ...failed.map(({ ns, o }) => ({ ns, command: o }))].flatMap(
+        ({ ns, command: { createIndexes, abortIndexBuild, indexes = [] } }) =>
+            indexes.map(({ name }) => ({
+                database: ns.split(".")[0]!,
+                collection: (createIndexes ?? abortIndexBuild)!,
+                name,
+            })),
+    );
+}
 
 /**
  * Fails if the dump has an index that the server has not completed. mongodump takes such an index, and mongorestore ignores that its build
  * has failed. So the dump would never load [measured: MongoDB 8.0.23, tools 100.13.0]. `start` is the dump's start, in seconds.
  */
-export async function refuseUnbuiltIndexes(dump: Dump, uri: string, start: number): Promise<void> {
-    type Index = [database: string, collection: string, index: string];
-    const found = (await ask<Index[]>(dump, uri, unbuiltSince(start))).find(
-        ([database, collection, index]) =>
-            indexesIn(`${dump.folder}/${database}`, collection).includes(index),
+export async function refuseUnbuiltIndexes(dump: Dump, place: Place, start: number): Promise<void> {
+    const unbuilt = await connected(place, (admin, client) => unbuiltIndexes(admin, client, start));
+    const found = unbuilt.find(({ database, collection, name }) =>
+        indexesIn(`${dump.folder}/${database}`, collection).includes(name),
     );
     if (found) {
         throw new Error(
-            `the index ${found[2]} of ${found[0]}.${found[1]} is being built, or its build has failed, so this dump might not load. ` +
+            `the index ${found.name} of ${found.database}.${found.collection} is being built, or its build has failed, so this dump might not load. ` +
                 "Start a backup when the build has ended.",
         );
     }
@@ -137,32 +180,69 @@ function withoutLogin(error: unknown): never {
     throw new Error(messageOf(error).replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
 }
 
+/** Drops every database but MongoDB's own. Users and roles stay, because they are stored in `admin`. */
+async function dropDatabases(client: MongoClient): Promise<void> {
+    const { databases } = await client.db().admin().listDatabases({ nameOnly: true });
+    for (const { name } of databases) {
+        if (!["admin", "config", "local"].includes(name)) await client.db(name).dropDatabase();
+    }
+}
+
+async function allowReplay(admin: Db): Promise<void> {
+    const { roles } = (await admin.command({ rolesInfo: REPLAY_ROLE })) as { roles: unknown[] };
+    const privileges = [{ resource: { anyResource: true }, actions: ["anyAction"] }];
+    if (roles.length === 0) await admin.command({ createRole: REPLAY_ROLE, roles: [], privileges });
+    await admin.command({ grantRolesToUser: "quorum", roles: [REPLAY_ROLE] });
+}
+
 /** Loads a dump into a replica set. A restore and a verification both do exactly this. */
-async function loadInto(dump: Dump, uri: string): Promise<void> {
-    const { folder } = dump;
-    await mongosh(dump, uri, DROP_DATABASES + ALLOW_REPLAY);
-    await run(dump, uri, [...RESTORE, `--dir=${folder}`]);
-    const roles = JSON.stringify(JSON.parse(readText(rolesIn(folder))));
-    await mongosh(
-        dump,
-        uri,
-        `admin.getSiblingDB(application).updateUser(application, { roles: ${roles} });${END_REPLAY}`,
+async function loadInto(dump: Dump, place: Place): Promise<void> {
+    const { folder, cluster } = dump;
+    await connected(place, (admin, client) => dropDatabases(client).then(() => allowReplay(admin)));
+    await run(dump, place, [...RESTORE, `--dir=${folder}`]);
+    const roles = JSON.parse(readText(rolesIn(folder))) as unknown;
+    await connected(place, async (admin, client) => {
+        await client.db(cluster.database).command({ updateUser: cluster.database, roles });
+        await admin.command({ dropRole: REPLAY_ROLE });
+    });
+}
+
+/** Gives a private server the replica set and the users of a new cluster. */
+async function formPrivately({ cluster: { database } }: Dump, pwd: string): Promise<Place> {
+    const address = `${PRIVATE_HOST}/?directConnection=true`;
+    await connected({ uri: `mongodb://${address}` }, async (admin) => {
+        await admin.command({
+            replSetInitiate: { _id: "private", members: [{ _id: 0, host: PRIVATE_HOST }] },
+        });
+        const leads = async () => ((await admin.command({ hello: 1 })) as Hello).isWritablePrimary;
+        await waitFor({ seconds: START_SECONDS, every: 0.2 }, leads);
+        await admin.command({ createUser: "quorum", pwd, roles: ["root"] });
+    });
+    const place = { uri: `mongodb://quorum:${pwd}@${address}&authSource=admin` };
+    await connected(place, (_, client) =>
+        client.db(database).command({ createUser: database, pwd, roles: ["dbOwner"] }),
     );
+    return place;
 }
 
 export const dumper: Dumper = {
     make: async (dump) => {
-        const { folder } = dump;
-        const { donor, start, roles } = await ask<{ donor: string; start: number; roles: unknown }>(
-            dump,
-            await uriOf(dump),
-            PREPARE,
+        const { folder, cluster } = dump;
+        const { donor, start, users } = await connected(
+            await placeOf(dump),
+            async (admin, client) => ({
+                ...(await chooseDonor(admin)),
+                users: (await client.db(cluster.database).command({ usersInfo: cluster.database }))[
+                    "users"
+                ] as Document[],
+            }),
         );
-        const uri = await uriOf(dump, donor);
-        log(`dump the data of ${donor.split(".")[0]!}`);
-        await run(dump, uri, ["mongodump", "--gzip", "--oplog", `--out=${folder}`]);
-        await refuseUnbuiltIndexes(dump, uri, start);
-        writeShared(rolesIn(folder), JSON.stringify(roles));
+        if (!users[0]) throw new Error(`the user ${cluster.database} does not exist`);
+        const place = await placeOf(dump, donor);
+        log(`dump the data of ${memberAt(donor)}`);
+        await run(dump, place, ["mongodump", "--gzip", "--oplog", `--out=${folder}`]);
+        await refuseUnbuiltIndexes(dump, place, start);
+        writeShared(rolesIn(folder), JSON.stringify(users[0]["roles"]));
     },
 
     check: async (dump) => {
@@ -179,22 +259,20 @@ export const dumper: Dumper = {
                 `--keyFile=${runner.file("keyfile", password)}`,
             ],
         ]);
-        const place = `127.0.0.1:${PRIVATE_PORT}/?directConnection=true`;
         try {
             await waitFor(
-                { seconds: 120, every: 0.2 },
+                { seconds: START_SECONDS, every: 0.2 },
                 () =>
                     server.hasEnded() ||
                     readTextIfAny(`${data}.log`).includes("Waiting for connections"),
             );
             if (server.hasEnded()) throw server.failure();
-            await mongosh(dump, `mongodb://${place}`, formWith(password));
-            await loadInto(dump, `mongodb://quorum:${password}@${place}&authSource=admin`);
+            await loadInto(dump, await formPrivately(dump, password));
         } finally {
             await server.stop("KILL");
         }
         return "restored on a private server, with its indexes";
     },
 
-    load: async (dump) => loadInto(dump, await uriOf(dump)),
+    load: async (dump) => loadInto(dump, await placeOf(dump)),
 };

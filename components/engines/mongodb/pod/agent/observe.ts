@@ -1,0 +1,70 @@
+// What a member's server says about itself, for its readiness and for `quorum status`.
+
+import { memberAt } from "../../../../pod/pod";
+import type { Observation, Problem } from "../../../../pod/report";
+import { entryOf, healthyIn, type Hello, lagOf, primaryIn, takesPart } from "../answers";
+import { MAX_VOTERS } from "../plans";
+import { remedyOfStale, TOO_STALE } from "../stale";
+import { isExpectedInSet } from "./removed";
+import type { Server } from "./server";
+
+/** A secondary that is further behind is not ready. An idle primary writes only every 10 s, so a lag of 10 s means nothing. */
+const MOST_LAG_SECONDS = 30;
+
+const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+export function observer(server: Server): () => Promise<Observation> {
+    const { member, set } = server;
+    let version: string | undefined;
+    return async () => {
+        const hello = await set.hello(member.name);
+        if (!takesPart(hello)) return absent(server, hello);
+        const status = await set.status(member.name);
+        version ??= await set.version(member.name);
+        const voters = (hello.hosts ?? []).map(memberAt);
+        const quorum = majorityOf(voters.length);
+        const present = healthyIn(status).filter((each) => voters.includes(each));
+        const lag = hello.isWritablePrimary ? undefined : lagOf(status, member.name);
+        return {
+            role: hello.isWritablePrimary ? "primary" : "replica",
+            // Without a primary the lag is unknown, and the member goes on serving reads.
+            unready:
+                lag !== undefined && lag > MOST_LAG_SECONDS ? `it is ${lag} s behind` : undefined,
+            acceptsWrites: hello.isWritablePrimary && present.length >= quorum,
+            counts: present.includes(member.name) && primaryIn(status) !== undefined,
+            quorum,
+            lagSeconds: lag,
+            version,
+        };
+    };
+}
+
+/** A member that is neither PRIMARY nor SECONDARY. */
+async function absent(server: Server, hello: Hello): Promise<Observation> {
+    const { name, pod, record } = server.member;
+    const voters = hello.hosts?.length ?? Math.min(MAX_VOTERS, record.members.length);
+    const because = (unready: string, ...problems: Problem[]): Observation => ({
+        unready,
+        acceptsWrites: false,
+        counts: false,
+        quorum: majorityOf(voters),
+        problems,
+    });
+    if (hello.isreplicaset) {
+        return isExpectedInSet(server)
+            ? because("it does not find itself in the replica set on its disk (REMOVED)")
+            : because("it is in no replica set");
+    }
+    // A member that copies its data may have no users yet, and refuses the login.
+    const status = await server.set.status(name).catch(() => undefined);
+    if (status?.tooStale) {
+        return because("it cannot catch up", {
+            what: `${name} ${TOO_STALE}`,
+            remedy: remedyOfStale(pod, name),
+        });
+    }
+    const state = (status && entryOf(status, name)?.stateStr) ?? "STARTUP2";
+    return because(
+        state === "STARTUP2" ? "it starts, or copies its data" : `its state is ${state}`,
+    );
+}

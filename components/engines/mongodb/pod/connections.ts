@@ -1,0 +1,72 @@
+// Connections to single members by MongoDB's driver. Each is encrypted, verifies its server, and stays open while it works.
+
+import { MongoClient, type MongoClientOptions } from "mongodb";
+import type { Pod } from "../../../pod/pod";
+import { within } from "../../../pod/wait";
+import { isServerError } from "./answers";
+import { PORT } from "./plans";
+
+export interface Target {
+    readonly member: string;
+    /** Default: `admin`. */
+    readonly database?: string;
+    /** Whether the command is sent without a login. Default: it is sent as the user `quorum`. */
+    readonly isGuest?: boolean;
+    /** The name for which the server's certificate must be valid. Default: the member's host name. */
+    readonly certifiedAs?: string;
+}
+
+/** Sends a command. Rejects with the server's error, or if the server does not answer in time. */
+export type Send = (target: Target, command: Readonly<Record<string, unknown>>) => Promise<unknown>;
+
+/** Time limits, in seconds. A member that is away must not delay a look at the others for long. */
+const CONNECT_SECONDS = 5;
+export const COMMAND_SECONDS = 20;
+
+const OPTIONS: MongoClientOptions = {
+    directConnection: true,
+    tls: true,
+    connectTimeoutMS: CONNECT_SECONDS * 1000,
+    serverSelectionTimeoutMS: CONNECT_SECONDS * 1000,
+    // A direct connection has no server to choose, so it needs no monitoring. By default the driver keeps two connections busy with that.
+    serverMonitoringMode: "poll",
+    heartbeatFrequencyMS: 3600 * 1000,
+};
+
+/** `authorities` returns the certificates that are trusted now. */
+export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
+    const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
+    const open = ({ member, isGuest, certifiedAs }: Target) => {
+        const client = new MongoClient(`mongodb://${pod.hostOf(member)}:${PORT}`, {
+            ...OPTIONS,
+            ca: authorities(),
+            ...(certifiedAs !== undefined && { servername: certifiedAs }),
+            ...(!isGuest && {
+                auth: { username: "quorum", password: pod.password("admin-password") },
+            }),
+        });
+        // After a refused connection the driver would try again until its time is up.
+        const opened = new Promise((resolve, reject) => {
+            client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));
+            client.connect().then(resolve, reject);
+        });
+        return { client, opened: within(COMMAND_SECONDS, opened) };
+    };
+    return async (target, command) => {
+        const key = [target.member, target.isGuest, target.certifiedAs].join();
+        const entry = clients.get(key) ?? open(target);
+        clients.set(key, entry);
+        const drop = (error: unknown): never => {
+            if (clients.get(key) === entry) clients.delete(key);
+            entry.client.close().catch(() => undefined);
+            throw error;
+        };
+        await entry.opened.catch(drop);
+        const answer = entry.client
+            .db(target.database ?? "admin")
+            .command(command, { ignoreUndefined: true });
+        return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer).catch(
+            (error: unknown) => (isServerError(error) ? Promise.reject(error) : drop(error)),
+        );
+    };
+}

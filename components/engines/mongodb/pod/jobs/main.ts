@@ -1,0 +1,15 @@
+// MongoDB's jobs.
+
+import { runJobs } from "../../../../pod/jobs/main";
+import type { Job } from "../../../../pod/jobs/job";
+import { sender } from "../connections";
+import { ReplicaSet } from "../replica-set";
+import { membershipVerbs } from "./membership";
+import { upgradeCheckVerbs } from "./upgrades";
+
+const setOf = ({ pod }: Job) => new ReplicaSet(pod, sender(pod));
+
+runJobs({
+    membership: (job) => membershipVerbs(job, setOf(job)),
+    upgradeCheck: (job) => upgradeCheckVerbs(job, setOf(job)),
+});

@@ -1,0 +1,41 @@
+// What MongoDB's definition tells its programs in pods, and the constants that both sides use.
+
+export const PORT = 27017;
+
+/** Where the member's disk is mounted, and the data directory on it. */
+export const DISK = "/quorum/data";
+export const DATA = "db";
+
+/** A directory in memory with copies of mounted files. mongod refuses a keyfile that its group may read, as it may in a mounted Secret. */
+export const PRIVATE = "/run/quorum";
+export const PRIVATE_FILES = {
+    keyfile: "keyfile",
+    pair: "member.pem",
+    authority: "ca.crt",
+} as const;
+
+/** The most voting members: "only 7 voting members" (https://www.mongodb.com/docs/v8.0/replica-set-configuration/). */
+export const MAX_VOTERS = 7;
+
+/** How long a server may be REMOVED after its start, in seconds. Then its agent restarts it. */
+export const REMOVED_SECONDS = 60;
+
+export interface PlannedMember {
+    readonly name: string;
+    readonly zone: string;
+    readonly votes: 0 | 1;
+}
+
+/** The replica set that the membership job makes. */
+export interface PlannedSet {
+    readonly members: readonly PlannedMember[];
+    /** The domain of the names by which drivers outside of Kubernetes reach the members. Left out if they need no other names. */
+    readonly outsideDomain?: string | undefined;
+}
+
+/** The release that the members are restarted with. */
+export interface NextRelease {
+    readonly series: string;
+    /** The feature compatibility versions on which its servers start. */
+    readonly sources: readonly string[];
+}
