@@ -1,4 +1,4 @@
-// A stand-in for Kubernetes' API server, with what the backup program asks of it: GET, DELETE and merge patches of named objects. It
+// A stand-in for Kubernetes' API server, with what the programs in pods ask of it: GET, DELETE and merge patches of named objects. It
 // checks no rights.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 type Json = Record<string, unknown>;
 
 function merged(old: unknown, patch: unknown): unknown {
-    if (typeof patch !== "object" || patch === null) return patch;
+    if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
     const all = { ...(old as Json) };
     for (const [key, value] of Object.entries(patch)) all[key] = merged(all[key], value);
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));

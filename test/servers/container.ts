@@ -49,7 +49,14 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
         ]),
         ["mount", "--bind", plan.hosts, `${root}/etc/hosts`],
         ...Object.entries(plan.mounts).map(([path, folder]) => [
-            ...["mount", "--bind", "--mkdir", folder, root + path],
+            // /var/run is a link, which would lead out of the image's root here.
+            ...[
+                "mount",
+                "--bind",
+                "--mkdir",
+                folder,
+                root + path.replace(/^\/var\/run\//, "/run/"),
+            ],
         ]),
         [
             ...["exec", "chroot", root, "setpriv", ...user, "--pdeathsig=KILL"],

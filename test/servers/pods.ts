@@ -4,17 +4,18 @@ import { randomInt, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ARCHIVE_FILE } from "../../components/engines/backup-program.js";
-import { FOLDERS, NODE_FLAGS, type Role, type Task } from "../../components/pod/backup/task.js";
+import { bundleOf } from "../../components/engines/bundle.js";
+import { running } from "../../components/engines/containers.js";
+import { type Engine, type ProgramName, script } from "../../components/engines/engine.js";
+import { scriptsOf, sourceOf } from "../../components/engines/files.js";
+import { FOLDERS, type Role, type Task } from "../../components/pod/backup/task.js";
 import { PATHS } from "../../components/pod/paths.js";
-import { type Engine } from "../../components/engines/engine.js";
-import { scriptsOf } from "../../components/objects/files.js";
+import { annotationsOf } from "../../components/pod/record.js";
 import { objectNames } from "../../components/plan/names.js";
 import { backup } from "../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../sandbox/images/debian.js";
 import { recipeFor } from "../../sandbox/images/index.js";
 import { node } from "../../sandbox/images/node.js";
-import { programDirectory } from "../../sandbox/places.js";
 import { ensureRoot } from "../../sandbox/roots.js";
 import { Authority } from "../../sandbox/test/authority.js";
 import { given } from "../unit/given.js";
@@ -62,6 +63,18 @@ export class Bench {
         return this.newFolder(files);
     }
 
+    /** What a container needs to reach the API server. */
+    public async apiAccess() {
+        const files = { token: "token-of-the-pod", "ca.crt": this.authorityText };
+        return {
+            mounts: { [PATHS.api]: this.newFolder(files) },
+            env: {
+                KUBERNETES_SERVICE_HOST: "127.0.0.1",
+                KUBERNETES_SERVICE_PORT: `${await this.apiPort}`,
+            },
+        };
+    }
+
     public async start(plan: Omit<ContainerPlan, "hosts">): Promise<Container> {
         const container = await startContainer({ ...plan, hosts: this.hosts });
         this.containers.push(container);
@@ -88,7 +101,7 @@ export class LocalCluster {
     public readonly record = randomUUID();
     /** The scripts and the configuration, by the paths at which pods have them. */
     public readonly files: Readonly<Record<string, string>>;
-    private readonly facts;
+    public readonly facts;
 
     /** `changes` are keys of the specification. */
     public constructor(
@@ -107,17 +120,9 @@ export class LocalCluster {
         this.address = bench.address(...hosts);
         this.disk = bench.newFolder();
         this.certificates = bench.certificates(...hosts);
-        const program = {
-            [ARCHIVE_FILE]: engine.backup!.program(),
-            "runner.sh": fs.readFileSync(
-                join(programDirectory, "components/pod/scripts/runner.sh"),
-                "utf8",
-            ),
-        };
         this.files = {
-            [PATHS.scripts]: bench.newFolder(scriptsOf(engine, this.spec)),
+            [PATHS.scripts]: bench.newFolder(scriptsOf(engine)),
             [PATHS.configuration]: bench.newFolder(engine.configuration(this.facts)),
-            [FOLDERS.program]: bench.newFolder(program),
         };
         this.createObjects();
     }
@@ -127,7 +132,18 @@ export class LocalCluster {
         return `${account}-of-${this.spec.name}-Aa1`;
     }
 
-    /** Starts a pod of the program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
+    /** The folders with a bundled program and with the engine's driver, by the paths at which pods have them. */
+    public programMounts(program: ProgramName): Record<string, string> {
+        const { bench, engine } = this;
+        const holding = (name: string, source: string) =>
+            bench.newFolder({ [`${name}.js`]: bundleOf(source).text });
+        return {
+            [PATHS.program]: holding(program, sourceOf(engine, program)),
+            ...(engine.driver && { [PATHS.driver]: holding(engine.driver, engine.driver) }),
+        };
+    }
+
+    /** Starts a pod of the backup program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
         const { bench, engine, spec } = this;
         const shared = {
@@ -137,7 +153,7 @@ export class LocalCluster {
         };
         const tools = await bench.start({
             image: recipeFor(engine.name)!,
-            command: ["bash", `${FOLDERS.program}/runner.sh`],
+            command: script("runner.sh"),
             mounts: shared,
             env: {
                 ...engine.backup!.tools(this.facts).env,
@@ -149,21 +165,19 @@ export class LocalCluster {
         const stored = engine.choices.settings?.stored ?? {};
         const own = Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored));
         const cluster = { name, namespace, clusterDomain, version, database, settings: own };
+        const api = await bench.apiAccess();
         const program = await bench.start({
             image: node,
-            command: ["node", ...NODE_FLAGS, `${FOLDERS.program}/${ARCHIVE_FILE}`, role],
+            command: running(this.facts, "backup", role).command,
             mounts: {
                 ...shared,
+                ...this.programMounts("backup"),
+                ...api.mounts,
                 [FOLDERS.rclone]: await this.rcloneFolder(),
-                "/run/secrets/kubernetes.io/serviceaccount": bench.newFolder({
-                    token: "token-of-the-pod",
-                    "ca.crt": bench.authorityText,
-                }),
             },
             env: {
+                ...api.env,
                 HOME: FOLDERS.rclone,
-                KUBERNETES_SERVICE_HOST: "127.0.0.1",
-                KUBERNETES_SERVICE_PORT: `${await bench.apiPort}`,
                 QUORUM_TASK: JSON.stringify({
                     cluster: { ...cluster, engine: engine.name },
                     ...task,
@@ -197,6 +211,7 @@ export class LocalCluster {
         api.putSecret(namespace, names.credentials, Object.fromEntries(passwords));
         const configMaps = {
             [names.certificates]: { "ca.crt": authorityText },
+            [names.reports]: {},
             [names.reached]: { "specification.json": JSON.stringify(this.spec) },
             [`${name}-backup`]: {},
             [`${name}-follower`]: {},
@@ -206,7 +221,7 @@ export class LocalCluster {
         }
         api.put(`${namespace}/deployments/${name}-backup-extra-base/scale`, {});
         api.put(`${namespace}/endpointslices/${names.record}`, {
-            metadata: { annotations: { "quorum.dev/members": this.facts.first.name } },
+            metadata: { annotations: annotationsOf({ members: [this.facts.first.name] }) },
         });
     }
 }

@@ -1,7 +1,7 @@
 // The start of a job's process: its plan, and a check of the DNS domain.
 
 import { lookup } from "node:dns/promises";
-import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { Refused } from "../log";
 import type { ClusterNames, Update } from "../plans";
 import { type Pod, variable } from "../pod";
@@ -12,7 +12,7 @@ export async function startJob<Plan extends { readonly timeout: number }>(
     pod: Pod,
 ): Promise<Job<Plan>> {
     const update = updateOf(process.env["QUORUM_UPDATE"]);
-    await checkDomain(pod.cluster, readFileSync("/etc/resolv.conf", "utf8"));
+    await checkDomain(pod.cluster, await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
     return new Job(pod, JSON.parse(variable("QUORUM_PLAN")) as Plan, update);
 }
 
