@@ -11,7 +11,7 @@ import { identifyingNamespace } from "./plan/names";
 import { surroundingsOf } from "./plan/outside";
 import { NO_NAMESPACE } from "./plan/site";
 import { homeOf } from "./plan/topology";
-import { clientOf } from "./running/client";
+import { clientOf } from "./running/provider";
 import type { Running } from "./running/running";
 import { type Clients, lookThrough, type Sight } from "./running/sight";
 import { storedResources } from "./running/state";

@@ -12,7 +12,7 @@ import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import { objectNames, ownerIn, STACK_ANNOTATION } from "../plan/names";
-import { clientOf } from "../running/client";
+import { clientOf } from "../running/provider";
 import { Connection } from "../running/connection";
 import { readUid } from "../running/objects";
 import type { Running } from "../running/running";

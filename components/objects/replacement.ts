@@ -6,7 +6,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
-import { clientOf } from "../running/client";
+import { clientOf } from "../running/provider";
 import { Connection } from "../running/connection";
 import { type ObjectName, readUid } from "../running/objects";
 import { storedResources } from "../running/state";

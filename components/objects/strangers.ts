@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import { ownerIn } from "../plan/names";
-import { clientOf } from "../running/client";
+import { clientOf } from "../running/provider";
 import { Connection } from "../running/connection";
 import { type ObjectName, readMetadata } from "../running/objects";
 import { revealed } from "../running/update";

@@ -1,13 +1,12 @@
-// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts.
+// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts. The command `quorum` reads its
+// kubeconfig here, too, so this file does not import Pulumi.
 
 import type { KubeConfig } from "@kubernetes/client-node";
-import * as pulumi from "@pulumi/pulumi";
 import { existsSync, readFileSync } from "fs";
 import { Agent } from "https";
 import { homedir } from "os";
 import * as path from "path";
 import { createSecureContext } from "tls";
-import { argumentOf, valueIfKnown } from "./update";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
 export interface ClientSettings {
@@ -45,14 +44,13 @@ export const hasKubeconfig = (settings: ClientSettings): boolean =>
     sourcesOf(settings).length > 0 || existsSync(SERVICE_ACCOUNT);
 
 /**
- * Connects to Kubernetes and logs in. All requests of the connection use this login, as in kubectl; by itself, the client would
- * run a login program for each request.
+ * Reads the kubeconfig as kubectl does.
  *
- * @throws Error if the kubeconfig cannot be read or does not have the context, or if the login fails.
- * @internal The client's types would add 950 files to the type-check of every program that uses the package.
+ * @throws Error if the kubeconfig cannot be read or does not have the context.
+ * @internal
  */
-export async function connect(settings: ClientSettings): Promise<KubeConfig> {
-    const { HttpMethod, KubeConfig, RequestContext } = await import("@kubernetes/client-node");
+export async function readKubeconfig(settings: ClientSettings): Promise<KubeConfig> {
+    const { KubeConfig } = await import("@kubernetes/client-node");
     const config = new KubeConfig();
     // Like kubectl, ignores incomplete entries that are not needed, for example a context that only has a namespace.
     const options = { onInvalidEntry: "filter" } as const;
@@ -83,12 +81,24 @@ export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     if (settings.cluster) {
         config.contexts = config.contexts.map((each) => ({ ...each, cluster: settings.cluster! }));
     }
-    const cluster = config.getCurrentCluster();
-    if (cluster === null) {
+    if (config.getCurrentCluster() === null) {
         throw new Error(`the kubeconfig has no context "${config.getCurrentContext()}"`);
     }
     tellPlugin(config);
-    const login = new RequestContext(cluster.server, HttpMethod.GET);
+    return config;
+}
+
+/**
+ * Connects to Kubernetes and logs in. All requests of the connection use this login, as in kubectl; by itself, the client would
+ * run a login program for each request.
+ *
+ * @throws Error if the kubeconfig cannot be read or does not have the context, or if the login fails.
+ * @internal The client's types would add 950 files to the type-check of every program that uses the package.
+ */
+export async function connect(settings: ClientSettings): Promise<KubeConfig> {
+    const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
+    const config = await readKubeconfig(settings);
+    const login = new RequestContext(config.getCurrentCluster()!.server, HttpMethod.GET);
     await config.applySecurityAuthentication(login);
     const agent = login.getAgent()!;
     // Otherwise Node.js reads the certificates again for each request.
@@ -147,22 +157,6 @@ export async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefine
         }
         throw error;
     }
-}
-
-/** The settings with which a provider reaches Kubernetes. */
-export const clientOf = (provider: pulumi.ProviderResource): pulumi.Output<ClientSettings> =>
-    pulumi.output({
-        kubeconfig: argumentOf(provider, "kubeconfig"),
-        context: argumentOf(provider, "context"),
-        cluster: argumentOf(provider, "cluster"),
-    });
-
-/** The settings of a connection; `undefined` if they are not known yet, or if there is no kubeconfig. */
-export async function usableSettings(
-    client: pulumi.Output<ClientSettings> | undefined,
-): Promise<ClientSettings | undefined> {
-    const settings = client && (await valueIfKnown(client));
-    return settings && hasKubeconfig(settings) ? settings : undefined;
 }
 
 /** A short reason for an error of the client, whose message contains the whole answer with all headers. */

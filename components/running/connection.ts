@@ -2,7 +2,8 @@
 
 import type { KubeConfig } from "@kubernetes/client-node";
 import type * as pulumi from "@pulumi/pulumi";
-import { type ClientSettings, connect, unlessRefused, usableSettings } from "./client";
+import { type ClientSettings, connect, unlessRefused } from "./client";
+import { usableSettings } from "./provider";
 
 /** One login for several readers. */
 export class Connection {
