@@ -3,6 +3,7 @@
 export { check, deploy, destroy, plan, stacks, status, unlock } from "./database";
 export type { Deployment, Options, Outputs, Plan, Request, Status } from "./database";
 export { UpdateFailedError, type Changes, type Progress, type Stage } from "./events";
+export { health, type Health } from "./health";
 export type { Workspace } from "./stack";
 export { ChangeRefusedError, type Remark } from "../components/rules/guard";
 export type { Finding } from "../components/rules/rule";

@@ -86,7 +86,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
      * Mount the Secret `<cluster>-binding` there.
      */
     public readonly connection: pulumi.Output<string>;
-    /** Command lines for a client, for the state of the members, for a port-forward, and for backups. */
+    /** Calls of the command `quorum`: for a client, the status, a port-forward, and backups. */
     public readonly commands: pulumi.Output<Record<string, string>>;
     /** Outputs of the add-ons, by the add-on's name. */
     public readonly addons: AddonOutputs;

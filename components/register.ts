@@ -29,8 +29,7 @@ import { registerRotation } from "./objects/rotation";
 import { openStorage } from "./storage";
 import { ADDONS } from "./addons";
 import type { AddonOutputs } from "./addons/outputs";
-import { withBackupCommands } from "./addons/backup";
-import { registerFollower, withFollowerCommand } from "./addons/follower";
+import { registerFollower } from "./addons/follower";
 import { registerOrigin } from "./addons/origin";
 import type { Request } from "./request";
 import { uidOf } from "./objects/identity";
@@ -165,9 +164,7 @@ function registerResources(
         pulumi.runtime.isDryRun() && running?.reached
             ? after(parts).apply(addresses)
             : ready.apply(addresses);
-    const commands = client.template.id.apply(() =>
-        withBackupCommands(cluster, withFollowerCommand(cluster, commandsOf(engine, facts))),
-    );
+    const commands = client.template.id.apply(() => commandsOf(engine, spec));
     const readme = pulumi
         .output({ members: memberDetails, endpoints, commands, archive: addons.backup?.url })
         .apply((parts) => readmeOf(cluster, { ...parts, cost: kubernetes.cost }));

@@ -35,8 +35,8 @@ import {
     openToolbox,
     PLATFORMS,
     refuseWhileInUse,
-    runCommandLine,
     runPulumi,
+    runQuorum,
     runShell,
     stackOutputs,
     type Platform,
@@ -122,7 +122,7 @@ function zoneNamed(name: string): string {
 const NEXT_STEPS = `
 The database runs. Try:
   make sql                 # a client
-  make status              # nodes and pods
+  make status              # nodes, pods, and the database's status
   make zone-down ZONE=b    # cuts a zone's power; make zone-up ZONE=b restores it
   make shell               # a shell with pulumi and kubectl
   make down                # destroys the database, and keeps its data`;
@@ -217,7 +217,7 @@ program
 
 program
     .command("status")
-    .description("show the sandbox's parts, nodes and pods")
+    .description("show the sandbox's parts, nodes and pods, and the database's status")
     .action(async () => {
         const parts = await sandboxStatus();
         const width = Math.max(...parts.map(({ name }) => name.length));
@@ -227,6 +227,9 @@ program
         if (!(await sandboxAnswers())) return;
         console.log(`\nReady nodes: ${(await readyNodes()).join(" ")}\n`);
         console.log(await sandboxKubectl("get", "pods", "--all-namespaces", "-o", "wide"));
+        if (!hasStack()) return;
+        console.log();
+        await runQuorum(await requireStack(), "status");
     });
 
 program
@@ -303,15 +306,7 @@ program
     .command("sql")
     .description("open a database client in the cluster")
     .action(async () => {
-        const tools = await requireStack();
-        const { commands } = await stackOutputs(tools);
-        const client = (commands as Record<string, unknown> | undefined)?.["client"];
-        if (typeof client !== "string") {
-            throw new SandboxError(
-                'The stack has no output "commands.client"; run "make up" first.',
-            );
-        }
-        await runCommandLine(client, tools);
+        process.exitCode = await runQuorum(await requireStack(), "sql");
     });
 
 program

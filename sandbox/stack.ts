@@ -472,13 +472,18 @@ export async function stackOutputs(tools: Toolbox): Promise<Record<string, unkno
     return JSON.parse(text) as Record<string, unknown>;
 }
 
-/** Runs a shell command line in the foreground, with kubectl and KUBECONFIG. */
-export async function runCommandLine(line: string, tools: Toolbox): Promise<void> {
-    const done = await execa("bash", ["-c", line], {
+/** Runs the command `quorum` on the stack's database, in the foreground. Resolves to its exit code. */
+export async function runQuorum(tools: Toolbox, command: string): Promise<number> {
+    const { cluster } = await stackOutputs(tools);
+    if (typeof cluster !== "string") {
+        console.log('The stack has no database; "make up" creates it.');
+        return 1;
+    }
+    const quorum = join(programDirectory, "cli/quorum.cjs");
+    const { exitCode = 1 } = await execa("node", [quorum, command, cluster], {
         stdio: "inherit",
         reject: false,
         env: tools.env,
     });
-    if (done.failed)
-        throw new SandboxError(`The client ended with ${done.exitCode ?? "a signal"}.`);
+    return exitCode;
 }

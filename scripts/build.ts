@@ -1,5 +1,5 @@
-// Builds the npm package: the compiled program with components/ and automation/, and the scripts that the components read at run time. The
-// output is CommonJS, which both CommonJS and ES module programs can load. With `import` they see the same names.
+// Builds the npm package: the compiled program with components/ and automation/, the command `quorum`, and the scripts that the components
+// read at run time. The output is CommonJS, which both CommonJS and ES module programs can load. With `import` they see the same names.
 
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { parse, stringify } from "yaml";
 import { ENGINES } from "../components/engines";
 import { bundleOf, packagedFile } from "../components/engines/bundle";
 import { sourceOf } from "../components/engines/files";
-import { bundleClient, bundleZod } from "./bundle-libraries";
+import { bundleClient, bundleCommand, bundleZod } from "./bundle-libraries";
 import { withComments } from "./describe-keys";
 
 /** The programs that pods run, and the drivers. */
@@ -28,7 +28,7 @@ const { values } = parseArgs({
 });
 
 // Otherwise the package would contain the output of source files that no longer exist.
-for (const folder of ["automation", "components"]) {
+for (const folder of ["automation", "cli", "components"]) {
     rmSync(join(values.outDir, folder), { recursive: true, force: true });
 }
 execFileSync("npx", ["tsc", "-p", "tsconfig.build.json", "--outDir", values.outDir], {
@@ -42,6 +42,7 @@ cpSync("components", join(values.outDir, "components"), {
 });
 bundleClient(join(values.outDir, "components", "running"));
 bundleZod(join(values.outDir, "components"));
+void bundleCommand(join(values.outDir, "cli"));
 mkdirSync(join(values.outDir, "components/bundles"));
 for (const source of new Set(BUNDLED)) {
     writeFileSync(join(values.outDir, packagedFile(source)), JSON.stringify(bundleOf(source)));

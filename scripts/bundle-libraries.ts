@@ -3,6 +3,7 @@
 
 import { buildSync, transformSync } from "esbuild";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { basename, dirname, join, relative } from "node:path";
 
 const CLIENT = "@kubernetes/client-node";
@@ -62,6 +63,16 @@ export function bundleZod(folder: string): void {
         );
     }
     writeBundle(bundle, "zod", 'export { z } from "zod";');
+}
+
+/** Writes the command `quorum` with its libraries, and their licences, into a folder. */
+export async function bundleCommand(folder: string): Promise<void> {
+    const { bundle } = createRequire(__filename)("../cli/bundle.cjs") as {
+        bundle: () => Promise<{ code: string; files: string[] }>;
+    };
+    const { code, files } = await bundle();
+    writeFileSync(join(folder, "quorum.js"), code);
+    writeFileSync(join(folder, "quorum-licences.txt"), licencesOf(files));
 }
 
 function writeBundle(

@@ -7,7 +7,7 @@ import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import { partBytes } from "../pod/backup/store";
 import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../pod/backup/task";
-import { asVariable, programFile, running } from "../engines/containers";
+import { asVariable, running } from "../engines/containers";
 import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
@@ -36,14 +36,6 @@ const PROGRAM_MEMORY = 512 * MIB;
 
 /** The time limit of a job, in seconds. */
 export const LONGEST_SECONDS = 24 * 3600;
-
-/** The command line by which a person asks the program in a Deployment. */
-export const askingCommand = (
-    { namespace }: Pick<Reference, "namespace">,
-    deployment: string,
-    role: Role,
-): string =>
-    `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- node ${programFile("backup")} ${role}`;
 
 /** What the pods of the add-on, or of the origin, have in common. */
 export interface ArchivePods {

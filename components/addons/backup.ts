@@ -3,8 +3,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { periodOf, storeOf } from "../plan/backup";
-import { runNow } from "../pod/backup/status";
+import { periodsOf, storeOf } from "../plan/backup";
 import { backupNames, type Reference, urlOf } from "../pod/backup/task";
 import type { AccessRule } from "../engines/engine";
 import { registerAccount } from "../objects/account";
@@ -18,7 +17,6 @@ import {
 import {
     type ArchivePod,
     archivePod,
-    askingCommand,
     clientAccess,
     type ArchivePods,
     LONGEST_SECONDS,
@@ -103,7 +101,7 @@ function keeperOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } 
 
 function registerPods(cluster: Cluster, { database, record }: Omit<AddOnArgs, "connection">) {
     const { spec } = cluster;
-    const { schedule, keepDays, verify } = spec.backup!;
+    const { keepDays, verify } = spec.backup!;
     const names = backupNames(spec.name);
     const store = storeOf(spec, spec.backup!.store);
     const metadata = cluster.metadata(names.status, COMPONENT);
@@ -119,7 +117,7 @@ function registerPods(cluster: Cluster, { database, record }: Omit<AddOnArgs, "c
         },
     ]);
     const access = registerSecretAccess({ cluster, component: COMPONENT, account }, store.secret);
-    const periods = { base: periodOf(schedule)!, verification: periodOf(verify.schedule)! };
+    const periods = periodsOf(spec.backup!);
     const pods: ArchivePods = {
         cluster: cluster.after([...database, status.resource, ...account.dependencies, ...access]),
         component: COMPONENT,
@@ -175,19 +173,4 @@ function registerSchedule(
         },
         cluster.options,
     );
-}
-
-/** The commands of a cluster with those of the add-on. The status of the members is followed by that of the archive. */
-export function withBackupCommands(cluster: Cluster, commands: Record<string, string>) {
-    const { spec } = cluster;
-    if (!spec.backup) return commands;
-    const names = backupNames(spec.name);
-    const backup = askingCommand(spec, keeperOf(cluster).name, "report");
-    return {
-        ...commands,
-        status: `${commands["status"]!} && echo && ${backup}`,
-        backup,
-        backupNow: runNow(spec, names.base),
-        verifyNow: runNow(spec, names.verification),
-    };
 }

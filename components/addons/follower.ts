@@ -5,7 +5,7 @@ import { originOf } from "../plan/backup";
 import type { ServerOrigin } from "../pod/backup/task";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
-import { askingCommand, clientAccess, registerSecretAccess } from "./archive-pod";
+import { clientAccess, registerSecretAccess } from "./archive-pod";
 import { registerArchiveJob, registerDeployment, registerStatus } from "./archive-workloads";
 import type { AddOnArgs } from "./instances";
 
@@ -55,11 +55,4 @@ class Follower extends pulumi.ComponentResource {
         registerArchiveJob(waiting, `${name}-check`, { role: "await-follower" }, connection);
         this.registerOutputs();
     }
-}
-
-/** The commands of a cluster, with the one that prints the lag. The status of the members is followed by it. */
-export function withFollowerCommand({ spec }: Cluster, commands: Record<string, string>) {
-    if (!spec.origin?.server) return commands;
-    const origin = askingCommand(spec, `${spec.name}-${COMPONENT}`, "following");
-    return { ...commands, status: `${commands["status"]!} && echo && ${origin}`, origin };
 }

@@ -1,5 +1,5 @@
 // The pod behind the command `quorum sql`. It is created on demand and ends when its last session ends. Its template is a
-// suspended CronJob, from which `kubectl create job --from` creates the pod.
+// suspended CronJob, from which the command creates a Job.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";

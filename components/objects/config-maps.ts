@@ -2,7 +2,10 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
+import { periodsOf } from "../plan/backup";
+import { type Description, DESCRIPTION_ANNOTATION } from "../plan/description";
 import { objectNames } from "../plan/names";
+import { STORAGE_DRIVERS } from "../rules/storage";
 import type { Cluster } from "./cluster";
 
 /**
@@ -34,11 +37,43 @@ export function registerFiles({
 }
 
 /** Registers the ConfigMap with the members' reports (pod/report.ts). */
-export function registerReports({ spec, named, metadata, options }: Cluster): pulumi.Resource {
+export function registerReports(cluster: Cluster): pulumi.Resource {
+    const { spec, named, metadata, options } = cluster;
     const name = objectNames(spec).reports;
+    const annotations = { [DESCRIPTION_ANNOTATION]: JSON.stringify(descriptionOf(cluster)) };
     return new k8s.core.v1.ConfigMap(
         named(name),
-        { metadata: metadata(name, "reports") },
+        { metadata: { ...metadata(name, "reports"), annotations } },
         { ...options, ignoreChanges: ["data"] },
     );
+}
+
+export function descriptionOf({ engine, facts }: Pick<Cluster, "engine" | "facts">): Description {
+    const { spec } = facts;
+    const { backup, origin, database, clusterDomain } = spec;
+    const write = engine.services[0]!;
+    const { cannotGrow, bindsAtOnce } = STORAGE_DRIVERS[spec.storage.driver];
+    return {
+        title: engine.title,
+        container: engine.container,
+        port: write.ports[0]!.port,
+        consolePort: engine.ports(spec).find(({ scope }) => scope === "console")?.port,
+        followsRecord: write.target.kind === "leader",
+        services: [
+            ...engine.services.map(({ suffix }) => spec.name + suffix),
+            objectNames(spec).peers,
+        ],
+        members: facts.chain.map(({ name, role, zone }) => ({
+            name,
+            role,
+            zone,
+            isRemote: facts.isRemote({ zone }),
+        })),
+        disks: { canGrow: cannotGrow === undefined, isBoundAtOnce: bindsAtOnce },
+        backup: backup && {
+            hasDumps: engine.backup?.dumps !== undefined,
+            periods: periodsOf(backup),
+        },
+        migration: origin?.server && { host: origin.server.host, database, clusterDomain },
+    };
 }

@@ -1,10 +1,10 @@
 // The outputs of a cluster: its members, its endpoints, and command lines.
 
 import * as pulumi from "@pulumi/pulumi";
-import type { JobFacts } from "../plan/facts";
-import { objectNames } from "../plan/names";
+import type { CompleteSpec } from "../specification/spec";
+import { quorumCommand } from "../plan/commands";
 import { externalName } from "../plan/outside";
-import { endpointName, type Engine, script } from "../engines/engine";
+import { endpointName, type Engine } from "../engines/engine";
 import type { Access } from "./access";
 import type { Cluster } from "./cluster";
 import type { MemberResource } from "./member";
@@ -63,39 +63,15 @@ export function endpointsOf(
     return pulumi.output(Object.fromEntries([...inside, ...outside]) as Record<string, string>);
 }
 
-/** Command lines for every POSIX shell. They contain nothing that JSON would escape, because people copy them from the outputs. */
-export function commandsOf(engine: Engine, facts: JobFacts): Record<string, string> {
-    const { spec } = facts;
-    const kubectl = `kubectl --namespace ${spec.namespace}`;
-    const { client, peers } = objectNames(spec);
-    // `kubectl run --stdin --tty` is no alternative: the container's log would keep every row that the client shows.
-    const inClientPod = (flags: string, file: string) =>
-        [
-            `job=${client}-$(date +%s)`,
-            `${kubectl} create job $job --from=cronjob/${client}`,
-            `${kubectl} wait job/$job --for=jsonpath='{.status.ready}'=1 --timeout=2m`,
-            `${kubectl} exec ${flags}job/$job -- ${script(file).join(" ")}`,
-        ].join(" && ");
-    const port = engine.services[0]!.ports[0]!.port;
-    const forward = (place: string, wanted: number) =>
-        `${kubectl} port-forward ${place} ${wanted}:${wanted}`;
-    const console = engine.ports(spec).find(({ scope }) => scope === "console");
+/** Calls of the command `quorum` for this cluster. */
+export function commandsOf(engine: Engine, spec: CompleteSpec): Record<string, string> {
+    const quorum = (command: string) => quorumCommand(command, spec);
+    const hasConsole = engine.ports(spec).some(({ scope }) => scope === "console");
     return {
-        client: inClientPod("--stdin --tty ", "client.sh"),
-        status: inClientPod("", "status.sh"),
-        portForward: forward(writable(engine, facts, kubectl), port),
-        ...(console && { console: forward(`service/${peers}`, console.port) }),
+        client: quorum("sql"),
+        status: quorum("status"),
+        portForward: quorum("port-forward"),
+        ...(hasConsole && { console: quorum("port-forward --console") }),
+        ...(spec.backup && { backupNow: quorum("backup"), verifyNow: quorum("backup verify") }),
     };
-}
-
-/** The target of a port-forward for writes: the current leader. If only the members know the leader, it is the preferred one. */
-function writable(engine: Engine, { spec, primary, record }: JobFacts, kubectl: string): string {
-    if (engine.leaderless) {
-        return `service/${spec.name}`;
-    }
-    if (engine.services[0]!.target.kind !== "leader") {
-        return `pod/${primary.name}-0`;
-    }
-    const address = `$(${kubectl} get endpointslice ${record} --output jsonpath='{.endpoints[0].addresses[0]}')`;
-    return `$(${kubectl} get pods --selector app.kubernetes.io/component=member --field-selector status.podIP=${address} --output name)`;
 }

@@ -38,7 +38,8 @@ export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string 
         ),
         `The database and its user are called \`${spec.database}\`. The Secret \`${objectNames(spec).binding}\` has the password.`,
         "## Commands",
-        ...Object.entries(commands).map(([name, line]) => `${name}:\n\n\`\`\`sh\n${line}\n\`\`\``),
+        "The command `quorum` is part of Quorum's package, and needs only a kubeconfig. In a checkout it is `npm run quorum --`.",
+        ["```sh", ...Object.values(commands), "```"].join("\n"),
         "## Backups",
         spec.backup && archive !== undefined
             ? `The archive is \`${archive}\`. Backups start on the schedule \`${spec.backup.schedule}\` (UTC), and are kept for ${spec.backup.keepDays} days.`

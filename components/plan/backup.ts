@@ -77,3 +77,9 @@ export function periodOf(schedule: string): number | undefined {
     const gaps = runs.slice(1).map((run, at) => (run - runs[at]!) / 1000);
     return gaps.length === 0 ? undefined : Math.max(...gaps);
 }
+
+/** The longest times between two base backups, and between two verifications, in seconds. */
+export const periodsOf = ({ schedule, verify }: NonNullable<ClusterSpec["backup"]>) => ({
+    base: periodOf(schedule)!,
+    verification: periodOf(verify.schedule)!,
+});

@@ -6,6 +6,7 @@ import { parseQuantity } from "../specification/quantity";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
+import { freeVolume } from "../plan/commands";
 import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { engineOf } from "../engines";
@@ -147,13 +148,6 @@ export const awayRule = (
 };
 
 const serves = ({ isReady, replicas }: Running["members"][number]) => isReady && replicas > 0;
-
-/**
- * The command that frees a volume for a new claim. Kubernetes binds a volume only to the claim whose UID it knows, even if that
- * claim was deleted.
- */
-const freeVolume = ({ namespace }: Side, member: string): string =>
-    `kubectl patch pv ${namespace}-${member} -p '{"spec":{"claimRef":{"uid":null,"resourceVersion":null}}}'`;
 
 /** What is wrong with the claim of a planned member. */
 function claimDrift(

@@ -29,7 +29,7 @@ export const OTHER_TOOLS: OtherWords = {
         "backups snapshots backupRetentionPeriod backupWindow enableLogicalBackup pitr":
             'Backups are an add-on: quorum:addons ["backup"], with quorum:backup.store (docs/backup.md)',
         "monitoring metrics pmm exporter disableExporter prometheus serviceMonitor":
-            "Quorum installs no exporter. The command in the output commands.status shows the members' state",
+            "Quorum installs no exporter. The command quorum status --json shows the members' state",
         "tls ssl certificates sslSecretName security":
             "TLS is always on, with certificates that Quorum makes: docs/tls.md",
         "password rootPassword masterPassword auth secret existingSecret secretsName superuserSecret":

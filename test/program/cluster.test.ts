@@ -318,12 +318,6 @@ describe("a new cluster", () => {
     });
 
     test("has the outputs that a user needs next", () => {
-        const CLIENT_POD = [
-            "job=orders-client-$(date +%s)",
-            "kubectl --namespace orders create job $job --from=cronjob/orders-client",
-            "kubectl --namespace orders wait job/$job --for=jsonpath='{.status.ready}'=1 --timeout=2m",
-            "kubectl --namespace orders",
-        ].join(" && ");
         const { binding, connection, members, readme, ...rest } = first.outputs;
         expect(readme).toMatch(/^# orders\n/);
         expect(binding).toHaveProperty("uri.secret");
@@ -340,10 +334,9 @@ describe("a new cluster", () => {
                 read: "orders-read.orders.svc.cluster.local:3306",
             },
             commands: {
-                client: `${CLIENT_POD} exec --stdin --tty job/$job -- bash /quorum/scripts/client.sh`,
-                status: `${CLIENT_POD} exec job/$job -- bash /quorum/scripts/status.sh`,
-                // test/unit/commands.test.ts has the whole command.
-                portForward: expect.stringMatching(/ 3306:3306$/) as string,
+                client: "quorum sql orders --namespace orders",
+                status: "quorum status orders --namespace orders",
+                portForward: "quorum port-forward orders --namespace orders",
             },
         });
     });

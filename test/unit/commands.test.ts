@@ -1,30 +1,30 @@
-// Output commands that lead to a member itself. The commands for clients and for the members' state: test/program/cluster.test.ts.
+// The output `commands`. test/unit/cli/program.test.ts shows that the command accepts such lines.
 import { expect, test } from "vitest";
-import { factsOf } from "../../components/plan/facts.js";
 import { commandsOf } from "../../components/objects/outputs.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 
-const commands = (name: string): Record<string, string> => {
-    const zones = ["a", "b", "c"];
-    const { spec, engine, plan } = acceptSpec({ name: "orders", engine: name, zones });
-    return commandsOf(engine, factsOf(spec, plan));
-};
+function commands(keys: object): Record<string, string> {
+    const input = { name: "orders", namespace: "shop", engine: "mysql", zones: ["a", "b", "c"] };
+    const { spec, engine } = acceptSpec({ ...input, ...keys });
+    return commandsOf(engine, spec);
+}
 
-test("a port-forward leads to any ready member if all members take writes", () => {
-    expect(commands("cockroachdb")).toMatchObject({
-        portForward: "kubectl --namespace orders port-forward service/orders 26257:26257",
-        console: "kubectl --namespace orders port-forward service/orders-peers 8080:8080",
+test("each command names the cluster and its namespace, and none downloads a package", () => {
+    expect(commands({})).toEqual({
+        client: "quorum sql orders --namespace shop",
+        status: "quorum status orders --namespace shop",
+        portForward: "quorum port-forward orders --namespace shop",
     });
 });
 
-test.each([
-    ["mysql", 3306],
-    ["postgresql", 5432],
-])("a port-forward leads to the current leader: %s", (engine, port) => {
-    expect(commands(engine)["portForward"]).toBe(
-        "kubectl --namespace orders port-forward $(kubectl --namespace orders get pods " +
-            "--selector app.kubernetes.io/component=member --field-selector status.podIP=$(kubectl --namespace orders " +
-            "get endpointslice orders-write --output jsonpath='{.endpoints[0].addresses[0]}') --output name) " +
-            `${port}:${port}`,
+test("a web console and the add-on backup add their commands", () => {
+    expect(commands({ engine: "cockroachdb" })["console"]).toBe(
+        "quorum port-forward --console orders --namespace shop",
     );
+    expect(
+        commands({ addons: ["backup"], backup: { store: { bucket: "backups" } } }),
+    ).toMatchObject({
+        backupNow: "quorum backup orders --namespace shop",
+        verifyNow: "quorum backup verify orders --namespace shop",
+    });
 });

@@ -5,23 +5,21 @@
 //   node archive.js extra-base    takes a base backup, and waits until the receiver ends its pod
 //   node archive.js verify        restores a random time, and checks the result
 //   node archive.js origin        fills the first member's disk of a new cluster
-//   node archive.js report        prints the status
 //   node archive.js check         prints the status, and fails if a bound is passed
 //   node archive.js first-check   waits until the archive can be restored
 //   node archive.js follow        keeps the replication from an origin running, compares both sides, and does the cutover
-//   node archive.js following     prints the lag of that replication, and the last comparison
 //   node archive.js await-follower   waits until that replication runs, or asks for the cutover and waits for it
 
 import { takeBase } from "./base";
 import type { OpenDatabase } from "./database";
 import { follow } from "./migration/follower";
-import { awaitFollower, describeFollowing } from "./migration/update";
+import { awaitFollower } from "./migration/update";
 import { fillDisk } from "./origin";
 import { openTask, type Pod, taskOf } from "./pod";
 import { baseRoles, runRole, statusRoles } from "./program";
 import { Receiver } from "./receiver";
 import { verify } from "./restore";
-import { alarmsOf, reportOf } from "./status";
+import { alarmsOf, rowsOf } from "./status";
 
 export function main(open: OpenDatabase): void {
     const openPod = async (): Promise<Pod> => {
@@ -29,14 +27,12 @@ export function main(open: OpenDatabase): void {
         return { ...place, database: open(place.runner, place.task.cluster, place.folder) };
     };
     runRole({
-        ...statusRoles({ alarmsOf, reportOf }),
+        ...statusRoles({ alarmsOf, rowsOf }),
         ...baseRoles(async () => takeBase(await openPod())),
         receive: async (isStopping) => new Receiver(await openPod()).run(isStopping),
         verify: async () => verify(await openPod()),
         origin: async () => fillDisk(await openPod()),
         follow: async () => follow(await openPod()),
         "await-follower": (isStopping) => awaitFollower(taskOf(), isStopping),
-        following: async () =>
-            console.log(`The cluster's origin: ${await describeFollowing(taskOf())}`),
     });
 }

@@ -2,9 +2,9 @@
 
 import { log, messageOf, Refused } from "../log";
 import { currentStatus, taskOf } from "./pod";
-import type { Circumstances, Status } from "./status";
+import type { Circumstances, Row, Status } from "./status";
 import type { Role, Task } from "./task";
-import { MINUTE, now } from "./time";
+import { MINUTE, now, type Time } from "./time";
 import { sleep, waitFor } from "../wait";
 
 /** Role -> its work. The receiver, and the job that asks for a cutover, are asked to stop; a signal ends every other role at once. */
@@ -39,11 +39,10 @@ export const baseRoles = (take: () => Promise<void>): Roles => ({
 
 interface StatusTexts {
     readonly alarmsOf: (status: Status, circumstances: Circumstances) => string[];
-    readonly reportOf: (status: Status, circumstances: Circumstances) => string;
+    readonly rowsOf: (status: Status, now: Time) => Row[];
 }
 
 export const statusRoles = (texts: StatusTexts): Roles => ({
-    report: () => report(taskOf(), texts),
     check: async () => {
         if ((await report(taskOf(), texts)).length > 0) process.exit(1);
     },
@@ -51,11 +50,14 @@ export const statusRoles = (texts: StatusTexts): Roles => ({
 });
 
 /** Prints the status, and resolves to its alarms. */
-async function report(task: Task, { alarmsOf, reportOf }: StatusTexts): Promise<string[]> {
+async function report(task: Task, { alarmsOf, rowsOf }: StatusTexts): Promise<string[]> {
     const status = await currentStatus(task);
     const circumstances = { cluster: task.cluster, periods: task.backup!.periods, now: now() };
-    process.stdout.write(reportOf(status, circumstances));
-    return alarmsOf(status, circumstances);
+    const alarms = alarmsOf(status, circumstances);
+    for (const [label, text] of rowsOf(status, circumstances.now))
+        console.log(label.padEnd(19) + text);
+    for (const alarm of alarms) console.log(`ALARM: ${alarm}`);
+    return alarms;
 }
 
 /** How long `pulumi up` waits for a receiver that does not report, and for one that fails. */

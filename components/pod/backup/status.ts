@@ -1,8 +1,9 @@
 // The status of an archive, as the add-on's ConfigMap has it: a summary for people and for preview. The truth is in the store. Pure.
 
+import { quorumCommand } from "../../plan/commands";
 import { formatBytes, formatRange, type Range } from "./catalogue";
 import { type Damage, describeDamage } from "./survey";
-import { backupNames, type BackupTask, type Reference, type Role } from "./task";
+import type { BackupTask, Reference, Role } from "./task";
 import { DAY, formatDuration, MINUTE, SECOND, secondBefore, type Time } from "./time";
 
 /** Something that went wrong. */
@@ -105,10 +106,6 @@ const PATIENCE = 3 * MINUTE;
 /** The longest time without an audit that raises no alarm: three of the longest pauses between two. */
 const UNCHECKED = 15 * MINUTE;
 
-/** The command that runs one of the add-on's CronJobs now. */
-export const runNow = ({ namespace }: Reference, cronJob: string): string =>
-    `kubectl --namespace ${namespace} create job ${cronJob}-$(date +%s) --from=cronjob/${cronJob}`;
-
 export interface Circumstances extends Pick<BackupTask, "periods"> {
     readonly cluster: Reference;
     readonly now: Time;
@@ -145,7 +142,6 @@ export function scheduleAlarms(
 ): (string | false | undefined)[] {
     const { base, verification } = status;
     const { isAnchored, lastBase, began, damage, checked, auditFailure } = status.receiver!;
-    const names = backupNames(cluster.name);
     const ago = (time: Time) => formatDuration(now - time);
     const isOverdue = (time: Time, period: number) => now - time > 2 * period * SECOND + PATIENCE;
     const cause = lastFailure(status);
@@ -161,13 +157,13 @@ export function scheduleAlarms(
                 `${auditFailure ?? "the check is still reading them"}. The keys of the store must allow listing and reading.`,
         isAnchored &&
             (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
-            `The newest ${copy} is ${ago(lastBase!.time)} old${cause}: take one with ${runNow(cluster, names.base)}`,
+            `The newest ${copy} is ${ago(lastBase!.time)} old${cause}: take one with ${quorumCommand("backup", cluster)}`,
         base?.undeleted !== undefined &&
             `Expired objects stay in the store: ${base.undeleted}. Allow the deletion, or raise quorum:backup.keepDays above the lock.`,
         verification?.failure !== undefined &&
-            `The last verification failed: ${verification.failure}. Correct that, and repeat it with ${runNow(cluster, names.verification)}`,
+            `The last verification failed: ${verification.failure}. Correct that, and repeat it with ${quorumCommand("backup verify", cluster)}`,
         isOverdue(verification?.at ?? began, periods.verification) &&
-            `No verification has run for ${ago(verification?.at ?? began)}: run one with ${runNow(cluster, names.verification)}`,
+            `No verification has run for ${ago(verification?.at ?? began)}: run one with ${quorumCommand("backup verify", cluster)}`,
     ];
 }
 
@@ -210,21 +206,16 @@ export function archiveRows({ receiver }: Status): (readonly [string, string | u
     ];
 }
 
-/** The rows that have a value as a table, followed by the alarms. */
-export const tableOf = (
-    rows: readonly (readonly [string, string | undefined])[],
-    alarms: readonly string[],
-): string =>
-    [
-        ...rows.flatMap(([name, value]) => (value === undefined ? [] : name.padEnd(19) + value)),
-        ...alarms.map((alarm) => `ALARM: ${alarm}`),
-        "",
-    ].join("\n");
+/** A label and its text. */
+export type Row = readonly [string, string];
 
-/** The text of `commands.backup`. */
-export function reportOf(status: Status, circumstances: Circumstances): string {
+export const withValues = (rows: readonly (readonly [string, string | undefined])[]): Row[] =>
+    rows.filter((row): row is Row => row[1] !== undefined);
+
+/** The state of the archive, as `quorum status` shows it. */
+export function rowsOf(status: Status, now: Time): Row[] {
     const { receiver, verification } = status;
-    const when = (time: Time) => whenOf(time, circumstances.now);
+    const when = (time: Time) => whenOf(time, now);
     const { ranges = [], lastBase, lastGap, damage } = receiver ?? {};
     const verified =
         verification &&
@@ -247,5 +238,5 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
         ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
         ...(verification?.notes ?? []).map((note) => ["  note", note] as const),
     ];
-    return tableOf(rows, alarmsOf(status, circumstances));
+    return withValues(rows);
 }

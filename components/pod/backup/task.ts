@@ -76,13 +76,11 @@ export type Role =
     | "verify"
     | "check"
     | "first-check"
-    | "report"
     | "origin"
     | "find"
     | "load"
     | "follow"
-    | "await-follower"
-    | "following";
+    | "await-follower";
 
 /** The folders that both containers of a pod mount. */
 export const FOLDERS = {

@@ -7,7 +7,7 @@ import type { Problem } from "../../specification/problems";
 import type { CompleteSpec } from "../../specification/spec";
 import { periodOf } from "../../plan/backup";
 import { engineOf } from "../../engines";
-import { runNow } from "../../pod/backup/status";
+import { quorumCommand } from "../../plan/commands";
 import { backupNames, urlOf } from "../../pod/backup/task";
 import { DAY, formatDuration, now, SECOND } from "../../pod/backup/time";
 import type { Engine } from "../../engines/engine";
@@ -114,7 +114,7 @@ export const recentBaseRule: Rule = (old, wanted, { running }) => {
         age > DAY &&
             changeOf(key, [old, wanted], {
                 severity: "refused",
-                reason: `${state}, and an upgrade needs one of the last day. Take one first: ${runNow(wanted, backupNames(wanted.name).base)}.`,
+                reason: `${state}, and an upgrade needs one of the last day. Take one first: ${quorumCommand("backup", wanted)}.`,
                 override: allowance("backup", wanted[key]),
             }),
     );

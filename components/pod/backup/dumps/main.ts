@@ -5,19 +5,19 @@
 //   node archive.js find    checks the origin before a new cluster is formed
 //   node archive.js load    loads the origin's dump into that cluster
 //
-// The roles base, extra-base, verify, report, check and first-check are as in ../main.ts.
+// The roles base, extra-base, verify, check and first-check are as in ../main.ts.
 
 import { openTask, taskOf } from "../pod";
 import { baseRoles, runRole, statusRoles } from "../program";
 import type { Dumper } from "./dumper";
 import { checkOrigin, loadOrigin } from "./origin";
-import { alarmsOf, reportOf } from "./status";
+import { alarmsOf, rowsOf } from "./status";
 import { takeDump, verifyDump } from "./take";
 import { watch } from "./watcher";
 
 export function main(dumper: Dumper): void {
     runRole({
-        ...statusRoles({ alarmsOf, reportOf }),
+        ...statusRoles({ alarmsOf, rowsOf }),
         ...baseRoles(async () => takeDump(await openTask(), dumper)),
         watch: () => watch(taskOf()),
         verify: async () => verifyDump(await openTask(), dumper),

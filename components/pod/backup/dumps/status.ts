@@ -7,11 +7,12 @@ import {
     damageIn,
     lastFailure,
     lookAt,
+    type Row,
     scheduleAlarms,
     silenceOf,
     type Status,
-    tableOf,
     whenOf,
+    withValues,
 } from "../status";
 import { formatDuration, MINUTE, secondBefore, type Time } from "../time";
 
@@ -33,10 +34,10 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
     return alarms.filter((alarm) => typeof alarm === "string");
 }
 
-/** The text of `commands.backup`. */
-export function reportOf(status: Status, circumstances: Circumstances): string {
+/** The state of the archive, as `quorum status` shows it. */
+export function rowsOf(status: Status, now: Time): Row[] {
     const { receiver, verification } = status;
-    const when = (time: Time) => whenOf(time, circumstances.now);
+    const when = (time: Time) => whenOf(time, now);
     const [last, oldest, damage] = [receiver?.lastBase, receiver?.ranges[0], receiver?.damage];
     const verified =
         verification &&
@@ -52,5 +53,5 @@ export function reportOf(status: Status, circumstances: Circumstances): string {
         ["Size", receiver && `${formatBytes(receiver.bytes)}; dumps: ${receiver.bases}`],
         ["Last verification", verification ? `${when(verification.at)}: ${verified!}` : "none"],
     ] as const;
-    return tableOf(rows, alarmsOf(status, circumstances));
+    return withValues(rows);
 }

@@ -63,11 +63,22 @@ const sentence = (clause: string): string => clause.replace(/^./, (first) => fir
 const notesOf = (notes: readonly string[]): string =>
     notes.map((note) => `. Note: ${note}`).join("");
 
-/** The text of `commands.origin`. */
-export function describe(task: Task, progress: Progress | undefined, now: Time): string {
-    const { host } = task.origin as ServerOrigin;
+/** The two sides of a migration. */
+interface Sides {
+    readonly cluster: Pick<Task["cluster"], "name" | "namespace" | "clusterDomain" | "database">;
+    readonly origin: Pick<ServerOrigin, "host">;
+}
+
+/** Whether the follower is silent, fails for longer than a moment, or has found differences. */
+export const needsPerson = ({ at, done, failure, compared }: Progress, now: Time): boolean =>
+    (failure !== undefined && now - failure.since > STALE) ||
+    (!done && (now - at > STALE || compared?.differences !== undefined));
+
+/** The progress as `quorum status` and `pulumi up` show it. */
+export function describe(sides: Sides, progress: Progress | undefined, now: Time): string {
+    const { host } = sides.origin;
     const opening = `To open the old database by hand: ${progress?.reopening ?? ""}`;
-    if (progress?.done) return `${resultOf(task, progress.done)}${leftoverOf(progress)}`;
+    if (progress?.done) return `${resultOf(sides, progress.done)}${leftoverOf(progress)}`;
     const mayBeClosed = progress?.stage !== undefined && progress.stage.name !== "comparing";
     if (!progress || now - progress.at > STALE) {
         return `the follower of ${host} does not report: look at its pod${mayBeClosed ? `. It was in a cutover. ${opening}` : ""}`;
@@ -110,8 +121,7 @@ const leftoverOf = ({ done, failure }: Progress): string =>
         : `. The old server is not cleaned up yet: ${failure.reason}`;
 
 /** The last sentence says what was compared, and when. */
-function resultOf({ cluster, origin }: Task, { at, proof, isResumed }: Done): string {
-    const { host } = origin as ServerOrigin;
+function resultOf({ cluster, origin: { host } }: Sides, { at, proof, isResumed }: Done): string {
     if (!proof) {
         return `the cluster does not follow ${host}, and the record of its cutover is lost: nothing says that both sides were equal`;
     }

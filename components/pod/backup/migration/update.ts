@@ -14,14 +14,9 @@ const PATIENCE = { failing: MINUTE, silent: 10 * MINUTE };
 const PERIOD = 5 * SECOND;
 const LOOK_SECONDS = 0.2;
 
-/** The text of `commands.origin`. */
-export async function describeFollowing(task: Task): Promise<string> {
-    return describe(task, (await readJournal(task)).progress, now());
-}
-
 /** Waits until the replication runs, or until it has ended if a cutover is wanted. Prints the progress, and the result. */
 export async function awaitFollower(task: Task, isStopping: () => boolean): Promise<void> {
-    const { cutover } = task.origin as ServerOrigin;
+    const { cutover, host } = task.origin as ServerOrigin;
     const [start, id] = [now(), randomUUID()];
     let [renewed, said] = [0, ""];
     let progress: Progress | undefined;
@@ -40,7 +35,7 @@ export async function awaitFollower(task: Task, isStopping: () => boolean): Prom
                 );
             }
             progress = (await readJournal(task).catch(() => ({ progress }))).progress;
-            const text = describe(task, progress, now());
+            const text = describe({ cluster: task.cluster, origin: { host } }, progress, now());
             const isOver = hasEnded(progress, { text, start, id, cutover });
             if (isOver || (isDue && text !== said && progress && progress.at > start))
                 log((said = text));

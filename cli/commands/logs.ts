@@ -1,0 +1,60 @@
+// `quorum logs`: the logs of members, agents and jobs, merged by time.
+
+import { selectorText } from "../../components/plan/names";
+import { sleep } from "../../components/pod/wait";
+import type { Cluster } from "../clusters";
+import { Failure } from "../failure";
+import type { Kubernetes } from "../kubernetes";
+import { type Line, linesOf, mergedLines, prefixOf, type Source, sourcesOf } from "../logs";
+import { quorum } from "../status/remedies";
+import type { Terminal } from "../terminal";
+
+export interface Selection {
+    /** Default: all pods of the cluster. */
+    readonly member?: string | undefined;
+    /** The number of lines of each container. */
+    readonly tail: number;
+    readonly previous?: boolean;
+    readonly follow?: boolean;
+}
+
+/** The time between two searches for new containers, in seconds. */
+const SEARCH_SECONDS = 2;
+
+export async function showLogs(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    { member, tail, previous, follow }: Selection,
+    { print, paint }: Terminal,
+): Promise<void> {
+    const labelSelector = selectorText(cluster) + (member ? `,quorum.dev/member=${member}` : "");
+    const search = async () =>
+        sourcesOf(
+            await kubernetes.list("pods", { namespace: cluster.namespace }, { labelSelector }),
+            previous,
+        );
+    const show = (line: Line) => print(`${paint("dim", prefixOf(line))} ${line.text}`);
+    const sources = await search();
+    if (sources.length === 0 && !follow) {
+        throw new Failure(
+            `No container of ${member ?? cluster.name} has ${previous ? "restarted" : "started"}. The members are in: ${quorum(cluster, "status")}`,
+        );
+    }
+    const sinceTime = new Date(kubernetes.now).toISOString();
+    const lines = await mergedLines(kubernetes, sources, { tailLines: tail });
+    lines.forEach(show);
+    if (!follow) return;
+
+    const followed = new Set<string>();
+    const continueWith = async (source: Source) => {
+        followed.add(source.id);
+        const shown = lines.findLast(({ label }) => label === source.label)?.time ?? "";
+        for await (const line of linesOf(kubernetes, source, { follow: true, sinceTime })) {
+            if (line.time === "" || line.time > shown) show(line);
+        }
+    };
+    for (; ; await sleep(SEARCH_SECONDS)) {
+        const found = await search().catch(() => []);
+        for (const source of found) if (!followed.has(source.id)) void continueWith(source);
+    }
+}

@@ -1,0 +1,51 @@
+// `quorum report`: what a bug report needs, as one text that people can read before they send it.
+
+import { selectorText } from "../../components/plan/names";
+import type { Cluster } from "../clusters";
+import { type Kubernetes, unless } from "../kubernetes";
+import { mergedLines, prefixOf, sourcesOf } from "../logs";
+import { passwordsIn, settingsIn, withoutSecrets, withoutValues } from "../redaction";
+import { judge } from "../status/judge";
+import { readSnapshot } from "../status/snapshot";
+import { textOf } from "../status/text";
+import { plain } from "../terminal";
+import { printable } from "../untrusted";
+
+/** The number of lines from each run of each container. */
+const LINES = 1000;
+
+export async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<string> {
+    const snapshot = await readSnapshot(kubernetes, cluster);
+    const { pods, events, reached, nodes, ...objects } = snapshot;
+    const sources = [...sourcesOf(pods, true), ...sourcesOf(pods)];
+    const ours = [
+        { namespace: cluster.namespace },
+        { labelSelector: selectorText(cluster) },
+    ] as const;
+    const [lines, secrets = []] = await Promise.all([
+        mergedLines(kubernetes, sources, { tailLines: LINES }),
+        // They are read only to find their passwords in the logs.
+        unless([403], kubernetes.list("secrets", ...ours)),
+    ]);
+    const specification: unknown = JSON.parse(reached?.data?.["specification.json"] ?? "{}");
+    // Other applications may share the namespace.
+    const warnings = events.filter(({ involvedObject }) =>
+        involvedObject.name?.startsWith(cluster.name),
+    );
+    const machines = nodes.map(({ metadata: { name }, spec, status }) => ({
+        name,
+        taints: spec?.taints,
+        conditions: status?.conditions,
+        versions: status?.nodeInfo,
+    }));
+    const sections = {
+        Status: textOf(judge(snapshot), plain),
+        Specification: withoutValues(specification),
+        Warnings: withoutValues(warnings),
+        Objects: withoutValues({ ...objects, pods, nodes: machines }),
+        Logs: lines.map((line) => `${prefixOf(line)} ${line.text}`).join("\n"),
+    };
+    const text = Object.entries(sections).map(([title, body]) => `==== ${title}\n\n${body}\n`);
+    const hidden = [...passwordsIn(secrets), ...settingsIn(specification)];
+    return withoutSecrets(text.join("\n"), hidden).split("\n").map(printable).join("\n");
+}

@@ -1,0 +1,90 @@
+// `quorum restart`: replaces the members' pods one by one, the primary last. Each member hands over by itself before it stops.
+
+import { type Clock, SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
+import type { Cluster } from "../clusters";
+import { Failure } from "../failure";
+import type { Kubernetes } from "../kubernetes";
+import { isUpdating, type Member, type Situation, stateText } from "../status/members";
+import { duration, quorum } from "../status/remedies";
+import { conditionOf } from "../status/snapshot";
+import { reachable, readSituation } from "../target";
+import type { Terminal } from "../terminal";
+import { printable } from "../untrusted";
+
+export interface Restart {
+    /** Default: all members. */
+    readonly member?: string | undefined;
+    /** The time limit for each member, in seconds. */
+    readonly timeout: number;
+}
+
+/** @throws Failure if it is refused, or if a member does not come back. No further member is restarted then. */
+export async function restart(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    { member, timeout }: Restart,
+    { print }: Terminal,
+    clock: Clock = SYSTEM_CLOCK,
+): Promise<void> {
+    let situation = await readSituation(kubernetes, cluster);
+    const waiting = new Set(chosenOf(situation, member));
+    while (waiting.size > 0) {
+        const next = nextOf(situation, waiting);
+        refuseIfUnsafe(situation, next);
+        print(`Restarting ${next.name}.`);
+        await kubernetes.delete("pods", next.pod!.metadata);
+        let missing: string[] = [];
+        const back = await waitFor({ seconds: timeout, every: 2, clock }, async () => {
+            // A request that fails says nothing about the members.
+            const now = await readSituation(kubernetes, cluster).catch(() => undefined);
+            if (!now) return undefined;
+            const isOld = ({ pod }: Member) => pod?.metadata.uid === next.pod!.metadata.uid;
+            missing = now.members.filter((each) => isOld(each) || !isUp(each)).map(stateText);
+            return missing.length === 0 && now;
+        });
+        if (!back) {
+            throw new Failure(
+                `After ${duration(timeout)}, ${missing.join(", ") || "Kubernetes does not answer"}. No further member was restarted. ` +
+                    `This says what to do: ${quorum(cluster, "status")}`,
+            );
+        }
+        print(`${next.name} is ready.`);
+        situation = back;
+        waiting.delete(next.name);
+    }
+}
+
+function chosenOf(situation: Situation, name: string | undefined): string[] {
+    const names = situation.members.map((each) => each.name);
+    const chosen = situation.members.filter((each) => name === undefined || each.name === name);
+    if (chosen.length === 0) {
+        throw new Failure(
+            `${situation.name} has no member ${name ?? ""}. It has ${names.join(", ")}.`,
+        );
+    }
+    return chosen.map((each) => reachable(situation, each, "exists").name);
+}
+
+const isUp = ({ state, pod, isRemote }: Member): boolean =>
+    state === "ready" && (isRemote || conditionOf(pod, "Ready")?.status === "True");
+
+/** A member that is down comes first, because no other one may stop before it is back. Leadership can move between two restarts. */
+function nextOf({ members }: Situation, waiting: ReadonlySet<string>): Member {
+    const left = members.filter(({ name }) => waiting.has(name));
+    return (
+        left.find((each) => !isUp(each)) ??
+        left.find(({ report }) => report?.server?.role !== "primary") ??
+        left[0]!
+    );
+}
+
+function refuseIfUnsafe(situation: Situation, next: Member): void {
+    const away = situation.members.filter((each) => each !== next && !isUp(each));
+    const advice = `This says what to do: ${quorum(situation, "status")}`;
+    const reason =
+        (away.length > 0 &&
+            `${away.map((each) => `${each.name} is not ready`).join(", ")}. ${advice}`) ||
+        (!next.pod && `it has no pod. ${advice}`) ||
+        (isUpdating(situation) && "a job of pulumi up runs. Try again when it has ended.");
+    if (reason) throw new Failure(`${next.name} is not restarted: ${printable(reason)}`);
+}

@@ -1,0 +1,118 @@
+// `quorum sql`: the engine's own client, in the client pod or in a member's pod.
+
+import type { Readable, Writable } from "node:stream";
+import { WriteStream, ReadStream } from "node:tty";
+import { objectNames } from "../../components/plan/names";
+import { PATHS } from "../../components/pod/paths";
+import { type Channels, openChannels } from "../channels";
+import type { Cluster } from "../clusters";
+import { Failure } from "../failure";
+import { awaitPod, startJob } from "../jobs";
+import { type Kubernetes, pathOf } from "../kubernetes";
+import { bestOf, reachable, readSituation } from "../target";
+
+export interface Streams {
+    readonly stdin: Readable;
+    readonly stdout: Writable;
+    readonly stderr: Writable;
+}
+
+const CLIENT = ["bash", `${PATHS.scripts}/client.sh`];
+
+/** Runs the client as the application's user. Resolves to its exit code. */
+export async function runClient(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    args: readonly string[],
+    streams: Streams,
+): Promise<number> {
+    const job = await startJob(kubernetes, cluster, objectNames(cluster).client);
+    if (!job) {
+        throw new Failure(
+            `No update of ${cluster.name} has created the client pod's template. Run pulumi up, or use --admin.`,
+        );
+    }
+    try {
+        const { metadata } = await awaitPod(kubernetes, cluster, job);
+        const target = { ...cluster, pod: metadata.name, container: "client" };
+        return await exec(kubernetes, target, [...CLIENT, ...args], streams);
+    } finally {
+        // The pod also ends by itself.
+        await kubernetes.delete("jobs", job.metadata).catch(() => undefined);
+    }
+}
+
+/** Runs the client as the administrator. Resolves to its exit code. */
+export async function runAdminClient(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    args: readonly string[],
+    streams: Streams,
+): Promise<number> {
+    const situation = await readSituation(kubernetes, cluster);
+    const { name, report } = reachable(cluster, bestOf(situation), "runs");
+    if (!report?.server?.acceptsWrites) {
+        streams.stderr.write(`No member says that it accepts writes. This is ${name}.\n`);
+    }
+    const target = { ...cluster, pod: `${name}-0`, container: situation.description.container };
+    return exec(kubernetes, target, [...CLIENT, "--admin", ...args], streams);
+}
+
+const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, result: 3, size: 4 };
+
+async function exec(
+    kubernetes: Kubernetes,
+    { namespace, pod, container }: { namespace: string; pod: string; container: string },
+    command: readonly string[],
+    { stdin, stdout, stderr }: Streams,
+): Promise<number> {
+    const tty = stdin instanceof ReadStream && stdout instanceof WriteStream;
+    const query = { container, stdin: true, stdout: true, stderr: !tty, tty };
+    const words = command.map((word) => `&command=${encodeURIComponent(word)}`).join("");
+    const path = pathOf("pods", { namespace, name: `${pod}/exec` }, query) + words;
+    let result = "";
+    const channels = await openChannels(kubernetes, path, (channel, data) => {
+        if (channel === CHANNELS.result) result += data.toString();
+        const output = { [CHANNELS.stdout]: stdout, [CHANNELS.stderr]: stderr }[channel];
+        output?.write(data);
+        return output;
+    });
+    if (!tty && !channels.canClose) {
+        stderr.write("Before Kubernetes 1.30 the client does not see the end of its input.\n");
+    }
+    if (tty) attachTerminal(channels, stdin, stdout);
+    stdin.pipe(channels.input(CHANNELS.stdin));
+    await channels.closed;
+    if (tty) stdin.setRawMode(false);
+    stdin.destroy();
+    return exitCodeOf(result);
+}
+
+/** Keys such as Ctrl-C go to the client, and so does the size of the window. */
+function attachTerminal(channels: Channels, keyboard: ReadStream, screen: WriteStream): void {
+    const sizes = channels.input(CHANNELS.size);
+    const tell = () => sizes.write(JSON.stringify({ Width: screen.columns, Height: screen.rows }));
+    keyboard.setRawMode(true);
+    screen.on("resize", tell);
+    tell();
+}
+
+interface Result {
+    readonly status: string;
+    readonly message?: string;
+    readonly details?: { readonly causes?: readonly { reason?: string; message?: string }[] };
+}
+
+/** @throws Failure if Kubernetes has sent no exit code. */
+function exitCodeOf(json: string): number {
+    if (json === "") {
+        throw new Failure(
+            "The connection to the pod was cut. Check whether the last statement has run.",
+        );
+    }
+    const { status, message = "", details } = JSON.parse(json) as Result;
+    if (status === "Success") return 0;
+    const code = details?.causes?.find(({ reason }) => reason === "ExitCode")?.message;
+    if (code === undefined) throw new Failure(`The client could not run: ${message}`);
+    return Number(code);
+}

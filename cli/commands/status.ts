@@ -1,0 +1,94 @@
+// `quorum status` and `quorum list`. They only read.
+
+import { sleep } from "../../components/pod/wait";
+import { type Cluster, listClusters } from "../clusters";
+import { Failure } from "../failure";
+import type { Kubernetes } from "../kubernetes";
+import { judge } from "../status/judge";
+import { readSnapshot } from "../status/snapshot";
+import type { Status, Verdict } from "../status/status";
+import { textOf } from "../status/text";
+import { type Style, table, type Terminal } from "../terminal";
+
+/** As for the plugins of Nagios, which most monitoring can run. */
+export const EXIT_CODES: Record<Verdict, number> = {
+    healthy: 0,
+    warning: 1,
+    critical: 2,
+    unknown: 3,
+};
+
+const WATCH_SECONDS = 2;
+const CLEAR_SCREEN = "\x1b[H\x1b[2J";
+
+export const readStatus = async (kubernetes: Kubernetes, cluster: Cluster): Promise<Status> =>
+    judge(await readSnapshot(kubernetes, cluster));
+
+interface Form {
+    readonly json?: boolean;
+}
+
+/** Resolves to the exit code. */
+export async function showStatus(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    { json }: Form,
+    { print, paint }: Terminal,
+): Promise<number> {
+    const status = await readStatus(kubernetes, cluster);
+    print(json ? JSON.stringify(status, undefined, 2) : textOf(status, paint));
+    return EXIT_CODES[status.verdict];
+}
+
+/** Redraws a terminal. Into a pipe it prints each new status; with `json`, each on one line. It outlasts an outage of the API server. */
+export async function watchStatus(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    { json }: Form,
+    { print, paint, isInteractive }: Terminal,
+): Promise<never> {
+    for (let shown = ""; ; await sleep(WATCH_SECONDS)) {
+        const text = await readStatus(kubernetes, cluster).then(
+            (status) => (json ? JSON.stringify(status) : `${textOf(status, paint)}\n`),
+            (error: unknown) => {
+                if (!(error instanceof Failure)) throw error;
+                return json
+                    ? JSON.stringify({ verdict: "unknown", error: error.message })
+                    : error.message;
+            },
+        );
+        if (text !== shown) print(isInteractive && !json ? CLEAR_SCREEN + text : text);
+        shown = text;
+    }
+}
+
+const VERDICT_STYLES: Record<Verdict, Style> = {
+    healthy: "green",
+    warning: "yellow",
+    critical: "red",
+    unknown: "yellow",
+};
+
+export async function showList(
+    kubernetes: Kubernetes,
+    namespace: string | undefined,
+    { json }: Form,
+    { print, paint }: Terminal,
+): Promise<void> {
+    const all: Status[] = [];
+    // One by one, because each status takes a dozen requests.
+    for (const cluster of await listClusters(kubernetes, namespace)) {
+        all.push(await readStatus(kubernetes, cluster));
+    }
+    if (json) return print(JSON.stringify(all, undefined, 2));
+    if (all.length === 0) return print(`Found no cluster in the context ${kubernetes.context}.`);
+    const head = ["NAMESPACE", "NAME", "ENGINE", "READY", "WRITES", "VERDICT", "STACK"];
+    const rows = all.map(({ namespace, name, engine, members, acceptsWrites, verdict, stack }) => [
+        ...[namespace, name, engine],
+        `${members.filter(({ state }) => state === "ready").length}/${members.length}`,
+        acceptsWrites.answer,
+        paint(VERDICT_STYLES[verdict], verdict),
+        stack ?? "-",
+    ]);
+    print(table([head.map((cell) => paint("dim", cell)), ...rows]).join("\n"));
+}

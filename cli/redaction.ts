@@ -1,0 +1,54 @@
+// Keeps secrets out of `quorum report`. Pure.
+
+import type { Resource } from "./kubernetes";
+
+const HIDDEN = "[hidden]";
+
+/** Keys whose values people choose freely. Variables have the plans of jobs, and so the settings. */
+const PRIVATE_KEYS = /^(env|settings|licence|query|kubeconfig|.*last-applied-configuration)$/;
+
+/** Objects as JSON. Of settings, only the names stay. */
+export function withoutValues(objects: unknown): string {
+    const replace = (key: string, value: unknown): unknown => {
+        if (key === "managedFields") return undefined;
+        if (!PRIVATE_KEYS.test(key) || !value) return value;
+        return key === "settings" ? Object.keys(value) : HIDDEN;
+    };
+    return JSON.stringify(objects, replace, 2);
+}
+
+export const passwordsIn = (secrets: readonly Resource<"secrets">[]): string[] =>
+    secrets
+        .flatMap(({ data = {} }) => Object.entries(data))
+        .filter(([key]) => /password|key|token/i.test(key))
+        .map(([, value]) => Buffer.from(value, "base64").toString());
+
+/** Servers log the values of their settings, and one such as `archive_command` can have a key. */
+export function settingsIn(specification: unknown): string[] {
+    const { settings = {} } = specification as { settings?: Record<string, unknown> };
+    return Object.values(settings).map(String);
+}
+
+/** A shorter value may be an ordinary word or number. */
+const SHORTEST_SECRET = 8;
+
+/** Passwords that no Secret has, or that the login may not read. The first group of each pattern stays. */
+const PATTERNS = [
+    // The rest of a statement, because engines quote in different ways.
+    /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
+    /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)(?<!"secretName": "|": )[^\s"'\\]+/gi,
+    /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@]+:)[^\s@]+(?=@)/g,
+];
+
+export function withoutSecrets(text: string, secrets: readonly string[]): string {
+    const forms = secrets
+        .filter((secret) => secret.length >= SHORTEST_SECRET)
+        .flatMap((secret) => [
+            secret,
+            JSON.stringify(secret).slice(1, -1),
+            encodeURIComponent(secret),
+        ])
+        .sort((one, other) => other.length - one.length);
+    const rest = forms.reduce((left, form) => left.replaceAll(form, HIDDEN), text);
+    return PATTERNS.reduce((left, pattern) => left.replaceAll(pattern, `$1${HIDDEN}`), rest);
+}

@@ -1,0 +1,188 @@
+// Why a member does not run, as Kubernetes tells it: by its StatefulSet, claim, pod, node and events. Pure.
+
+import { freeVolume } from "../../components/plan/commands";
+import { objectNames } from "../../components/plan/names";
+import type { ContainerStatus, Member, Situation } from "./members";
+import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
+import { conditionOf, secondsSince } from "./snapshot";
+import type { Problem } from "./status";
+
+/** How long a state counts as passing, in seconds. */
+const PATIENCE = {
+    /** A pod waits for a moment until its volume is bound, or until the previous pod has left the node. */
+    unscheduled: 30,
+    /** Attaching a cloud's disk to another node can take two minutes. */
+    creating: 180,
+    /** After the end of the grace period. */
+    stopping: 60,
+};
+/** How long the end of a container is news, in seconds. Kubernetes waits at most five minutes before a restart. */
+const REMEMBERED = { crash: 360, outOfMemory: 3600 };
+
+type Diagnosis = (situation: Situation, member: Member) => Problem | undefined;
+
+/** The cause of a member's outage. Of several causes, the first one explains the others. */
+export function outageOf(situation: Situation, member: Member): Problem | undefined {
+    if (member.isRemote || !member.isPlanned) return undefined;
+    return [statefulSet, lostNode, claim, noPod, unscheduled, containers, notCreated, notStopped]
+        .map((diagnose) => diagnose(situation, member))
+        .find(Boolean);
+}
+
+const statefulSet: Diagnosis = (situation, { name, statefulSet, lastReport }) => {
+    if (statefulSet?.spec?.replicas === 0) {
+        return {
+            what: `StatefulSet ${name} is scaled to 0`,
+            remedy: `Start it: ${kubectl(situation, `scale statefulset ${name} --replicas=1`)}`,
+        };
+    }
+    // An update plans a new member some time before it creates the StatefulSet.
+    const { members = [], retired = [] } = situation.record ?? {};
+    const hasRun = members.includes(name) || (lastReport && !retired.includes(name));
+    if (statefulSet || !hasRun) return undefined;
+    return { what: `StatefulSet ${name} was deleted`, remedy: `Recreate it: ${REFRESH}` };
+};
+
+const lostNode: Diagnosis = (_, { name, pod, isNodeLost }) => {
+    const node = pod?.spec?.nodeName;
+    if (!isNodeLost || !node) return undefined;
+    return {
+        what: `Node ${node} of ${name} is not ready`,
+        remedy:
+            `Bring the node back. If it is switched off for good, let the member move: kubectl delete node ${node} ` +
+            '(with a local disk: docs/day-2.md, "A node with a local disk is lost")',
+    };
+};
+
+const claim: Diagnosis = (situation, { name, statefulSet }) => {
+    const found = situation.claims.find(({ metadata }) => metadata.name === name);
+    const recreate = situation.description?.disks.isBoundAtOnce
+        ? `${freeVolume(situation, name)}; ${REFRESH}`
+        : REFRESH;
+    if (!statefulSet) return undefined;
+    if (!found) return { what: `Claim ${name} was deleted`, remedy: `Recreate it: ${recreate}` };
+    const isLost = found.status?.phase === "Lost";
+    if (!isLost && !found.metadata.deletionTimestamp) return undefined;
+    const remove = kubectl(situation, `delete pvc,pod --selector quorum.dev/member=${name}`);
+    return {
+        what: `Claim ${name} ${isLost ? "has lost its volume" : "is being deleted, and goes when its pod stops"}`,
+        remedy: `Make sure that the other members have the data. Then replace the claim: ${remove}; ${recreate}`,
+    };
+};
+
+/** The newest warning about an object. */
+const warningOf = ({ events }: Situation, uid: string | undefined) =>
+    events
+        .filter(({ involvedObject }) => involvedObject.uid === uid)
+        .sort((one, other) => (one.lastTimestamp ?? "").localeCompare(other.lastTimestamp ?? ""))
+        .at(-1);
+
+const noPod: Diagnosis = (situation, { name, statefulSet, pod }) => {
+    const warning = statefulSet && !pod && warningOf(situation, statefulSet.metadata.uid);
+    if (!warning || warning.reason !== "FailedCreate") return undefined;
+    return {
+        what: `Kubernetes refuses the pod of ${name}: ${clause(warning.message)}`,
+        remedy: `Change the quota or the policy that refuses it. If an object is missing: ${REFRESH}`,
+    };
+};
+
+const unscheduled: Diagnosis = (situation, { name, pod }) => {
+    const { status, message = "", lastTransitionTime } = conditionOf(pod, "PodScheduled") ?? {};
+    const seconds = secondsSince(situation, lastTransitionTime);
+    if (status !== "False" || seconds < PATIENCE.unscheduled) return undefined;
+    const reason = clause(message.replace(/ (no new claims to deallocate|preemption:).*/, ""));
+    const remedies = [
+        [
+            /unschedulable/,
+            "Find the cordoned node with kubectl get nodes, and open it: kubectl uncordon NODE",
+        ],
+        [/Insufficient/, "Add a node, or lower quorum:resources and run pulumi up"],
+        [
+            /PersistentVolumeClaim/,
+            `Give its claim a volume. This says why it has none: ${kubectl(situation, `describe pvc ${name}`)}`,
+        ],
+    ] as const;
+    return {
+        what: `No node takes ${name}: ${reason}`,
+        remedy:
+            remedies.find(([pattern]) => pattern.test(reason))?.[1] ??
+            "Add a node to its zone, or bring back the node that has its disk",
+    };
+};
+
+const containers: Diagnosis = (situation, member) => {
+    const { initContainerStatuses = [], containerStatuses = [] } = member.pod?.status ?? {};
+    return [...initContainerStatuses, ...containerStatuses]
+        .map((container) => containerProblem(situation, member, container))
+        .find(Boolean);
+};
+
+function containerProblem(
+    situation: Situation,
+    { name, container: server }: Member,
+    container: ContainerStatus,
+): Problem | undefined {
+    const { state, lastState, image, ready, restartCount } = container;
+    const { reason = "", message } = state?.waiting ?? {};
+    const isServer = container === server;
+    const subject = `The ${isServer ? "server" : "agent"} of ${name}`;
+    if (/^(ErrImage|ImagePull|InvalidImage)/.test(reason)) {
+        return {
+            what: `${name} cannot pull the image ${image}`,
+            remedy: `Correct quorum:${isServer ? "image" : "agentImage"} or quorum:pod.imagePullSecrets. Then: ${REFRESH}`,
+        };
+    }
+    const end = state?.terminated ?? lastState?.terminated;
+    const seconds = end ? secondsSince(situation, end.finishedAt) : Infinity;
+    if (end?.reason === "OOMKilled" && seconds < REMEMBERED.outOfMemory) {
+        return {
+            what: `${subject} ran out of memory ${duration(seconds)} ago`,
+            remedy: isServer
+                ? "Raise quorum:resources.memory, and run pulumi up"
+                : `That is a defect of Quorum. Please report it with the file from: ${quorum(situation, "report")}`,
+        };
+    }
+    if (!ready && restartCount >= 2 && end && seconds < REMEMBERED.crash) {
+        return {
+            what: `${subject} keeps crashing: ${restartCount} restarts, the last one after exit code ${end.exitCode}`,
+            remedy: `Correct what its log names: ${quorum(situation, "logs", name)} --previous. If that is a setting, set it back and run pulumi up`,
+        };
+    }
+    if (!reason.endsWith("Error")) return undefined;
+    return {
+        what: `${subject} cannot start: ${clause(message ?? reason)}`,
+        remedy: `Correct that. If an object is missing: ${REFRESH}`,
+    };
+}
+
+/** The role `view` cannot read Secrets, so only the kubelet's warning says that one is missing. */
+const notCreated: Diagnosis = (situation, { name, pod }) => {
+    const { initContainerStatuses: [agent] = [], startTime } = pod?.status ?? {};
+    if (!pod || !agent?.state?.waiting || agent.restartCount > 0) return undefined;
+    const { message = "" } = warningOf(situation, pod.metadata.uid) ?? {};
+    const [, secret] = /secret "([\w.-]+)" not found/.exec(message) ?? [];
+    if (secret) {
+        return {
+            what: `Secret ${secret} is missing, so ${name} cannot start`,
+            remedy:
+                secret === objectNames(situation).credentials
+                    ? "Restart no member. pulumi up prints the command that restores the passwords from one that runs"
+                    : `Recreate it: ${REFRESH}`,
+        };
+    }
+    const seconds = secondsSince(situation, startTime);
+    if (message === "" || seconds < PATIENCE.creating) return undefined;
+    return {
+        what: `The pod of ${name} has not started for ${duration(seconds)}: ${clause(message)}`,
+        remedy: `Correct that. More is in: ${kubectl(situation, `describe pod ${name}-0`)}`,
+    };
+};
+
+const notStopped: Diagnosis = (situation, { name, pod }) => {
+    const seconds = secondsSince(situation, pod?.metadata.deletionTimestamp);
+    if (seconds < PATIENCE.stopping) return undefined;
+    return {
+        what: `The pod of ${name} should have ended ${duration(seconds)} ago: its node or its disk hangs`,
+        remedy: `If its server no longer runs: ${kubectl(situation, `delete pod ${name}-0 --force --grace-period=0`)}`,
+    };
+};

@@ -1,0 +1,199 @@
+// The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
+
+import { objectNames } from "../../components/plan/names";
+import { formatBytes } from "../../components/pod/backup/catalogue";
+import { STALE_SECONDS } from "../../components/pod/report";
+import { type Member, type Situation, startOf } from "./members";
+import { outageOf } from "./outages";
+import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
+import { componentOf, conditionOf, secondsSince } from "./snapshot";
+import type { Problem } from "./status";
+
+/** How long a server may be silent, in seconds: after its start, where it may recover from a crash, and after it was ready. */
+const SILENCE = { starting: 300, running: 30 };
+/** The share of a disk from which it is nearly full. */
+const NEARLY_FULL = 0.9;
+
+/** The problems of the database itself, the most urgent first: causes come before their effects. */
+export function problemsOf(situation: Situation): Problem[] {
+    const { description, record } = situation;
+    if (!description) return [undescribed(situation)];
+    if (record?.closing) {
+        const what = "A pulumi destroy has closed the database, and has not ended";
+        return [{ what, remedy: `Repeat pulumi destroy, or open the database again: ${REFRESH}` }];
+    }
+    const members = [...situation.members].sort((one, other) => one.name.localeCompare(other.name));
+    const outages = members.map((member) => outageOf(situation, member));
+    const running = members.filter((member, index) => member.isPlanned && !outages[index]);
+    const problems = [
+        ...missingObjects(situation),
+        ...outages,
+        ...members.map((member) => diskProblem(situation, member, "full")),
+        ...running.map((member) => waiting(situation, member)),
+        ...reportedProblems(members),
+        ...running.map((member) => silentServer(situation, member)),
+        ...running.map((member) => silentAgent(situation, member)),
+        ...failedJobs(situation),
+        ...members.map((member) => diskProblem(situation, member, "nearly full")),
+        ...running.map(cordoned),
+    ];
+    return problems.filter((problem) => problem !== undefined);
+}
+
+const volumesOf = ({ statefulSets }: Situation) =>
+    statefulSets.flatMap(({ spec }) => spec?.template.spec?.volumes ?? []);
+
+function undescribed(situation: Situation): Problem {
+    const { recordAccess, reports } = objectNames(situation);
+    if (volumesOf(situation).some(({ secret }) => secret?.secretName === recordAccess)) {
+        return {
+            what: "This Kubernetes cluster has only one zone's members, and they report to another one",
+            remedy: "Name the Kubernetes cluster that has the cluster record with --context",
+        };
+    }
+    if (situation.members.length === 0 && situation.reached) {
+        return {
+            what: "The database was destroyed, and its data was kept",
+            remedy: "To bring it back: pulumi config set quorum:adopt true; pulumi up",
+        };
+    }
+    return {
+        what: `ConfigMap ${reports} is missing or damaged, so the members' state is unknown`,
+        remedy: `Recreate it: ${REFRESH}`,
+    };
+}
+
+function missingObjects(situation: Situation): Problem[] {
+    const { description, record, services, configMaps, statefulSets } = situation;
+    // The first update creates all of these before the first member.
+    if (statefulSets.length === 0) return [];
+    const mounted = volumesOf(situation)
+        .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
+        .flatMap(({ configMap }) => (configMap?.optional ? [] : (configMap?.name ?? [])));
+    const ofMembers = statefulSets
+        .filter(({ metadata }) => description!.members.some(({ name }) => name === metadata.name))
+        .map(({ metadata }) => metadata.name);
+    const missing = (wanted: readonly string[], found: readonly { name: string }[]) =>
+        [...new Set(wanted)].filter((name) => !found.some((each) => each.name === name));
+    const remedy = `Recreate it: ${REFRESH}`;
+    return [
+        ...missing([...description!.services, ...ofMembers], services).map((name) => ({
+            what: `Service ${name} was deleted`,
+            remedy,
+        })),
+        ...(record
+            ? []
+            : [{ what: "The cluster record was deleted", remedy: "Recreate it: pulumi up" }]),
+        ...missing(mounted, configMaps).map((name) => ({
+            what: `ConfigMap ${name} was deleted, and no member can start without it`,
+            remedy,
+        })),
+    ];
+}
+
+function diskProblem(
+    { description }: Situation,
+    { name, report }: Member,
+    level: "full" | "nearly full",
+): Problem | undefined {
+    if (!report?.disk) return undefined;
+    const { free, size, isFull } = report.disk;
+    if (level === "full" ? !isFull : isFull || free > size * (1 - NEARLY_FULL)) return undefined;
+    const larger = `${Math.ceil((1.5 * size) / 2 ** 30)}Gi`;
+    return {
+        what: `The disk of ${name} is ${level}: ${formatBytes(free)} of ${formatBytes(size)} are free`,
+        remedy: description!.disks.canGrow
+            ? `Grow the disks: pulumi config set --path quorum:storage.size ${larger}; pulumi up`
+            : "Delete data, or make room on the node's disk",
+    };
+}
+
+function waiting(situation: Situation, member: Member): Problem | undefined {
+    const { reason = "", remedy } = member.report?.waiting ?? {};
+    const what = `${member.name} ${reason}`;
+    if (remedy !== undefined) return { what, remedy };
+    // The agent repeats a start that has failed, and cannot know whether the cause passes.
+    const isStuck =
+        reason.startsWith("cannot ") && secondsSince(situation, startOf(member)) > SILENCE.starting;
+    return isStuck
+        ? { what, remedy: `Read its log: ${quorum(situation, "logs", member.name)}` }
+        : undefined;
+}
+
+/** What several members report is said once. */
+function reportedProblems(members: readonly Member[]): Problem[] {
+    const all = members.flatMap(({ name, report }) =>
+        (report?.problems ?? []).map((problem) => ({ name, ...problem })),
+    );
+    return [...new Set(all.map(({ what }) => what))].map((what) => {
+        const [first, ...others] = all.filter((problem) => problem.what === what);
+        const needsName = others.length === 0 && !members.some(({ name }) => what.includes(name));
+        return { what: needsName ? `${first!.name}: ${what}` : what, remedy: first!.remedy };
+    });
+}
+
+function silentServer(situation: Situation, member: Member): Problem | undefined {
+    const { name, report, state, pod, isRemote } = member;
+    if (state !== "down" || !report || report.problems.length > 0) return undefined;
+    const ready = conditionOf(pod, "Ready");
+    const running = secondsSince(situation, startOf(member));
+    const unready =
+        ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
+    const patience = unready < running - SILENCE.running ? SILENCE.running : SILENCE.starting;
+    if (!isRemote && Math.min(unready, running) < patience) return undefined;
+    return {
+        what: `The server of ${name} does not answer: ${report.silence ?? ""}`,
+        remedy: isRemote
+            ? lookInZone(situation, member)
+            : `Its log says whether it recovers: ${quorum(situation, "logs", name)}. If it hangs: ${quorum(situation, "restart", name)}`,
+    };
+}
+
+const lookInZone = (situation: Situation, { name, zone }: Member): string =>
+    `Look at it in the Kubernetes cluster of zone ${zone}: ${kubectl(situation, `describe pod ${name}-0`)}`;
+
+function silentAgent(situation: Situation, member: Member): Problem | undefined {
+    const { name, state, isRemote, lastReport } = member;
+    const isNew = isRemote ? !lastReport : secondsSince(situation, startOf(member)) < STALE_SECONDS;
+    if (state !== "unknown" || isNew) return undefined;
+    return {
+        what: `The agent of ${name} does not report, so the state of its server is unknown`,
+        remedy: isRemote
+            ? lookInZone(situation, member)
+            : `Its log says why: ${quorum(situation, "logs", name)}. If it has lost its rights: ${REFRESH}`,
+    };
+}
+
+/** Only the newest job of each purpose counts. Backups have their own alarms, and a failed client is over. */
+function failedJobs(situation: Situation): Problem[] {
+    const jobs = [...situation.jobs].sort(({ metadata: one }, { metadata: other }) =>
+        one.creationTimestamp!.localeCompare(other.creationTimestamp!),
+    );
+    return [...new Map(jobs.map((job) => [componentOf(job), job]))].flatMap(([purpose, job]) => {
+        const failed = conditionOf(job, "Failed");
+        if (failed?.status !== "True" || ["backup", "client"].includes(purpose)) return [];
+        const { name } = job.metadata;
+        const pod = situation.pods.findLast(
+            ({ metadata }) => metadata.labels?.["job-name"] === name,
+        );
+        const words = pod?.status?.containerStatuses?.[0]?.state?.terminated?.message;
+        const last =
+            words
+                ?.trim()
+                .split("\n")
+                .at(-1)
+                ?.replace(/^[\d:]{8} /, "") ?? failed.message;
+        return {
+            what: `The ${purpose} job has failed: ${clause(last)}`,
+            remedy: `Correct that, and run pulumi up. Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
+        };
+    });
+}
+
+function cordoned({ name, node }: Member): Problem | undefined {
+    if (!node?.spec?.unschedulable) return undefined;
+    return {
+        what: `Node ${node.metadata.name} is cordoned, so ${name} cannot start there again`,
+        remedy: `After its maintenance: kubectl uncordon ${node.metadata.name}`,
+    };
+}

@@ -1,0 +1,20 @@
+// Words that several problems have in common.
+
+import { quorumCommand } from "../../components/plan/commands";
+import { formatDuration, SECOND } from "../../components/pod/backup/time";
+import type { Cluster } from "../clusters";
+
+/** Recreates what was deleted, and sets back what was changed by hand. */
+export const REFRESH = "pulumi up --refresh";
+
+export const kubectl = ({ namespace }: Cluster, words: string): string =>
+    `kubectl --namespace ${namespace} ${words}`;
+
+/** A call of `quorum` for one member, or for the whole cluster. */
+export const quorum = (cluster: Cluster, command: string, name = cluster.name): string =>
+    quorumCommand(command, { namespace: cluster.namespace, name });
+
+export const duration = (seconds: number): string => formatDuration(seconds * SECOND);
+
+/** A message of Kubernetes as a clause. */
+export const clause = (message = ""): string => message.replace(/[.\s]+$/, "");

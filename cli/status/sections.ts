@@ -1,0 +1,93 @@
+// The parts of the status below the table: backups, certificates and a migration, each with its own problems. Pure.
+
+import * as dumps from "../../components/pod/backup/dumps/status";
+import {
+    describe,
+    needsPerson,
+    type Progress,
+} from "../../components/pod/backup/migration/progress";
+import * as log from "../../components/pod/backup/status";
+import { isUpdating, type Situation } from "./members";
+import { duration, quorum, REFRESH } from "./remedies";
+import { secondsSince } from "./snapshot";
+import type { Problem, Status } from "./status";
+
+type Section<Key extends keyof Status> = Pick<Status, Key | "problems">;
+
+const NONE = { problems: [] };
+
+/** Pods write these ConfigMaps. A malformed one must not hide the three answers. */
+function guarded<Key extends keyof Status>(name: string, read: () => Section<Key>) {
+    try {
+        return read();
+    } catch {
+        const what = `ConfigMap ${name} has a status that this release of quorum cannot read`;
+        return { problems: [{ what, remedy: "Use the release that has deployed the cluster" }] };
+    }
+}
+
+export function backupOf(situation: Situation): Section<"backup"> {
+    const { description, backup, reached, now } = situation;
+    if (!description?.backup) return NONE;
+    if (!backup) {
+        const problem = {
+            what: "The add-on backup is not set up",
+            remedy: `Set it up: ${REFRESH}`,
+        };
+        return { backup: [], problems: reached && !isUpdating(situation) ? [problem] : [] };
+    }
+    const { hasDumps, periods } = description.backup;
+    const { alarmsOf, rowsOf } = hasDumps ? dumps : log;
+    const circumstances = { cluster: situation, periods, now: now * 1000 };
+    return guarded<"backup">(backup.metadata.name, () => {
+        const data = backup.data ?? {};
+        const status = log.readStatus(data, log.readStatus(data).receiver?.archive);
+        return {
+            backup: rowsOf(status, circumstances.now),
+            problems: alarmsOf(status, circumstances).map((what) => ({ what })),
+        };
+    });
+}
+
+/** Certificates are renewed months before this many days are left, so fewer mean that the renewal does not happen. */
+const CERTIFICATE_DAYS = 30;
+
+export function certificatesOf(situation: Situation): Section<"certificates"> {
+    const all = situation.members.flatMap(({ report }) => report?.certificates ?? []);
+    if (all.length === 0) return NONE;
+    const earliest = (kind: "member" | "authority") => all.map((each) => each[kind]).sort()[0]!;
+    const certificates = { member: earliest("member"), authority: earliest("authority") };
+    const remedy = `Renew it as docs/tls.md says for this engine. Then: ${quorum(situation, "restart")}`;
+    const ending = (subject: string, end: string): Problem[] => {
+        const left = -secondsSince(situation, end);
+        if (left > CERTIFICATE_DAYS * 24 * 3600) return [];
+        return [
+            { what: `${subject} ${left > 0 ? `ends in ${duration(left)}` : "has ended"}`, remedy },
+        ];
+    };
+    return {
+        certificates,
+        problems: [
+            ...ending("The members' certificate", certificates.member),
+            ...ending("The certificate of the CA", certificates.authority),
+        ],
+    };
+}
+
+export function migrationOf(situation: Situation): Section<"migration"> {
+    const { description, follower } = situation;
+    if (!description?.migration) return NONE;
+    const { host, ...names } = description.migration;
+    const json = follower?.data?.["follower"];
+    if (json === undefined) return { ...NONE, migration: `does not follow ${host} yet` };
+    return guarded<"migration">(follower!.metadata.name, () => {
+        const [progress, now] = [JSON.parse(json) as Progress, situation.now * 1000];
+        const task = { cluster: { ...situation, ...names }, origin: { host } };
+        const migration = describe(task, progress, now);
+        const problem = {
+            what: `Migration: ${migration}`,
+            remedy: `Correct that; the follower continues by itself. Its log is in: ${quorum(situation, "logs")}`,
+        };
+        return { migration, problems: needsPerson(progress, now) ? [problem] : [] };
+    });
+}

@@ -1,0 +1,77 @@
+// Reads everything that the status is made from. Kubernetes' role `view` is enough, and no member has to answer.
+
+import { objectNames, selectorText } from "../../components/plan/names";
+import { backupNames, followerStatus } from "../../components/pod/backup/task";
+import type { Cluster } from "../clusters";
+import { type Kubernetes, type Metadata, type Resource, unless } from "../kubernetes";
+
+export interface Snapshot extends Cluster {
+    /** The API server's time, in milliseconds since 1970. */
+    readonly now: number;
+    readonly pods: readonly Resource<"pods">[];
+    readonly statefulSets: readonly Resource<"statefulsets">[];
+    readonly claims: readonly Resource<"persistentvolumeclaims">[];
+    readonly jobs: readonly Resource<"jobs">[];
+    /** The warnings of the whole namespace. */
+    readonly events: readonly Resource<"events">[];
+    /** The members' nodes. Empty if the login may not read nodes. */
+    readonly nodes: readonly Resource<"nodes">[];
+    readonly services: readonly Metadata[];
+    readonly configMaps: readonly Metadata[];
+    readonly record?: Resource<"endpointslices"> | undefined;
+    readonly reports?: Resource<"configmaps"> | undefined;
+    readonly reached?: Resource<"configmaps"> | undefined;
+    readonly backup?: Resource<"configmaps"> | undefined;
+    readonly follower?: Resource<"configmaps"> | undefined;
+}
+
+export async function readSnapshot(kubernetes: Kubernetes, cluster: Cluster): Promise<Snapshot> {
+    const { namespace } = cluster;
+    const names = objectNames(cluster);
+    const ours = [{ namespace }, { labelSelector: selectorText(cluster) }] as const;
+    const configMap = (name: string) => kubernetes.find("configmaps", { namespace, name });
+    const pods = kubernetes.list("pods", ...ours);
+    const objects = await allOf({
+        pods,
+        statefulSets: kubernetes.list("statefulsets", ...ours),
+        claims: kubernetes.list("persistentvolumeclaims", ...ours),
+        jobs: kubernetes.list("jobs", ...ours),
+        events: kubernetes.list("events", { namespace }, { fieldSelector: "type=Warning" }),
+        nodes: pods.then((found) => readNodes(kubernetes, found)),
+        services: kubernetes.listMetadata("services", ...ours),
+        configMaps: kubernetes.listMetadata("configmaps", ...ours),
+        record: kubernetes.find("endpointslices", { namespace, name: names.record }),
+        reports: configMap(names.reports),
+        reached: configMap(names.reached),
+        backup: configMap(backupNames(cluster.name).status),
+        follower: configMap(followerStatus(cluster).name),
+    });
+    return { namespace, name: cluster.name, now: kubernetes.now, ...objects };
+}
+
+async function readNodes(kubernetes: Kubernetes, pods: Snapshot["pods"]) {
+    const members = pods.filter(({ metadata }) => metadata.labels?.["quorum.dev/member"]);
+    const names = new Set(members.flatMap(({ spec }) => spec?.nodeName ?? []));
+    const read = (name: string) => unless([403], kubernetes.find("nodes", { name }));
+    return (await Promise.all([...names].map(read))).filter((node) => node !== undefined);
+}
+
+/** `Promise.all` for the values of an object. */
+async function allOf<T extends Record<string, Promise<unknown>>>(promises: T) {
+    const entries = Object.entries(promises).map(async ([key, value]) => [key, await value]);
+    return Object.fromEntries(await Promise.all(entries)) as { [Key in keyof T]: Awaited<T[Key]> };
+}
+
+/** The seconds since a time in RFC 3339; 0 if there is none. */
+export const secondsSince = ({ now }: Pick<Snapshot, "now">, time: string | undefined): number =>
+    time ? (now - Date.parse(time)) / 1000 : 0;
+
+/** One of the conditions in an object's status. */
+export const conditionOf = <Condition extends { readonly type: string }>(
+    object: { readonly status?: { readonly conditions?: readonly Condition[] } } | undefined,
+    type: string,
+): Condition | undefined => object?.status?.conditions?.find((each) => each.type === type);
+
+/** The purpose of an object, for example `membership`. */
+export const componentOf = ({ metadata }: { readonly metadata: Metadata }): string =>
+    metadata.labels?.["app.kubernetes.io/component"] ?? "";
