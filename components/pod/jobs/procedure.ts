@@ -117,7 +117,9 @@ async function takeBack(job: MembershipJob, verbs: MembershipVerbs): Promise<voi
     }
 }
 
-const holdsData = (verbs: MembershipVerbs, member: string): Promise<boolean> =>
+type Holding = Pick<MembershipVerbs, "hasJoined" | "holdsData" | "progress">;
+
+const holdsData = (verbs: Holding, member: string): Promise<boolean> =>
     verbs.holdsData ? verbs.holdsData(member) : verbs.hasJoined(member);
 
 async function someHoldsData(job: MembershipJob, verbs: MembershipVerbs): Promise<boolean> {
@@ -140,7 +142,7 @@ async function join(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
 }
 
 /** Waits until all members that stay have their data. One may have lost its disk since it joined, and a leaving member may have the last copy. */
-async function awaitStayers(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
+export async function awaitStayers(job: MembershipJob, verbs: Holding): Promise<void> {
     for (const member of job.plan.members) {
         await job.await(
             `${member} does not take part any more`,
@@ -183,7 +185,7 @@ export async function restartPod({ pod }: MembershipJob, member: string): Promis
 }
 
 /** Without this, a later stack would take the data of a retired member over. */
-async function deleteClaim(job: MembershipJob, member: string): Promise<void> {
+export async function deleteClaim(job: MembershipJob, member: string): Promise<void> {
     const { pod } = job;
     const isDeleted = await job.waitUpTo(
         CLAIM_SECONDS,
