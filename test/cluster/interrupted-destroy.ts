@@ -5,7 +5,7 @@ import {
     isClosed,
     lastMark,
     parseTransactions,
-} from "../../components/engines/mysql/pod/agent/decide/transactions.js";
+} from "../../components/engines/mysql/pod/transactions.js";
 import type { FaultStory } from "./faults.js";
 import { MEMBERS } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";

@@ -2,8 +2,8 @@
 // was killed or hangs, an agent that hangs, and requests for new copies.
 import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../components/engines/mysql/pod/agent/chores.js";
-import type { Sql } from "../../components/engines/mysql/pod/agent/connection.js";
-import { serverOf } from "../../components/engines/mysql/pod/agent/queries.js";
+import type { Sql } from "../../components/engines/mysql/pod/connection.js";
+import { serverOf } from "../../components/engines/mysql/pod/queries.js";
 import { eventually, processesOf, signalPod } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlAsync, mysqlGroup } from "../cluster/subjects.js";

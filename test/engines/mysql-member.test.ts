@@ -4,7 +4,7 @@ import { type Connection, createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { script } from "../../components/engines/engine.js";
 import { tendEvents } from "../../components/engines/mysql/pod/agent/events.js";
-import { SESSION, type Sql } from "../../components/engines/mysql/pod/agent/connection.js";
+import { SESSION, type Sql } from "../../components/engines/mysql/pod/connection.js";
 import { mysql } from "../../components/engines/mysql/mysql.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { Bench, LocalCluster } from "../servers/pods.js";

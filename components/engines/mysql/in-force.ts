@@ -55,7 +55,7 @@ function conditionOf(name: string, written: string): string {
 }
 
 /**
- * Selects a clause for each setting that is not in force. The query ends with a condition, so that a script can add more. It does not
+ * Selects a clause for each setting that is not in force. The query ends with a condition, so that pod/settings.ts can add more. It does not
  * compare options that are no variables of the server.
  */
 export function differencesQuery(settings: Readonly<Record<string, string>>): string {
@@ -66,7 +66,7 @@ export function differencesQuery(settings: Readonly<Record<string, string>>): st
     });
     return `WITH running AS (SELECT variable_name, variable_value, LOWER(REPLACE(variable_value, ' ', '')) AS v
     FROM performance_schema.global_variables)
-SELECT clause FROM (${rows.join("\nUNION ALL ")}) AS differences
+SELECT clause AS text FROM (${rows.join("\nUNION ALL ")}) AS differences
 JOIN performance_schema.variables_info USING (variable_name) WHERE variable_source <> 'PERSISTED'
 `;
 }

@@ -5,23 +5,31 @@ import * as path from "path";
 import type { Problem } from "../../specification/problems";
 import { MIB, parseQuantity } from "../../specification/quantity";
 import { type CompleteSpec, replicationOf } from "../../specification/spec";
-import type { JobFacts, PodFacts } from "../../plan/facts";
+import type { PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { PATHS } from "../../pod/paths";
-import { type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER, type KinePart, type MemberPlan, type Port, script } from "../engine";
-import { differencesQuery } from "./in-force";
-import { settingRefusal } from "./settings";
+import { hashOf } from "../bundle";
 import {
-    clusterEnvironment,
-    recordAccess,
-    removalAccess,
-} from "../shared";
+    askingAgent,
+    type Engine,
+    type JobPart,
+    KINE_DATABASE,
+    KINE_USER,
+    type KinePart,
+    type MemberPlan,
+    type Port,
+} from "../engine";
+import { removalAccess } from "../shared";
+import { differencesQuery } from "./in-force";
+import { type MysqlAgentPlan, type MysqlJobPlan, RUN, SQL_PORT } from "./pod/plans";
+import { settingRefusal } from "./settings";
 import { PERMANENT, STORED } from "./stored";
 
-const SQL: Port = { name: "mysql", port: 3306, scope: "client" };
+const SQL: Port = { name: "mysql", port: SQL_PORT, scope: "client" };
 
-/** Directory for temporary files of sorts, index builds and large transactions, on the member's disk. serve.sh empties it at each start. */
-const TEMPORARY = "/var/lib/mysql/tmp";
+const DISK = "/var/lib/mysql";
+/** Directory for temporary files of sorts, index builds and large transactions. The agent empties it before each start of the server. */
+const TEMPORARY = `${DISK}/tmp`;
 
 /** The user of the official image, who owns the files on the members' disks. */
 const MYSQL_USER = 999;
@@ -88,20 +96,9 @@ performance_schema_events_waits_history_long_size = 100
 performance_schema_error_size = 0
 `;
 
-/** A replica that is more than this many seconds behind leaves the Service for reads. */
-const MAX_LAG_SECONDS = 30;
-/** The interval in which an agent reads the cluster record, in seconds. */
-const AGENT_INTERVAL_SECONDS = 1;
-/** The port at which an agent answers the kubelet's probes. No Service leads there. */
-const PROBE_PORT = 8081;
-/**
- * Options of Node.js for a process that waits most of the time: a small young generation, and no threads for the garbage collector and the
- * compilers.
- */
-const AGENT_OPTIONS = ["--max-semi-space-size=1", "--single-threaded", "--v8-pool-size=1"];
 /**
  * The grace period of a member's pod. InnoDB flushes its buffer pool on shutdown; operators' defaults range from 60 s to 600 s (Percona). A
- * member may wait for others for 180 of these seconds (turns.sh). Closing a database that is being removed takes up to 75 (before-stop.sh).
+ * member may wait for others for 180 of these seconds (pod/agent/turns.ts). Closing a database that is being removed takes 60 or so.
  */
 const GRACE_SECONDS = 300;
 /**
@@ -124,9 +121,9 @@ function configuration({ spec }: Pick<PodFacts, "spec">): Record<string, string>
     const memory = memoryPlan(spec.resources.memory, isGroup(spec));
     // Every server starts as a read-only replica. Only the primary is opened for writes, by its agent or by its group.
     const common = `[mysqld]
-datadir = /var/lib/mysql/data
-socket = /run/mysqld/mysqld.sock
-pid_file = /run/mysqld/mysqld.pid
+datadir = ${DISK}/data
+socket = ${RUN}/mysqld.sock
+pid_file = ${RUN}/mysqld.pid
 tmpdir = ${TEMPORARY}
 innodb_tmpdir = ${TEMPORARY}
 replica_load_tmpdir = ${TEMPORARY}
@@ -179,8 +176,7 @@ replica_net_timeout = 10
         ...(given !== "" && { "settings.cnf": `[mysqld]\n${given}` }),
     };
     const includes = Object.keys(files).map((name) => `!include ${PATHS.configuration}/${name}\n`);
-    const query = given !== "" && { "differences.sql": differencesQuery(spec.settings!) };
-    return { "my.cnf": includes.join(""), ...files, ...query };
+    return { "my.cnf": includes.join(""), ...files };
 }
 
 /**
@@ -232,106 +228,45 @@ const LARGEST_GROUP = 9;
 const isGroup = (spec: Pick<CompleteSpec, "replication">): boolean =>
     replicationOf(spec) === "group";
 
-const environment = (facts: PodFacts, member?: Member): Record<string, string> => ({
-    ...clusterEnvironment(facts),
-    QUORUM_AGENT_INTERVAL: `${AGENT_INTERVAL_SECONDS}`,
-    QUORUM_MAX_LAG: `${MAX_LAG_SECONDS}`,
-    ...(member && {
-        QUORUM_MEMBER: member.name,
-        QUORUM_ADDRESS: facts.address(member),
-        QUORUM_SERVER_ID: `${member.id}`,
-        ...(facts.spec.settings && { QUORUM_SETTINGS: settingsOf(facts.spec) }),
-    }),
-});
+/** A running server is known by the name of its option file. So that name must stay the same for the same settings, in every release. */
+function jobPlan({ spec }: PodFacts): MysqlJobPlan {
+    const { settings: values = {} } = spec;
+    const lines = settingsOf(spec);
+    const optionFile = `my-${hashOf(lines || "\n").slice(0, 16)}.cnf`;
+    return {
+        isGroup: isGroup(spec),
+        settings: {
+            values,
+            optionFile,
+            ...(lines !== "" && { differences: differencesQuery(values) }),
+        },
+    };
+}
+
+const TMP = { tmp: "/tmp" };
 
 function member(facts: PodFacts, self: Member): MemberPlan {
-    const env = environment(facts, self);
-    const shared: Pick<ContainerPlan, "env" | "credentials" | "certificates" | "data" | "scratch"> =
-        {
-            env,
-            credentials: true,
-            certificates: true,
-            data: "/var/lib/mysql",
-            scratch: { run: "/run/mysqld", tmp: "/tmp" },
-        };
+    const agent: MysqlAgentPlan = { ...jobPlan(facts), serverId: self.id, run: RUN };
     return {
+        agent,
         graceSeconds: GRACE_SECONDS,
         sysctls: KEEPALIVE,
-        init: [
-            { name: "initialise", command: script("initialise.sh"), resources: "spec", ...shared },
-        ],
-        containers: [
-            {
-                name: "mysql",
-                command: script("serve.sh"),
-                ports: [SQL],
-                resources: "spec",
-                // The hook writes the cluster record, which needs `api`.
-                preStop: script("before-stop.sh"),
-                api: true,
-                // The agent answers this probe. It also restarts a server that hangs, in place of a liveness probe (agent/probes.ts).
-                readiness: {
-                    http: { path: "/ready", port: PROBE_PORT },
-                    periodSeconds: 3,
-                    timeoutSeconds: 10,
-                    failureThreshold: 2,
-                },
-                ...shared,
-            },
-            {
-                name: "agent",
-                image: facts.spec.agentImage,
-                command: ["node", ...AGENT_OPTIONS, `${PATHS.scripts}/${AGENT_FILE}`],
-                api: true,
-                resources: { cpu: "10m", memory: "96Mi" },
-                liveness: {
-                    http: { path: "/alive", port: PROBE_PORT },
-                    periodSeconds: 20,
-                    timeoutSeconds: 10,
-                    failureThreshold: 4,
-                    // An agent that is told to stop would wait for the end of its server.
-                    graceSeconds: 1,
-                },
-                ...shared,
-                env: {
-                    ...env,
-                    QUORUM_REPLICATION: replicationOf(facts.spec),
-                    QUORUM_PROBE_PORT: `${PROBE_PORT}`,
-                },
-            },
-        ],
+        server: {
+            data: DISK,
+            ports: [SQL],
+            // For the administrator's client.
+            credentials: true,
+            scratch: { run: RUN, ...TMP },
+            // The agent restarts a server that hangs, in place of a liveness probe (pod/agent/watchdog.ts).
+            readiness: askingAgent({ periodSeconds: 3, failureThreshold: 2 }),
+        },
     };
 }
 
-function rotation(facts: JobFacts): ContainerPlan {
-    return {
-        name: "rotation",
-        command: script("rotate.sh"),
-        api: true,
-        certificates: true,
-        scratch: { tmp: "/tmp" },
-        env: environment(facts),
-    };
-}
-
-function upgradeCheck(facts: JobFacts): ContainerPlan {
-    const zone = facts.spec.settings?.["default_time_zone"];
-    return {
-        name: "upgrade-check",
-        command: script("upgrade-check.sh"),
-        resources: { cpu: "50m", memory: "128Mi" },
-        env: { ...environment(facts), ...(zone !== undefined && { TIME_ZONE: zone }) },
-    };
-}
-
-function membership(facts: JobFacts): ContainerPlan {
-    return {
-        name: "membership",
-        command: script("membership.sh"),
-        resources: { cpu: "50m", memory: "128Mi" },
-        env: environment(facts),
-    };
-}
+const upgradeCheck = (facts: PodFacts): JobPart => ({
+    own: jobPlan(facts),
+    tools: { configuration: true, scratch: TMP, resources: { cpu: "50m", memory: "128Mi" } },
+});
 
 function validate(spec: CompleteSpec): Problem[] {
     const problems: Problem[] = [];
@@ -397,18 +332,13 @@ const kine: KinePart = {
     endpoint: ({ service }, password) =>
         `mysql://${KINE_USER}:${password}@tcp(${service("")}:${SQL.port})/${KINE_DATABASE}?${KINE_PARAMETERS}`,
     // validate_password with policy MEDIUM requires these characters. The passwords of the other accounts also have them
-    // (shared/rotation.sh).
+    // (pod/jobs/passwords.ts).
     passwordEnd: "-Aa1",
     // Kine deletes a thousand old revisions at a time, each with two versions of an object. A group refuses a transaction that is too large
     // (memoryPlan), and Kine would repeat it for ever. 100 is Kine's minimum.
     options: { KINE_COMPACT_BATCH_SIZE: "100" },
-    scripts: path.join(__dirname, "kine"),
-    database: (facts) => ({
-        credentials: true,
-        certificates: true,
-        scratch: { tmp: "/tmp" },
-        env: environment(facts),
-    }),
+    schema: path.join(__dirname, "kine-schema.sql"),
+    database: () => ({ own: {} }),
 };
 
 /** MySQL. */
@@ -434,7 +364,7 @@ export const mysql: Engine = {
             stored: STORED,
         },
         credentials: {
-            job: rotation,
+            job: () => ({ own: {} }),
             effect: "the current passwords stay valid until the next rotation, and the previous ones end now",
         },
     },
@@ -461,7 +391,7 @@ export const mysql: Engine = {
             reason: "is a schema of MySQL itself: an account that may write there is an administrator",
         },
         {
-            // The application's user gets every database whose name begins with its own and an underscore (membership.sh).
+            // The application's user gets every database whose name begins with its own and an underscore (pod/jobs/application.ts).
             names: ["performance"],
             reason: "is the beginning of performance_schema, on which the application would get all rights",
         },
@@ -484,15 +414,12 @@ export const mysql: Engine = {
     upgradeRefusal,
     upgradeCheck,
     configuration,
-    scripts: (spec) =>
-        [SHARED_SCRIPTS, "scripts", `scripts/${replicationOf(spec)}`].map((folder) =>
-            path.resolve(__dirname, folder),
-        ),
-    programs: () => ({ [AGENT_FILE]: agentProgram() }),
+    folder: path.join(__dirname, "pod"),
+    driver: "mysql2",
     member,
-    memberAccess: (facts, self) => [recordAccess(facts), ...removalAccess(facts, self)],
-    client: (facts) => ({ ...CLIENT_MOUNTS, env: environment(facts) }),
-    membership,
+    memberAccess: (facts) => [removalAccess(facts)],
+    client: () => ({ credentials: true, certificates: true, scratch: TMP }),
+    membership: (facts) => ({ own: jobPlan(facts) }),
     certificates: { keys: "EC", reloaded: true },
     protocol: {
         name: "mysql",

@@ -7,7 +7,7 @@ import { nearest } from "../../specification/nearest";
 const words = (text: string): string[] => text.split(/\s+/).filter((word) => word !== "");
 
 /**
- * Settings that are harmless with every value: members go on replicating and hold the same rows, Quorum's own sessions work (sql.sh), and
+ * Settings that are harmless with every value: members go on replicating and hold the same rows, Quorum's own sessions work (pod/connection.ts), and
  * no data on disk is at risk. A value can still be too large for a member's memory, or too small for its clients.
  * From https://dev.mysql.com/doc/refman/9.7/en/server-system-variable-reference.html
  */
@@ -120,7 +120,7 @@ const HARMFUL: readonly (readonly [names: string, why: string])[] = [
     ["innodb_force_* innodb_log_checksums innodb_read_only tc_heuristic_recover", BROKEN],
 ];
 
-/** Settings that Quorum makes outside of its option files: on the command line (serve.sh), or when it creates a server (initialise.sh). */
+/** Settings that Quorum makes outside of its option files: when it creates or starts a server (pod/agent/start.ts). */
 const OWN =
     words(`admin_* basedir character_sets_dir chroot clone clone_ssl_* clone_valid_donor_list daemonize early_plugin_load
     group_replication group_replication_communication_* group_replication_enforce_update_everywhere_checks

@@ -1,28 +1,24 @@
 // Regular work that no failover waits for: certificates, binary logs, and the write Service of other zones.
 
-import { readFileSync } from "node:fs";
-import { type Sql, withOther } from "./connection";
+import type { Space } from "../../../../pod/agent/disk";
+import type { Member } from "../../../../pod/agent/member";
+import type { Log } from "../../../../pod/log";
+import { RecordClient } from "../../../../pod/record";
+import type { Sql } from "../connection";
+import { bytesOf, logsOf } from "../queries";
+import type { Servers } from "../servers";
+import { includes, parseTransactions, type Transactions } from "../transactions";
 import { localTarget } from "./decide/async";
-import type { ClusterRecord } from "./decide/record";
-import type { Space } from "./decide/seen";
-import { includes, parseTransactions, type Transactions } from "./decide/transactions";
-import type { RecordClient } from "./kubernetes";
-import { addressOf, type Pod } from "./pod";
-import { bytesOf, logsOf, serverOf } from "./queries";
-
-type Say = (text: string) => void;
 
 /** Returns a chore that makes the server load a renewed certificate. A new agent cannot know which one the server has, so it loads once. */
-export function certificateLoader(pod: Pod): (sql: Sql, say: Say) => Promise<void> {
+export function certificateLoader({ pod, name }: Member): (sql: Sql, say: Log) => Promise<void> {
     let loaded: string | undefined;
     return async (sql, say) => {
-        const mounted = ["node.crt", "ca.crt"]
-            .map((file) => readFileSync(`${pod.folders.certificates}/${file}`, "utf8"))
-            .join("");
+        const mounted = pod.certificate("node.crt") + pod.certificate("ca.crt");
         if (mounted === loaded) return;
         await sql("ALTER INSTANCE RELOAD TLS");
         loaded = mounted;
-        say(`the server of ${pod.member} shows the newest certificate`);
+        say(`the server of ${name} shows the newest certificate`);
     };
 }
 
@@ -31,25 +27,15 @@ const LOG_SHARE = 0.2;
 /** With less than this share of the disk free, logs are removed although a member that is away needs them. That member is copied again. */
 const LEAST_FREE = 0.1;
 
-/** The transactions that each other member of the record has applied; `undefined` for a member that does not answer. */
-export const appliedByOthers = (pod: Pod, { members }: ClusterRecord) =>
-    Promise.all(
-        members
-            .filter((name) => name !== pod.member)
-            .map((name) =>
-                withOther(pod, name, (sql) => serverOf(sql, pod)).then(
-                    ({ executed }) => executed,
-                    () => undefined,
-                ),
-            ),
-    );
+/** The transactions that each other member has applied; `undefined` for a member that does not answer. */
+type Applied = readonly (Transactions | undefined)[];
 
 /** Removes the oldest binary logs while all together take more than their share. Every member must have applied a file before that. */
 export async function boundBinaryLogs(
     sql: Sql,
     { free, size }: Space,
-    askOthers: () => Promise<readonly (Transactions | undefined)[]>,
-    say: Say,
+    askOthers: () => Promise<Applied>,
+    say: Log,
 ): Promise<void> {
     const logs = await logsOf(sql);
     const isTooMuch = (first: number) => bytesOf(logs.slice(first)) > size * LOG_SHARE;
@@ -80,14 +66,15 @@ export async function boundBinaryLogs(
 
 /** Writes the address behind the write Service of a Kubernetes cluster without the record. While the record cannot be read, it stays. */
 export async function mirrorAddress(
-    pod: Pod,
-    [remote, local]: readonly [RecordClient, RecordClient],
-    say: Say,
+    { pod, name, ip }: Member,
+    servers: Servers,
+    say: Log,
 ): Promise<void> {
-    const record = await remote.read();
-    const target = localTarget(record, pod.member);
+    const record = await pod.records.read();
+    const target = localTarget(record, name);
     if (target === undefined) return;
-    const address = target === "own pod" ? pod.ip : await addressOf(pod, record.primary);
+    const address = target === "own pod" ? ip : await servers.addressOf(record.primary);
+    const local = new RecordClient(pod.local, pod.names.record);
     const here = await local.read();
     if (here.address === address) return;
     await local.write(here, { address });

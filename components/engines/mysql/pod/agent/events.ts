@@ -1,7 +1,8 @@
 // Scheduled events run on the primary, and nowhere else.
 
-import { errorNumber, type Sql } from "./connection";
-import { messageOf } from "./log";
+import { type Log, messageOf } from "../../../../pod/log";
+import { errorNumber, type Sql } from "../connection";
+import { LIST_DISABLED_EVENTS } from "../statements";
 import { originOf } from "./origin";
 
 /** An event that replication has disabled. */
@@ -21,8 +22,7 @@ FROM information_schema.events WHERE status LIKE '%SIDE_DISABLED'`;
 
 /** These statements update the list of disabled events, and write nothing when nothing has changed. */
 const LIST_DISABLED = [
-    `INSERT INTO quorum.disabled_events SELECT event_schema, event_name FROM information_schema.events
-        WHERE status = 'DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)`,
+    LIST_DISABLED_EVENTS,
     `DELETE FROM quorum.disabled_events WHERE (event_schema, event_name) NOT IN
         (SELECT event_schema, event_name FROM information_schema.events WHERE status <> 'ENABLED')`,
 ];
@@ -59,7 +59,7 @@ const LOCK_SECONDS = 1;
  * Enables or disables the marked events. The lock keeps others from changing an event between the query and the statement. Otherwise the
  * application could replace the body of another account's event, and the agent would make that account its definer again.
  */
-async function unmarkEvents(sql: Sql, member: string, say: (text: string) => void): Promise<void> {
+async function unmarkEvents(sql: Sql, member: string, say: Log): Promise<void> {
     await sql(`SET lock_wait_timeout=${LOCK_SECONDS}`);
     await sql("LOCK INSTANCE FOR BACKUP");
     try {
@@ -81,11 +81,7 @@ async function unmarkEvents(sql: Sql, member: string, say: (text: string) => voi
  * or not (seen on 9.7.4; manual, "Replication of Invoked Features"). So the primary keeps a list of the events that are really disabled,
  * and the next primary enables all others. The list and these changes are replicated.
  */
-export async function tendEvents(
-    sql: Sql,
-    member: string,
-    say: (text: string) => void,
-): Promise<void> {
+export async function tendEvents(sql: Sql, member: string, say: Log): Promise<void> {
     const [own] = await sql<{ isReadOnly: number }>("SELECT @@global.read_only AS isReadOnly");
     // While the cluster follows another server, the events run there.
     if (own?.isReadOnly !== 0 || (await originOf(sql))) return;

@@ -1,12 +1,12 @@
 // What an agent does while its cluster follows a server outside of Quorum (../backup/migration).
 
 import { rename, writeFile } from "node:fs/promises";
-import { errorNumber, type Sql } from "./connection";
-import type { Pod } from "./pod";
+import { errorNumber, type Sql } from "../connection";
+import { RUN } from "../plans";
 
 const FILE = "origin-ca.crt";
 /** The file with the CA of that server, as a member's server sees it. */
-export const ORIGIN_AUTHORITY = `/run/mysqld/${FILE}`;
+export const ORIGIN_AUTHORITY = `${RUN}/${FILE}`;
 
 /** Unknown database, and unknown table. */
 const MISSING = [1049, 1146];
@@ -22,9 +22,9 @@ export async function originOf(sql: Sql): Promise<{ authority: string } | undefi
 }
 
 /** A replication channel reads its CA only from a file, and any member may become the primary. */
-export async function layOriginAuthority(sql: Sql, { folders }: Pick<Pod, "folders">) {
+export async function layOriginAuthority(sql: Sql, run: string) {
     const origin = await originOf(sql);
     if (!origin) return;
-    await writeFile(`${folders.run}/${FILE}.new`, origin.authority);
-    await rename(`${folders.run}/${FILE}.new`, `${folders.run}/${FILE}`);
+    await writeFile(`${run}/${FILE}.new`, origin.authority);
+    await rename(`${run}/${FILE}.new`, `${run}/${FILE}`);
 }

@@ -1,18 +1,23 @@
 // One round of the agent: it looks, lets decide/ choose the steps, and takes them.
 
 import { isDeepStrictEqual } from "node:util";
-import { type HeldConnection, type Sql, withOwn } from "./connection";
+import { spaceOf } from "../../../../pod/agent/disk";
+import { isConflict } from "../../../../pod/kubernetes";
+import { type Log, messageOf, RoundLog } from "../../../../pod/log";
+import { type ClusterRecord, isFormed } from "../../../../pod/record";
+import type { Problem } from "../../../../pod/report";
+import type { Sql } from "../connection";
+import { RECORD_SECONDS, ROUND_SECONDS } from "../plans";
+import { bytesOf, logsOf, placeOf, serverOf } from "../queries";
+import { isIn, lacksMajority, type Place, type Server } from "../state";
 import { decideAsync } from "./decide/async";
-import { decideInGroup, isIn, lacksMajority } from "./decide/group";
-import type { ClusterRecord } from "./decide/record";
-import type { Memory, Place, Seen } from "./decide/seen";
+import { decideInGroup } from "./decide/group";
+import { othersOf } from "./decide/member";
+import type { Memory, Seen, Survey } from "./decide/seen";
 import { type Decision, NEEDS_SURVEY, type Outcome, type Step } from "./decide/steps";
-import { markerOf, removeOldData, restartServer, setMarker, spaceOf, withdraw } from "./files";
-import { ConflictError, RecordClient } from "./kubernetes";
-import { messageOf, RoundLog } from "./log";
+import { markerOf, removeOldData, setMarker, withdraw } from "./disk";
+import type { OwnServer } from "./own-server";
 import { GIVES_PASSWORD, perform, type ServerStep } from "./perform";
-import { addressOf, now, passwordOf, type Pod } from "./pod";
-import { placeOf, serverOf, surveyOf } from "./queries";
 
 /**
  * The time between two looks at the server's place in its group, and between two attempts to reach a server that is down, in seconds. It
@@ -25,39 +30,37 @@ const RESTING_SECONDS = 3;
 const FAILED_SECONDS = 1;
 /** The time limit of a step's statements, in seconds, except for a copy. No round runs meanwhile. */
 const STATEMENT_SECONDS = 180;
+/** The time limit of another member's answer, in seconds. */
+const SURVEY_SECONDS = 5;
 
 export class Rounds {
-    /** The record as it was read or written last. */
+    /** The record as a round has read or written it last. */
     public record: ClusterRecord | undefined;
-    public isStopping = false;
-    private readonly log = new RoundLog();
-    private readonly client: RecordClient;
-    private readonly isRemote: boolean;
+    /** What the last decision has left to a person. */
+    public problems: readonly Problem[] = [];
+    private readonly log: RoundLog;
     private memory: Memory = {};
     private askedAt = -Infinity;
     private givenPassword: string | undefined;
     /** The server's place in the last round, if that round had nothing to do. */
     private resting: Place | undefined;
 
-    public constructor(
-        private readonly pod: Pod,
-        private readonly held: HeldConnection,
-    ) {
-        const remote = RecordClient.remote(pod);
-        this.client = remote ?? RecordClient.local(pod);
-        this.isRemote = remote !== undefined;
+    public constructor(private readonly own: OwnServer) {
+        this.log = new RoundLog(own.member.pod.log);
     }
 
     /** Runs a round. Resolves to the seconds until the next one. */
     public async next(): Promise<number> {
-        const { isGroup, interval } = this.pod;
+        const { name, plan } = this.own.member;
+        const { isGroup } = plan.own;
         let pause = GLANCE_SECONDS;
         try {
-            const sql = await this.held.open();
-            if (!isGroup) pause = interval;
+            const sql = await this.own.held();
+            if (!isGroup) pause = ROUND_SECONDS;
             const decision = await (isGroup ? this.inGroup(sql) : this.withoutGroup(sql));
             if (decision === undefined) return pause;
             this.memory = decision.memory;
+            this.problems = problemsIn(decision, name);
             const isDone = await this.take(decision.steps, sql);
             this.log.endRound();
             return isDone ? pause : Math.max(pause, FAILED_SECONDS);
@@ -71,7 +74,8 @@ export class Rounds {
 
     /** Resolves to `undefined` if nothing has changed. */
     private async inGroup(sql: Sql): Promise<Decision | undefined> {
-        const glance = { now: now(), self: this.pod.member, place: await placeOf(sql) };
+        const { pod, name } = this.own.member;
+        const glance = { now: pod.clock.now(), self: name, place: await placeOf(sql) };
         const isRecent = glance.now - this.askedAt < RESTING_SECONDS;
         if (isRecent && isDeepStrictEqual(glance.place, this.resting)) return undefined;
         this.resting = undefined;
@@ -82,36 +86,32 @@ export class Rounds {
         const seen = { ...(await this.look()), place: await placeOf(sql) };
         const decision = await this.decide(decideInGroup, seen, sql);
         const isIdle = decision.steps.every((step) => step.do === "say");
-        if (
-            isIn(seen.place) &&
-            isIdle &&
-            seen.record.cluster !== "" &&
-            !lacksMajority(seen.place)
-        ) {
+        if (isIn(seen.place) && isIdle && isFormed(seen.record) && !lacksMajority(seen.place)) {
             this.resting = seen.place;
         }
         return decision;
     }
 
     private async withoutGroup(sql: Sql): Promise<Decision> {
-        const seen = { ...(await this.look()), own: await serverOf(sql, this.pod) };
+        const seen = { ...(await this.look()), own: await serverOf(sql) };
         return this.decide(decideAsync, seen, sql);
     }
 
     private async look(): Promise<Seen> {
-        const { pod } = this;
+        const { member, servers } = this.own;
+        const { pod, name: self, plan } = member;
         // Another Kubernetes cluster reaches the member by its load balancer.
-        const address = this.isRemote ? await addressOf(pod, pod.member).catch(() => "") : pod.ip;
-        const [space, marker] = await Promise.all([spaceOf(pod), markerOf(pod)]);
-        this.askedAt = now();
-        const record = (this.record = await this.client.read());
-        if (record.primary === pod.member && (await withdraw(pod, "copy-anew"))) {
-            this.log.say(`${pod.member} leads now: the request for a new copy is withdrawn`);
+        const address =
+            pod.home === pod.local ? member.ip : await servers.addressOf(self).catch(() => "");
+        const [space, marker] = await Promise.all([spaceOf(plan.disk), markerOf(plan.disk)]);
+        this.askedAt = pod.clock.now();
+        const record = (this.record = await member.readRecord());
+        if (record.primary === self && (await withdraw(plan.disk, "copy-anew"))) {
+            this.log.say(`${self} leads now: the request for a new copy is withdrawn`);
         }
-        const hasNewPassword = passwordOf(pod, "replication") !== this.givenPassword;
-        const { isStopping } = this;
-        const self = pod.member;
-        return { now: now(), self, address, record, space, marker, hasNewPassword, isStopping };
+        const hasNewPassword = pod.password("replication-password") !== this.givenPassword;
+        const [now, { isStopping }] = [pod.clock.now(), member];
+        return { now, self, address, record, space, marker, hasNewPassword, isStopping };
     }
 
     private async decide<S extends Seen>(
@@ -121,7 +121,7 @@ export class Rounds {
     ): Promise<Decision> {
         const outcome = decide(seen, this.memory);
         if (outcome !== NEEDS_SURVEY) return outcome;
-        const survey = await surveyOf(sql, this.pod, seen.record, this.log.say);
+        const survey = await surveyOf(sql, this.own, seen.record, this.log.say);
         return decide({ ...seen, survey }, this.memory) as Decision;
     }
 
@@ -132,7 +132,7 @@ export class Rounds {
                 await this.takeOne(step, looked);
             } catch (error) {
                 // Several agents write the record. The next round reads the new one.
-                if (error instanceof ConflictError) return true;
+                if (isConflict(error)) return true;
                 this.log.say(`could not ${step.do}: ${messageOf(error)}`);
                 return false;
             }
@@ -141,34 +141,61 @@ export class Rounds {
     }
 
     private async takeOne(step: Step, looked: Sql): Promise<void> {
-        const { pod } = this;
-        if (step.do === "say") this.log.say(step.text);
-        else if (step.do === "mark the disk") await setMarker(pod, step.marker);
-        else if (step.do === "restart") restartServer(pod, step.because);
+        const { member } = this.own;
+        if (step.do === "say")
+            this.log.say(step.remedy ? `${step.text}. ${step.remedy}` : step.text);
+        else if (step.do === "mark the disk") await setMarker(member.plan.disk, step.marker);
+        else if (step.do === "restart") this.own.restart(step.because);
         else if (step.do === "write the record") {
-            this.record = await this.client.write(this.record!, step.changes);
+            this.record = await member.writeRecord(this.record!, step.changes);
         } else await this.onServer(step, looked);
     }
 
     private async onServer(step: ServerStep, looked: Sql): Promise<void> {
-        const { pod } = this;
-        const passwords = {
-            replication: passwordOf(pod, "replication"),
-            clone: passwordOf(pod, "clone"),
-        };
+        const { pod, plan } = this.own.member;
+        // The kubelet may replace the file at any moment. With an older value here, the next round gives the password again.
+        const password = pod.password("replication-password");
         // A copy is decided only after its donor has answered with the cluster's data.
-        if (step.do === "copy") await removeOldData(pod);
-        await withOwn(pod, async (sql) => {
+        if (step.do === "copy") await removeOldData(plan.disk);
+        await this.own.session(step.do === "copy" ? undefined : STATEMENT_SECONDS, async (sql) => {
             // A decision is about one process of the server. This fails if the server has restarted since, perhaps on an empty disk.
             await looked("DO 0");
-            // The membership job and the preStop hook wait for two intervals and a second before they rely on a change of the record.
-            if (step.do === "open for writes" && now() - this.askedAt > 2 * pod.interval) {
+            if (step.do === "open for writes" && pod.clock.now() - this.askedAt > RECORD_SECONDS) {
                 throw new Error("the record that allows it is too old");
             }
-            const limited: Sql = (statement, seconds = STATEMENT_SECONDS) =>
-                sql(statement, seconds);
-            await perform(step, step.do === "copy" ? sql : limited, pod, passwords);
+            await perform(step, sql, this.own);
         });
-        if (GIVES_PASSWORD.includes(step.do)) this.givenPassword = passwords.replication;
+        if (GIVES_PASSWORD.includes(step.do)) this.givenPassword = password;
     }
+}
+
+const problemsIn = ({ steps }: Decision, self: string): Problem[] =>
+    steps.flatMap((step) => {
+        if (step.do !== "say" || step.remedy === undefined) return [];
+        const what = step.text.startsWith(self) ? step.text : `${self} ${step.text}`;
+        return { what, remedy: step.remedy };
+    });
+
+/** Asks the own server, and then all others at once. */
+async function surveyOf(
+    sql: Sql,
+    { member, servers }: OwnServer,
+    record: ClusterRecord,
+    say: Log,
+): Promise<Survey> {
+    const own = await serverOf(sql);
+    const ask = async (other: Sql): Promise<Server> => ({
+        ...(await serverOf(other)),
+        ...(own.cluster === "" && { logBytes: bytesOf(await logsOf(other)) }),
+    });
+    const { answers, errors } = await servers.askAll(
+        othersOf(record, member.name),
+        ask,
+        SURVEY_SECONDS,
+    );
+    for (const [name, error] of errors) {
+        // A planned member may not exist yet.
+        if (record.members.includes(name)) say(`${name} does not answer: ${messageOf(error)}`);
+    }
+    return { own, others: answers };
 }

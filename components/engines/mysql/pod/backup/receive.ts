@@ -8,7 +8,7 @@ import {
     type BackupContext,
 } from "../../../../pod/backup/database";
 import { sleep, waitFor } from "../../../../pod/wait";
-import { formatTransactions, includes, parseTransactions } from "../agent/decide/transactions";
+import { formatTransactions, includes, parseTransactions } from "../transactions";
 import { RelayLogs } from "./relay";
 import {
     authorityOf,

@@ -110,7 +110,7 @@ export function opened(context: BackupContext, { sql, process }: PrivateServer):
                 ([user, account]) =>
                     `ALTER USER IF EXISTS ${user} IDENTIFIED BY ${quoted(passwordOf(account))}; ALTER USER IF EXISTS ${user} DISCARD OLD PASSWORD;`,
             );
-            // Data without this table belongs to no cluster (scripts/membership.sh). So the new group gets another name, and never reuses
+            // Data without this table belongs to no cluster (../jobs/forming.ts). So the new group gets another name, and never reuses
             // the numbers of the original's later transactions.
             await sql(
                 `${renewed.join("\n")} DROP TABLE IF EXISTS quorum.cluster; DROP USER ${LOCAL_ADMIN}`,

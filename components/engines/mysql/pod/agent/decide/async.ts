@@ -1,18 +1,30 @@
 // The decisions of an agent with asynchronous replication. The record names the primary, and only the membership job changes that. The
 // agent opens the primary for writes, and makes every other server a read-only replica of it.
 
-import { enter, exclusion, foreignData, isFull, report, WAITS_FOR_FORMING } from "./member";
-import type { ClusterRecord } from "./record";
+import { exclusion } from "../../../../../pod/agent/admission";
+import { isFull } from "../../../../../pod/agent/disk";
+import { type ClusterRecord, isFormed } from "../../../../../pod/record";
+import type { Server } from "../../state";
+import { formatTransactions, includes, isClosed, lacking } from "../../transactions";
+import { enter, foreignData, report, WAITS_FOR_FORMING } from "./member";
 import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
-import type { Memory, Seen, Server, Survey } from "./seen";
-import { after, type Decision, NEEDS_SURVEY, type Outcome, say, type Step, write } from "./steps";
-import { formatTransactions, includes, isClosed, lacking } from "./transactions";
+import type { Memory, Seen, Survey } from "./seen";
+import {
+    after,
+    type Decision,
+    NEEDS_SURVEY,
+    type Outcome,
+    say,
+    type Step,
+    warn,
+    write,
+} from "./steps";
 
 export type AsyncSeen = Seen & { readonly own: Server };
 
 /** What the agent does next. */
 export function decideAsync(seen: AsyncSeen, memory: Memory): Outcome {
-    if (seen.record.cluster === "") return { steps: [WAITS_FOR_FORMING], memory: {} };
+    if (!isFormed(seen.record)) return { steps: [WAITS_FOR_FORMING], memory: {} };
     const steps = unlessReplica(seen);
     return after(report(seen), steps ? { steps, memory: {} } : asReplica(seen, memory));
 }
@@ -21,13 +33,13 @@ export function decideAsync(seen: AsyncSeen, memory: Memory): Outcome {
 function unlessReplica(seen: AsyncSeen): Step[] | undefined {
     const { self, record, own } = seen;
     const foreign = foreignData(seen, own);
-    if (foreign !== undefined) return [say(foreign)];
-    const excluded = exclusion(seen);
+    if (foreign !== undefined) return [foreign];
+    const excluded = exclusion(record, self);
     if (excluded !== undefined) {
         const stop: Step[] = own.channel ? [{ do: "stop replication", forGood: true }] : [];
         return [say(excluded), ...close(own), ...stop];
     }
-    if (record.isClosing && isClosed(own.executed)) {
+    if (record.closing !== "" && isClosed(own.executed)) {
         const text = `the database is closed until the next update: ${self} takes no writes and does not replicate`;
         return [say(text)];
     }
@@ -41,12 +53,11 @@ const close = (own: Server): Step[] => (own.isReadOnly ? [] : [{ do: "close for 
 function lead(seen: AsyncSeen): Step[] {
     const { self, address, record, own } = seen;
     if (own.cluster === "") {
-        const text =
-            "is the primary but its disk is empty: it stays closed. Name another primary (quorum:primary).";
-        return [say(text)];
+        const remedy = `Name another primary (quorum:primary), and allow the failover: quorum:allowChanges ["failover:${self}"]`;
+        return [warn("is the primary but its disk is empty: it stays closed", remedy)];
     }
-    if (record.isClosing) return close(own);
-    if (isFull(seen)) {
+    if (record.closing !== "") return close(own);
+    if (isFull(record, self, seen.space)) {
         const text = `the disk of ${self} is full: writes are refused until there is room`;
         return record.address === "" ? [] : [write({ address: "" }), say(text)];
     }
@@ -126,8 +137,9 @@ function ifPastLogs(seen: Seen, survey: Survey): Step[] {
 function stayOut(self: string, own: Server, primary: Server): Step[] {
     const { channel, executed, held } = own;
     const errant = lacking(primary.executed, held);
-    const said = say(
+    const said = warn(
         `${self} has transactions that the primary does not have (${formatTransactions(errant)}): it stays out`,
+        "Save the rows of those transactions if they are needed. Then copy the member again (docs/engines/mysql.md, recipes)",
     );
     if (!includes(executed, errant)) {
         return channel?.applies ? [said] : [said, { do: "apply the relay log" }];

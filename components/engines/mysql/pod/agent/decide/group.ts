@@ -1,12 +1,24 @@
 // The decisions of an agent with group replication. The group elects its primary. The agent joins its server to the group, writes the
 // primary's address behind the write Service, and starts the group again after an outage of all members.
 
-import { enter, exclusion, foreignData, isFull, report, WAITS_FOR_FORMING } from "./member";
-import { othersOf } from "./record";
+import { exclusion } from "../../../../../pod/agent/admission";
+import { isFull } from "../../../../../pod/agent/disk";
+import { isFormed } from "../../../../../pod/record";
+import { isIn, isOnline, lacksMajority, type Place, type Server } from "../../state";
+import { includes } from "../../transactions";
+import { enter, foreignData, othersOf, report, WAITS_FOR_FORMING } from "./member";
 import { repair, seed, withData } from "./seeding";
-import type { Memory, Place, Seen, Server, Survey } from "./seen";
-import { after, type Decision, NEEDS_SURVEY, type Outcome, say, type Step, write } from "./steps";
-import { includes } from "./transactions";
+import type { Memory, Seen, Survey } from "./seen";
+import {
+    after,
+    type Decision,
+    NEEDS_SURVEY,
+    type Outcome,
+    say,
+    type Step,
+    warn,
+    write,
+} from "./steps";
 
 /** All that an agent needs while its server lacks a majority. The API server may be unreachable, too. */
 export type Glance = Pick<Seen, "now" | "self"> & { readonly place: Place };
@@ -22,19 +34,11 @@ const MAJORITY_SECONDS = 3;
 /** How long a primary may be alone in its group while all other members could join, in seconds. A join takes some seconds. */
 const ALONE_SECONDS = 120;
 
-export const isIn = ({ state }: Pick<Server, "state">): boolean =>
-    state !== "OFFLINE" && state !== "ERROR";
-const isOnline = ({ state }: Pick<Server, "state">): boolean => state === "ONLINE";
-
-export const lacksMajority = (place: Place): boolean =>
-    isIn(place) &&
-    place.view.filter(({ state }) => state !== "UNREACHABLE").length * 2 <= place.view.length;
-
 /** What the agent does next. */
 export function decideInGroup(seen: Glance | GroupSeen, memory: Memory): Outcome {
     if (lacksMajority(seen.place)) return withoutMajority(seen, memory);
     if (!("record" in seen)) return { steps: [], memory };
-    if (seen.record.cluster === "") return { steps: [WAITS_FOR_FORMING], memory: {} };
+    if (!isFormed(seen.record)) return { steps: [WAITS_FOR_FORMING], memory: {} };
     const decide = isOnline(seen.place) ? online : isIn(seen.place) ? recovering : outside;
     return after(report(seen), decide(seen, memory));
 }
@@ -83,12 +87,12 @@ function online(seen: GroupSeen, memory: Memory): Outcome {
 
 function lead(seen: GroupSeen, memory: Memory): Outcome {
     const { self, address, record, place } = seen;
-    if (record.isClosing) {
-        // A primary that is elected while the database is being removed (before-stop.sh) opens itself.
+    if (record.closing !== "") {
+        // A primary that is elected while the database is being removed (../closing.ts) opens itself.
         const closing: Step[] = place.isReadOnly ? [] : [{ do: "close for writes" }];
         return { steps: [staysClosed(self), ...closing], memory: {} };
     }
-    if (isFull(seen)) return handOver(seen, memory);
+    if (isFull(record, self, seen.space)) return handOver(seen, memory);
     if (record.primary === self && record.address === address && record.bootstrap === "") {
         return place.view.length === 1 ? alone(seen, memory) : { steps: [], memory: {} };
     }
@@ -175,16 +179,16 @@ function outside(seen: GroupSeen, remembered: Memory): Outcome {
     if (record.bootstrap === self) {
         return { steps: [{ do: "leave the group" }, write({ bootstrap: "" })], memory };
     }
-    if (record.isClosing) {
+    if (record.closing !== "") {
         // In the state ERROR the server refuses every commit, also the job's opening mark.
         const leaving: Step[] = seen.place.state === "ERROR" ? [{ do: "leave the group" }] : [];
         return { steps: [staysClosed(self), ...leaving], memory };
     }
-    const excluded = exclusion(seen);
+    const excluded = exclusion(record, self);
     if (excluded !== undefined) return { steps: [say(excluded)], memory };
     if (!survey) return NEEDS_SURVEY;
     const foreign = foreignData(seen, survey.own);
-    if (foreign !== undefined) return { steps: [say(foreign)], memory };
+    if (foreign !== undefined) return { steps: [foreign], memory };
     if (isIn(survey.own)) return { steps: [], memory };
     const hasGroup = knownOf(seen).some((name) => survey.others.get(name)?.state === "ONLINE");
     return hasGroup ? join(seen, survey, memory) : { steps: bringBack(seen, survey), memory };
@@ -196,7 +200,7 @@ function join(seen: GroupSeen, survey: Survey, remembered: Memory): Decision {
     const { steps, isDone } = seed(seen, survey, { isDonor: isOnline });
     const joining: Step[] = [
         say(`${seen.self} joins the group`),
-        { do: "join the group", name: seen.record.cluster, seeds: knownOf(seen) },
+        { do: "join the group", name: seen.record.clusterId, seeds: knownOf(seen) },
     ];
     return { steps: isDone ? [...steps, ...joining] : steps, memory };
 }
@@ -216,7 +220,9 @@ function bringBack(seen: GroupSeen, { own, others }: Survey): Step[] {
     const awaited = silent ?? [...others].find(([, other]) => isIn(other))?.[0];
     if (awaited !== undefined) {
         const state = others.get(awaited)?.state ?? "no answer";
-        return [say(`waits for ${awaited} (${state}) before the group can be brought back`)];
+        const text = `waits for ${awaited} (${state}) before the group can be brought back`;
+        const remedy = `Get ${awaited} running. If it is lost for good, run pulumi up with quorum:allowChanges ["failover:${awaited}"]`;
+        return [silent === undefined ? say(text) : warn(text, remedy)];
     }
     // Of equal members the last primary starts the group, so that the address for writes stays. After that the first by name does.
     const precedes = (name: string) =>
@@ -234,6 +240,6 @@ function bringBack(seen: GroupSeen, { own, others }: Survey): Step[] {
     return [
         write({ bootstrap: self }),
         say(`all members were out: ${self} has every transaction and brings the group back`),
-        { do: "start the group", name: record.cluster },
+        { do: "start the group", name: record.clusterId },
     ];
 }

@@ -1,13 +1,11 @@
 // Whether a member is ready for clients, and whether its server hangs.
 
-import { leastRoom } from "./member";
-import type { ClusterRecord } from "./record";
-import type { Server, Space } from "./seen";
+import { leastRoom, type Space } from "../../../../../pod/agent/disk";
+import { type ClusterRecord, isFormed } from "../../../../../pod/record";
+import { type Server, whyAway } from "../../state";
 
 export interface Checkup {
     readonly isGroup: boolean;
-    /** The most seconds that a member in the Service for reads may be behind. */
-    readonly maxLag: number;
     /** As it was read last; `undefined` before that. A member stays ready while the API server is away. */
     readonly record: ClusterRecord | undefined;
     readonly own: Server;
@@ -15,23 +13,14 @@ export interface Checkup {
 }
 
 /** Why a member is not ready; `undefined` if it is. */
-export function unreadiness({ isGroup, maxLag, record, own, space }: Checkup): string | undefined {
-    if (own.cluster === "") return "not part of the cluster yet";
-    // The data is an earlier stack's. Pulumi creates the next members only after this one is ready, and the membership job needs all of
-    // them to choose the leader.
-    if (record?.cluster === "") return undefined;
-    if (space.free < leastRoom(space)) return "its disk is full";
-    if (own.copy.state === "running") return "its data is being replaced";
-    if (isGroup) {
-        if (own.state !== "ONLINE") return `not online in the group: ${own.state}`;
-    } else {
-        if (!own.isReadOnly) return undefined;
-        if (!own.channel?.applies) return "replication is not applying";
-        const { receiver, hasHeard } = own.channel;
-        const isConnected = receiver === "ON" || (receiver === "CONNECTING" && hasHeard);
-        if (!isConnected) return "no connection to the primary";
+export function unreadiness({ isGroup, record, own, space }: Checkup): string | undefined {
+    if (own.cluster !== "") {
+        // The data is an earlier stack's. Pulumi creates the next members only after this one is ready, and the membership job needs all
+        // of them to choose the leader.
+        if (record && !isFormed(record)) return undefined;
+        if (space.free < leastRoom(space)) return "its disk is full";
     }
-    return own.secondsBehind > maxLag ? `more than ${maxLag} seconds behind` : undefined;
+    return whyAway(own, isGroup);
 }
 
 /** The seconds between two checks of a server that does not answer. */

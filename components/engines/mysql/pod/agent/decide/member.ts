@@ -1,58 +1,34 @@
-// Rules for a member with either kind of replication: admission, its entries in the record, and the room on its disk.
+// Rules for a member with either kind of replication: its admission, and its entries in the record.
 
-import { returnOf } from "./record";
-import type { Seen, Server, Space } from "./seen";
-import { mark, say, type Step, write } from "./steps";
-
-export const MIB = 1024 * 1024;
+import { exclusion } from "../../../../../pod/agent/admission";
+import { fullDiskNews } from "../../../../../pod/agent/disk";
+import { type ClusterRecord, union, without } from "../../../../../pod/record";
+import type { Server } from "../../state";
+import type { Seen } from "./seen";
+import { mark, say, type Step, warn, write } from "./steps";
 
 export const WAITS_FOR_FORMING = say("waits for the cluster to be formed");
 
-/** Why the member must not take part, whatever is on its disk. The other engines have the same rule in shared/admission.sh. */
-export function exclusion({ self, record }: Seen): string | undefined {
-    if (record.leaving.includes(self) || record.retired.includes(self)) {
-        return "was retired: its data is out of date, and it stays closed";
-    }
-    const isWanted = record.planned.includes(self) || record.members.includes(self);
-    return isWanted || record.planned.length === 0
+/** The other members that a survey asks: all that the record names, except retired ones. */
+export const othersOf = (record: ClusterRecord, self: string): string[] =>
+    without(union(record.members, record.leaving, record.planned, [record.primary]), self);
+
+/** The warning about data of another cluster, which must not take part. */
+export const foreignData = ({ record }: Seen, own: Server): Step | undefined =>
+    own.cluster === "" || own.cluster === record.clusterId
         ? undefined
-        : "is not in the plan of the newest update: it stays closed";
-}
+        : warn(
+              `holds data of cluster ${own.cluster}, this is cluster ${record.clusterId}: it stays closed`,
+              "Save that data if it is needed, and give the member an empty disk",
+          );
 
-/** Why the member's data must not take part. */
-export const foreignData = ({ record }: Seen, own: Server): string | undefined =>
-    own.cluster === "" || own.cluster === record.cluster
-        ? undefined
-        : `holds data of cluster ${own.cluster}, this is cluster ${record.cluster}: it stays closed`;
-
-/**
- * The least free space for writes, as in shared/disk.sh: a fiftieth of the disk, from 16 MiB to 1 GiB. Tablespaces grow by 4 MiB at a time,
- * but the log of one transaction can be larger.
- */
-export const leastRoom = ({ size }: Space): number =>
-    Math.min(1024 * MIB, Math.max(16 * MIB, size / 50));
-
-/** A disk that was full needs twice the least room, so that leadership does not move back and forth. */
-export const isFull = ({ self, record, space }: Seen): boolean =>
-    space.free < leastRoom(space) * (record.full.includes(self) ? 2 : 1);
-
-/** Keeps the member's entries in the record true: whether its disk is full, and that it no longer has the turn to stop (turns.sh). */
-export function report(seen: Seen): Step[] {
-    const { self, record, space } = seen;
-    const steps = record.turn === self && !seen.isStopping ? [write({ turn: "" })] : [];
-    if (isFull(seen) === record.full.includes(self)) return steps;
-    const [free, size] = [space.free, space.size].map((bytes) => Math.round(bytes / MIB));
-    return isFull(seen)
-        ? [
-              ...steps,
-              write({ full: [...record.full, self] }),
-              say(`the disk of ${self} is full: ${free!} of ${size!} MiB are free`),
-          ]
-        : [
-              ...steps,
-              write({ full: record.full.filter((name) => name !== self) }),
-              say(`the disk of ${self} has room again`),
-          ];
+/** Keeps the member's entries in the record true: whether its disk is full, and that it no longer has the turn to stop. */
+export function report({ self, record, space, isStopping }: Seen): Step[] {
+    const news = fullDiskNews(record, self, space);
+    return [
+        ...(record.turn === self && !isStopping ? [write({ turn: "" })] : []),
+        ...(news ? [write(news.changes), say(news.text)] : []),
+    ];
 }
 
 /** Adds the member to the record. The caller has seen that it replicates. */
@@ -61,12 +37,11 @@ export function enter(seen: Seen): Step[] {
     // If the marker stayed, the member would not be seeded again after a failover.
     const unmark = seen.marker.is === "none" ? [] : [mark({ is: "none" })];
     if (record.members.includes(self)) return unmark;
-    if (exclusion(seen) !== undefined) return [];
-    const returned = `${self}=${returnOf(record, self)}`;
+    if (exclusion(record, self) !== undefined) return [];
     return [
         write({
             members: [...record.members, self],
-            returning: record.returning.filter((entry) => entry !== returned),
+            returning: { ...record.returning, [self]: undefined },
         }),
         say(`${self} is part of the cluster`),
         ...unmark,

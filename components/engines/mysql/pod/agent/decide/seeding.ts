@@ -1,10 +1,10 @@
 // Seeding: when a member's data may replicate as it is, and when a copy of another member's data must replace it.
 
-import { isFull, MIB } from "./member";
-import { returnOf } from "./record";
-import type { Memory, Seen, Server, Survey } from "./seen";
+import { isFull, MIB } from "../../../../../pod/agent/disk";
+import type { Server } from "../../state";
+import { includes, isClosed } from "../../transactions";
+import type { Memory, Seen, Survey } from "./seen";
 import { mark, say, type Step } from "./steps";
-import { includes, isClosed } from "./transactions";
 
 /**
  * The most binary logs that an empty server replicates. With more, it gets a copy, which ends with a restart and takes longer. This much
@@ -27,7 +27,8 @@ export interface Sources {
 }
 
 /** What a disk must be seeded for. A retired member that comes back has a new number each time, so its earlier seed does not count. */
-const seedOf = ({ record, self }: Seen): string => `${record.cluster}${returnOf(record, self)}`;
+const seedOf = ({ record, self }: Seen): string =>
+    `${record.clusterId}${record.returning[self] ?? ""}`;
 
 const isSeeded = (seen: Seen): boolean =>
     seen.marker.is === "seeded" && seen.marker.for === seedOf(seen);
@@ -41,7 +42,7 @@ export const hasGoodData = (seen: Seen, own: Server): boolean =>
 /** Another member's server, if it answers and holds the cluster's data. */
 export function withData({ record }: Seen, { others }: Survey, name: string): Server | undefined {
     const other = others.get(name);
-    return other?.cluster === record.cluster ? other : undefined;
+    return other?.cluster === record.clusterId ? other : undefined;
 }
 
 /** Gives the member the cluster's data, unless it has it. An interrupted copy is repeated. */
@@ -92,7 +93,7 @@ const canReplicateAll = (seen: Seen, own: Server, source: Server): boolean =>
 const wasClosedWith = ({ self, record, marker }: Seen, own: Server, source: Server): boolean =>
     own.cluster !== "" &&
     marker.is === "none" &&
-    returnOf(record, self) === "" &&
+    record.returning[self] === undefined &&
     isClosed(own.executed) &&
     includes(source.executed, own.executed) &&
     includes(own.executed, source.purged);
@@ -106,7 +107,7 @@ export const discard = (own: Server): Step => mark({ is: "copying", previous: ow
  */
 export function repair(seen: Seen, survey: Survey, memory: Memory): [Step[], Memory] {
     const { failure } = survey.own;
-    if (failure === undefined || isFull(seen)) return [[], memory];
+    if (failure === undefined || isFull(seen.record, seen.self, seen.space)) return [[], memory];
     if (failure.transaction !== memory.failure?.transaction) return [[], { failure }];
     if (failure.at === memory.failure.at) return [[], memory];
     const steps = replace(seen, survey, `has failed twice at transaction ${failure.transaction}`);

@@ -1,59 +1,8 @@
 // The input of a decision: what an agent has seen in this round, and what it remembers from earlier rounds.
 
-import type { ClusterRecord } from "./record";
-import type { Transactions } from "./transactions";
-
-export type GroupState = "ONLINE" | "RECOVERING" | "OFFLINE" | "ERROR" | "UNREACHABLE";
-
-/** A server's place in its group, as that server sees it. The query is cheap, and no transaction can block it. */
-export interface Place {
-    readonly state: GroupState;
-    readonly isPrimary: boolean;
-    readonly isReadOnly: boolean;
-    /** The members of the group, including this one. `id` is the server's UUID. */
-    readonly view: readonly { readonly name: string; readonly id: string; state: GroupState }[];
-}
-
-/** The channel by which an asynchronous replica follows its primary. */
-export interface Channel {
-    /** The member that it replicates from. */
-    readonly source: string;
-    readonly receiver: "ON" | "CONNECTING" | "OFF";
-    /** Whether the receiver has an error. */
-    readonly hasFailed: boolean;
-    readonly applies: boolean;
-    /** Whether a heartbeat of the source has arrived within the longest lag of a ready member. */
-    readonly hasHeard: boolean;
-}
-
-/** A transaction that failed because the server lacks a database, a table, a column or a row; and the time of the failure. */
-export interface Failure {
-    readonly transaction: string;
-    readonly at: string;
-}
-
-/** The state of one server. */
-export interface Server {
-    /** Always OFFLINE with asynchronous replication. */
-    readonly state: GroupState;
-    /** The members of its group, as it sees them. */
-    readonly view: readonly string[];
-    readonly isReadOnly: boolean;
-    /** The cluster whose data the server holds; empty for none. */
-    readonly cluster: string;
-    readonly executed: Transactions;
-    /** The executed transactions, and the received ones that are not applied yet. */
-    readonly held: Transactions;
-    /** The executed transactions that are no longer in the binary logs. */
-    readonly purged: Transactions;
-    /** The size of all binary logs. Only a member without data asks for it. */
-    readonly logBytes?: number;
-    readonly channel: Channel | undefined;
-    readonly secondsBehind: number;
-    /** The last copy that this server received (CLONE). `began` is `-` if there was none. */
-    readonly copy: { readonly state: "none" | "running" | "complete"; readonly began: string };
-    readonly failure: Failure | undefined;
-}
+import type { Space } from "../../../../../pod/agent/disk";
+import type { ClusterRecord } from "../../../../../pod/record";
+import type { Failure, Server } from "../../state";
 
 /** The answers of all servers. The own server was asked first, so it has no transaction that is newer than the other answers. */
 export interface Survey {
@@ -68,12 +17,6 @@ export type Marker =
     /** The data must be replaced. `previous` is the start of the copy before that, which does not count. */
     | { readonly is: "copying"; readonly previous: string }
     | { readonly is: "seeded"; readonly for: string };
-
-/** Bytes of the member's disk. */
-export interface Space {
-    readonly free: number;
-    readonly size: number;
-}
 
 /** What an agent sees with both kinds of replication. It reads the record first, and asks servers after that. */
 export interface Seen {

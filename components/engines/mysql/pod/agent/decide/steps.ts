@@ -1,12 +1,12 @@
 // The output of a decision: the steps that the agent takes next. ../perform.ts has their statements.
 
-import type { Changes } from "./record";
+import type { Changes } from "../../../../../pod/record";
+import type { Transactions } from "../../transactions";
 import type { Marker, Memory } from "./seen";
-import type { Transactions } from "./transactions";
 
 export type Step =
-    /** Logs a line, unless it repeats the previous one. */
-    | { readonly do: "say"; readonly text: string }
+    /** Logs a line, unless it repeats the previous one. With a remedy, the member's report has it as a problem. */
+    | { readonly do: "say"; readonly text: string; readonly remedy?: string }
     /** Fails if another writer has changed the record since this round read it. */
     | { readonly do: "write the record"; readonly changes: Changes }
     | { readonly do: "mark the disk"; readonly marker: Marker }
@@ -42,6 +42,7 @@ export const NEEDS_SURVEY = "needs a survey";
 export type Outcome = Decision | typeof NEEDS_SURVEY;
 
 export const say = (text: string): Step => ({ do: "say", text });
+export const warn = (text: string, remedy: string): Step => ({ do: "say", text, remedy });
 export const write = (changes: Changes): Step => ({ do: "write the record", changes });
 export const mark = (marker: Marker): Step => ({ do: "mark the disk", marker });
 

@@ -7,7 +7,7 @@ import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
 import type { Description } from "../../../../../pod/backup/migration/link";
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
-import { FOLDERS } from "../../../../../pod/backup/task";
+import { withFirstStatements } from "../../accounts";
 import { opened } from "../recover";
 import { named, quoted, startServer } from "../servers";
 import { accountsOf, createAccounts, grantRights, onlyDatabase } from "./accounts";
@@ -22,9 +22,6 @@ import { type Login, openOld, Session } from "./session";
 import { BEGIN_SNAPSHOT, executedBy, whilePaused } from "./snapshot";
 import { createState } from "./state";
 import { dependentsOf, UTC, zoneOf } from "./zone";
-
-/** Runs the first statements of every new member. */
-const ACCOUNTS = `source /quorum/scripts/sql.sh && source /quorum/scripts/accounts.sh && first_statements | mysql "$1"`;
 
 /** How long the old server's writers may wait for the beginning of the copy, in seconds. */
 const PAUSE_SECONDS = 5;
@@ -46,11 +43,9 @@ export async function copy(
         const { bavail, bsize } = statfsSync(data);
         const obstacles = await obstaclesOf({ old, new: admin }, source);
         refuseObstacles(source, [...obstacles, await spaceObstacle(old, bavail * bsize)]);
-        for (const account of ["root", "admin", "replication", "clone"]) {
-            runner.file(`${account}-password`, passwordOf(account));
-        }
-        const bash = ["env", `QUORUM_CREDENTIALS=${FOLDERS.run}`, "bash", "-o", "pipefail", "-c"];
-        await runner.run([...bash, ACCOUNTS, "accounts", server.login]);
+        await withFirstStatements(runner, passwordOf, (file) =>
+            runner.run(["bash", "-c", 'mysql "$1" <"$2"', "accounts", server.login, file]),
+        );
         log(`copy database ${source.database} from ${source.host}`);
         const snapshot = await takeSnapshot(old, reader, kind.database);
         await createApplier(admin);

@@ -8,7 +8,7 @@ import { APPLIER, guardAccounts } from "./applier";
 import { SESSION, type Session } from "./session";
 import { ORIGIN, setStage } from "./state";
 
-/** The agents' list of events that are really disabled (scripts/membership.sh). They enable all others. */
+/** The agents' list of events that are really disabled (../../jobs/application.ts). They enable all others. */
 const DISABLED = "quorum.disabled_events";
 
 /** Decides the cutover, in one transaction with all that the rest needs of the old server. */

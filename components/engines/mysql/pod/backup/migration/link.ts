@@ -11,7 +11,7 @@ import type {
 } from "../../../../../pod/backup/migration/link";
 import type { Source } from "../../../../../pod/backup/migration/source";
 import { sleep } from "../../../../../pod/wait";
-import { parseTransactions } from "../../agent/decide/transactions";
+import { parseTransactions } from "../../transactions";
 import { quoted } from "../servers";
 import { asApplier, guardAccounts } from "./applier";
 import { carryAccounts, carryPrograms } from "./carrying";

@@ -5,7 +5,7 @@ import {
     includes,
     lacking,
     parseTransactions,
-} from "../../agent/decide/transactions";
+} from "../../transactions";
 import { quoted, seriesOf } from "../servers";
 import type { Session } from "./session";
 import { executedBy } from "./snapshot";

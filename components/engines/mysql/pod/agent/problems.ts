@@ -1,0 +1,148 @@
+// What is wrong with a server that answers, and what a person can do about it.
+
+import { X509Certificate } from "node:crypto";
+import { messageOf } from "../../../../pod/log";
+import type { ClusterRecord } from "../../../../pod/record";
+import type { Problem } from "../../../../pod/report";
+import { literal, type Sql } from "../connection";
+import { importsOf, serverOf, textsOf } from "../queries";
+import { differencesOf, persistedOf } from "../settings";
+import { formatTransactions } from "../transactions";
+import { originOf } from "./origin";
+import type { OwnServer } from "./own-server";
+
+type Check = (sql: Sql, own: OwnServer, record: ClusterRecord) => Promise<Problem[]>;
+
+/** The most names of tables or events in one problem. */
+const MOST_NAMES = 5;
+
+const COPY_AGAIN = "copy the member again (docs/engines/mysql.md, recipes)";
+
+/** The application chooses names and causes messages. Their control characters must not reach a terminal. */
+const printable = (text: string): string =>
+    text.replaceAll(/\p{Cc}/gu, (character) => encodeURIComponent(character));
+
+const problem = (what: string, remedy: string): Problem => ({ what: printable(what), remedy });
+
+const logOf = ({ member }: OwnServer): string =>
+    `kubectl --namespace ${member.pod.cluster.namespace} logs ${member.name}-0 --container agent`;
+
+const ERRORS = ["applier_status_by_coordinator", "applier_status_by_worker", "connection_status"]
+    .map(
+        (table) =>
+            `SELECT last_error_message AS text FROM performance_schema.replication_${table} WHERE last_error_number <> 0`,
+    )
+    .join(" UNION ");
+
+/** Why a member does not apply transactions, or cannot join. */
+export const replicationErrors = async (sql: Sql, own: OwnServer): Promise<Problem[]> =>
+    (await textsOf(sql, ERRORS)).map((error) =>
+        problem(
+            `replication has an error on ${own.member.name}: ${error.replace(/[.\s]+$/, "")}`,
+            `Its agent tries again: ${logOf(own)}. If its data differs from the primary's, ${COPY_AGAIN}`,
+        ),
+    );
+
+/** During a migration the follower starts the channel. */
+const stoppedImports: Check = async (sql, { member }) => {
+    const stopped = (await importsOf(sql)).filter(({ state }) => state === "OFF");
+    if (stopped.length === 0 || (await originOf(sql))) return [];
+    return stopped.map(({ name, host }) =>
+        problem(
+            `the channel ${name} from ${host} is OFF on ${member.name}`,
+            "Set its filter again, and then start it on the primary (docs/import.md). If the import is over: RESET REPLICA ALL FOR CHANNEL",
+        ),
+    );
+};
+
+const otherSettings: Check = async (sql, own) => {
+    const { name, plan } = own.member;
+    const differs = (clauses: string[], separator: string, how: string, remedy: string) =>
+        clauses.length === 0
+            ? []
+            : [
+                  problem(
+                      `${name} has other values than quorum:settings${how}: ${clauses.join(separator)}`,
+                      remedy,
+                  ),
+              ];
+    try {
+        const persisted = await persistedOf(sql, plan.own.settings);
+        const differences = await differencesOf(sql, plan.own.settings);
+        return [
+            ...differs(
+                persisted,
+                ", ",
+                ", by SET PERSIST",
+                "Run RESET PERSIST there, and delete its pod",
+            ),
+            ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
+        ];
+    } catch (error) {
+        const what = `${name} does not say which settings it has: ${messageOf(error)}`;
+        return [problem(what, "If that stays so, delete its pod")];
+    }
+};
+
+const CERTIFICATE_END = `SELECT value AS text FROM performance_schema.tls_channel_status
+WHERE channel = 'mysql_main' AND property = 'Ssl_server_not_after'`;
+
+const oldCertificate: Check = async (sql, own) => {
+    const { pod, name } = own.member;
+    const newest = Date.parse(new X509Certificate(pod.certificate("node.crt")).validTo);
+    return (await textsOf(sql, CERTIFICATE_END))
+        .filter((end) => Date.parse(end) !== newest)
+        .map((end) =>
+            problem(
+                `${name} has not loaded the newest certificate, and its own ends at ${end}`,
+                `If that stays so for minutes, see why: ${logOf(own)}`,
+            ),
+        );
+};
+
+const IDLE_EVENTS = `SELECT CONCAT(event_schema, '.', event_name) AS text FROM information_schema.events
+WHERE status LIKE '%SIDE_DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events) LIMIT ${MOST_NAMES}`;
+
+/** Events that replication has disabled, and that events.ts has not enabled again. During a migration they wait for the cutover. */
+const idleEvents: Check = async (sql, own, { primary }) => {
+    if (primary !== own.member.name || (await originOf(sql))) return [];
+    return (await textsOf(sql, IDLE_EVENTS)).map((event) =>
+        problem(
+            `event ${event} does not run on the primary`,
+            `Its definer can run ALTER EVENT ... ENABLE. See why the agent has not: ${logOf(own)}`,
+        ),
+    );
+};
+
+const TABLES = `SELECT CONCAT(table_schema, '.', table_name) AS text FROM information_schema.tables
+WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+
+/**
+ * A table that only the primary has was created without the binary log, and would be lost with the primary. Tables are compared only if this
+ * member has all transactions of the primary. Otherwise the query returns nothing, not even quorum.cluster, which every member has.
+ */
+const missingTables: Check = async (sql, { member, servers }, { primary }) => {
+    if (primary === member.name) return [];
+    const [tables, { executed }] = await servers.ask(
+        primary,
+        async (other) => [await textsOf(other, TABLES), await serverOf(other)] as const,
+    );
+    const hasAll = `GTID_SUBSET(${literal(formatTransactions(executed))}, @@global.gtid_executed)`;
+    const here = new Set(await textsOf(sql, `${TABLES} AND ${hasAll}`));
+    const lacking = tables.filter((table) => !here.has(table));
+    if (here.size === 0 || lacking.length === 0) return [];
+    // A table may have been dropped since the primary's answer.
+    const still = new Set(await servers.ask(primary, (other) => textsOf(other, TABLES)));
+    const missing = lacking.filter((table) => still.has(table)).slice(0, MOST_NAMES);
+    const what = `${member.name} lacks what the primary has: ${missing.join(" ")}. These tables would be lost if it became the primary`;
+    return missing.length === 0 ? [] : [problem(what, `Before that, ${COPY_AGAIN}`)];
+};
+
+const CHECKS = [otherSettings, stoppedImports, oldCertificate, idleEvents, missingTables];
+
+/** The checks that cost too much for every probe. A check without an answer reports nothing, and runs again with the next inspection. */
+export async function inspect(sql: Sql, own: OwnServer, record: ClusterRecord): Promise<Problem[]> {
+    const problems: Problem[] = [];
+    for (const check of CHECKS) problems.push(...(await check(sql, own, record).catch(() => [])));
+    return problems;
+}

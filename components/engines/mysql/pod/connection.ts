@@ -1,0 +1,168 @@
+// Connections to MySQL servers, for agents and jobs: to the member's own by its socket, and to other members' by verified TLS.
+
+import {
+    type Connection as Driver,
+    type ConnectionOptions,
+    createConnection,
+    escape,
+} from "mysql2";
+import { lookup } from "node:dns/promises";
+import { connect, type Socket } from "node:net";
+import { TimeLimitError, within } from "../../../pod/wait";
+
+/** Sends one statement, and resolves to its rows. `seconds` is its time limit. */
+export type Sql = <Row = never>(statement: string, seconds?: number) => Promise<Row[]>;
+
+export interface Session {
+    /** A statement without a time limit waits as long as the server takes. */
+    readonly sql: Sql;
+    readonly isOpen: boolean;
+    close(): void;
+}
+
+export interface Login {
+    readonly user: string;
+    readonly password: string;
+}
+
+/** `authority` is the certificate of the members' CA. */
+export type Destination =
+    | { readonly socketPath: string }
+    | { readonly host: string; readonly port: number; readonly authority: string };
+
+/** The way to the servers. Tests have an imitation. */
+export interface Network {
+    /** Logs in and sends the session's first statement, within so many seconds. */
+    open(to: Destination, login: Login, first: string, seconds: number): Promise<Session>;
+    /** The IP address of a host. */
+    addressOf(host: string): Promise<string>;
+}
+
+/** Time limits in seconds. A lost machine must not delay a survey for long. A resolver waits 5 s for each of its attempts. */
+const LIMIT = { connect: 3, lookup: 15 };
+
+/**
+ * Session variables that quorum:settings may change for clients. Quorum's own sessions have the same values on every server: InnoDB's times
+ * are in the system's time zone, statements have "text" and backslashes, and errors are read in English. The driver must not follow the
+ * character set.
+ */
+export const SESSION =
+    "SET time_zone='SYSTEM', sql_mode='TRADITIONAL', lc_messages='en_US', autocommit=ON, completion_type=NO_CHAIN, " +
+    "transaction_read_only=OFF, max_execution_time=0, sql_big_selects=ON, session_track_system_variables=''";
+/** For a session that only asks. Otherwise a new primary delays its queries until it has applied the backlog of the previous one. */
+export const ASKING_SESSION = `${SESSION}, group_replication_consistency='EVENTUAL'`;
+
+/** A text as a value in a statement. */
+export const literal = (text: string): string => escape(text);
+
+/** Runs statements in order, until one fails. */
+export async function runAll(sql: Sql, statements: readonly string[]): Promise<void> {
+    for (const statement of statements) await sql(statement);
+}
+
+/** Runs `work` in a session, and logs out. `seconds` is the time limit of each statement that has none of its own. */
+export async function using<T>(
+    opening: Promise<Session>,
+    seconds: number | undefined,
+    work: (sql: Sql) => Promise<T>,
+): Promise<T> {
+    const session = await opening;
+    try {
+        return await work((statement, limit = seconds) => session.sql(statement, limit));
+    } finally {
+        session.close();
+    }
+}
+
+/** The number of an error that a server has sent; `undefined` for any other error. */
+export function errorNumber(error: unknown): number | undefined {
+    const { errno } = error as { errno?: number };
+    return errno !== undefined && errno > 0 ? errno : undefined;
+}
+
+/** One connection. A statement that exceeds its time limit ends it. */
+class Connection implements Session {
+    private readonly driver: Driver;
+    private readonly waiting = new Set<(error: Error) => void>();
+    private ended: Error | undefined;
+
+    public constructor(
+        private readonly socket: Socket,
+        options: ConnectionOptions,
+    ) {
+        // The first statement waits for the login, so its time limit also covers that.
+        this.driver = createConnection({ ...options, stream: socket, connectTimeout: 0 });
+        this.driver.on("error", (error: Error) => this.end(error));
+        // The driver would decode status messages in quorum:settings.character_set_server, and the bundle lacks East Asian ones.
+        this.driver.on("connect", () => Object.assign(this.driver, { serverEncoding: "utf8" }));
+        // The driver's own listeners were first, and may know a better reason.
+        socket.on("close", () => setImmediate(() => this.end()));
+    }
+
+    public get isOpen(): boolean {
+        return this.ended === undefined;
+    }
+
+    public readonly sql: Sql = <Row>(statement: string, seconds?: number) =>
+        new Promise<Row[]>((resolve, reject) => {
+            if (this.ended) throw this.ended;
+            const late = () => this.end(new TimeLimitError(`no answer within ${seconds!} s`));
+            const timer = seconds === undefined ? undefined : setTimeout(late, seconds * 1000);
+            const settle = (error: Error | null, rows?: unknown) => {
+                clearTimeout(timer);
+                this.waiting.delete(settle);
+                if (error) reject(error);
+                else resolve(rows as Row[]);
+            };
+            this.waiting.add(settle);
+            this.driver.query(statement, settle);
+        });
+
+    /** Logs out. A server logs a connection that just ends as aborted. */
+    public close(): void {
+        if (!this.isOpen) return;
+        this.driver.end(() => undefined);
+        setTimeout(() => this.end(), 1000).unref();
+    }
+
+    public end(reason = new Error("the connection to the server was closed")): void {
+        this.ended ??= reason;
+        this.socket.destroy();
+        for (const settle of this.waiting) settle(this.ended);
+    }
+}
+
+/** A client sends its password to the other end, so the server's certificate is verified first. */
+async function connectTo(to: Destination, login: Login): Promise<Connection> {
+    if ("socketPath" in to) return new Connection(connect(to.socketPath), { ...to, ...login });
+    const { host, port, authority } = to;
+    const ssl = { ca: authority, rejectUnauthorized: true, verifyIdentity: true };
+    const socket = connect({ host: await addressOf(host), port, noDelay: true });
+    const connection = new Connection(socket, { host, port, ssl, ...login });
+    const late = setTimeout(() => connection.end(), LIMIT.connect * 1000);
+    for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(late));
+    return connection;
+}
+
+const lookups = new Map<string, Promise<{ address: string }>>();
+
+/** Callers share a running lookup, because Node.js runs two at a time and cannot cancel one. */
+async function addressOf(host: string): Promise<string> {
+    const running = lookups.get(host) ?? lookup(host, 4).finally(() => lookups.delete(host));
+    lookups.set(host, running);
+    return (await within(LIMIT.lookup, running)).address;
+}
+
+export const NETWORK: Network = {
+    addressOf,
+    async open(to, login, first, seconds) {
+        const connection = await connectTo(to, login);
+        try {
+            await connection.sql(first, seconds);
+            return connection;
+        } catch (error) {
+            connection.end();
+            throw error;
+        }
+    },
+};

@@ -1,0 +1,16 @@
+// The jobs of MySQL.
+
+import { runJobs } from "../../../../pod/jobs/main";
+import { NETWORK } from "../connection";
+import { Servers } from "../servers";
+import { prepareKine } from "./kine";
+import { membershipVerbs } from "./membership";
+import { rotate } from "./rotation";
+import { upgradeCheckVerbs } from "./upgrade-check";
+
+runJobs({
+    membership: (job) => membershipVerbs({ job, servers: new Servers(job.pod, NETWORK) }),
+    upgradeCheck: (job) => upgradeCheckVerbs(job, new Servers(job.pod, NETWORK)),
+    rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
+    prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
+});

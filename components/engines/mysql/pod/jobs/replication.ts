@@ -1,0 +1,85 @@
+// What the membership job needs from each kind of replication (group.ts, async.ts), and the steps that both kinds share.
+
+import type { MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
+import { Refused } from "../../../../pod/log";
+import { markOpened } from "../marks";
+import type { MysqlJobPlan } from "../plans";
+import { importsOf, textsOf } from "../queries";
+import type { Servers } from "../servers";
+import type { Server } from "../state";
+
+export interface Context {
+    readonly job: MembershipJob<MysqlJobPlan>;
+    readonly servers: Servers;
+}
+
+/** A cluster that runs, as its members say. */
+export interface Running {
+    readonly clusterId: string;
+    readonly leader: string;
+    /** The members that replicate in it, including the leader. */
+    readonly holders: readonly string[];
+}
+
+export interface Replication {
+    findRunning(): Promise<Running | undefined>;
+    /** Makes the member the primary. The caller has made sure that there is no other. */
+    bootstrap(member: string, clusterId: string): Promise<void>;
+    readonly verbs: Omit<MembershipVerbs, "findRunning" | "form">;
+}
+
+/** The longest time that the restart of a server and the election of a primary take, in seconds. */
+export const RESTART_SECONDS = 30;
+
+/** Waits for a member's answer. One that does not answer may have data. */
+export const awaitState = ({ job, servers }: Context, member: string): Promise<Server> =>
+    job.await(`${member} does not answer`, () => servers.stateOf(member));
+
+/** Like {@link awaitState}, but `undefined` for a member that accepts no login now. */
+export const stateIfReachable = async (
+    context: Context,
+    member: string,
+): Promise<Server | undefined> =>
+    (await context.servers.isReachable(member)) ? awaitState(context, member) : undefined;
+
+export const awaitOpeningMark = ({ job, servers }: Context, member: string): Promise<void> =>
+    job.retry(`${member} does not answer`, () => servers.change(member, markOpened));
+
+/** Whether the member is in the record. Its agent adds it when it has caught up. */
+export const hasEntered = async ({ job }: Context, member: string): Promise<boolean> =>
+    (await job.lookAtRecord()).members.includes(member);
+
+/** Whether quorum:allowChanges gives this member up by its name. An entry for all members covers only those that do not answer. */
+export const isGivenUp = ({ job }: Context, member: string): boolean =>
+    job.plan.givenUp.includes(member);
+
+const COPIED = `SELECT CONCAT(', ', 100 * data DIV estimate, ' % of the data is copied') AS text
+FROM performance_schema.clone_progress WHERE stage = 'FILE COPY' AND state = 'In Progress' AND estimate > 0`;
+
+/** The member that receives a copy knows its progress (manual, "Monitoring Cloning Operations"). */
+export const progressOf = ({ servers }: Context, member: string): Promise<string | undefined> =>
+    servers.ask(member, async (sql) => (await textsOf(sql, COPIED))[0]);
+
+const OPEN_TRANSACTIONS = `SELECT CONCAT(p.user, '@', p.host,
+    ' (connection ', p.id, ', open for ', TIMESTAMPDIFF(SECOND, t.trx_started, NOW()), ' s)') AS text
+FROM information_schema.innodb_trx t JOIN performance_schema.processlist p ON p.id = t.trx_mysql_thread_id
+WHERE t.trx_started < NOW() - INTERVAL 5 SECOND AND p.user NOT IN ('system user', 'event_scheduler')`;
+
+/** The clients that have had a transaction open for more than 5 s. */
+export const openTransactionsOf = ({ servers }: Context, member: string): Promise<string[]> =>
+    servers.ask(member, (sql) => textsOf(sql, OPEN_TRANSACTIONS));
+
+/** A channel that imports data does not move with leadership. */
+export async function refuseIfImporting({ job, servers }: Context, primary: string): Promise<void> {
+    const imports = await servers.ask(primary, importsOf).catch(() => {
+        throw new Refused(
+            `leadership stays with ${primary}, which does not say whether it replicates from another server. Run pulumi up again when it answers.`,
+        );
+    });
+    const running = imports.filter(({ state }) => state !== "OFF").map(({ name }) => name);
+    if (running.length === 0) return;
+    throw new Refused(
+        `leadership stays with ${primary}, which replicates from another server by the channel ${running.join()}. ` +
+            `Stop the channel there (STOP REPLICA FOR CHANNEL), run pulumi up again, and start it on ${job.plan.primary} (docs/import.md).`,
+    );
+}

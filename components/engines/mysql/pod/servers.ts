@@ -1,0 +1,113 @@
+// The members' servers, as agents and jobs reach them over the network.
+
+import type { Pod } from "../../../pod/pod";
+import type { Changes } from "../../../pod/record";
+import {
+    ASKING_SESSION,
+    errorNumber,
+    type Login,
+    type Network,
+    runAll,
+    SESSION,
+    type Sql,
+    using,
+} from "./connection";
+import { SQL_PORT } from "./plans";
+import { serverOf } from "./queries";
+import type { Server } from "./state";
+
+/** In place of a member: the server behind the Service for writes. */
+export const WRITE_SERVICE = Symbol("the Service for writes");
+type Target = string | typeof WRITE_SERVICE;
+
+type Work<T> = (sql: Sql) => Promise<T>;
+
+/** The time limit of a login and of a statement, in seconds. All statements that touch the binary log wait while the disk is full. */
+export const STATEMENT_SECONDS = 15;
+
+const ACCESS_DENIED = 1045;
+
+/** Whether a server runs, and has refused the password. */
+export const isDenied = (error: unknown): boolean => errorNumber(error) === ACCESS_DENIED;
+
+/** Every method rejects if the server does not answer, unless it says otherwise. */
+export class Servers {
+    /** Without `login`, sessions are those of Quorum's administrator, with the mounted password. */
+    public constructor(
+        private readonly pod: Pod,
+        private readonly network: Network,
+        private readonly login?: Login,
+    ) {}
+
+    public as(login: Login): Servers {
+        return new Servers(this.pod, this.network, login);
+    }
+
+    /** Runs queries. */
+    public ask<T>(target: Target, work: Work<T>, seconds = STATEMENT_SECONDS): Promise<T> {
+        return using(this.open(target, ASKING_SESSION, seconds), seconds, work);
+    }
+
+    /** Runs statements that change something. */
+    public change<T>(target: Target, work: Work<T>, seconds = STATEMENT_SECONDS): Promise<T> {
+        return using(this.open(target, SESSION, STATEMENT_SECONDS), seconds, work);
+    }
+
+    public run(target: Target, ...statements: readonly string[]): Promise<void> {
+        return this.change(target, (sql) => runAll(sql, statements));
+    }
+
+    public stateOf(target: Target): Promise<Server> {
+        return this.ask(target, serverOf);
+    }
+
+    /** Asks members at once. Each of them is in one of the two results, in the given order. */
+    public async askAll<T>(members: readonly string[], work: Work<T>, seconds?: number) {
+        const results = await Promise.allSettled(
+            members.map((name) => this.ask(name, work, seconds)),
+        );
+        const [answers, errors] = [new Map<string, T>(), new Map<string, unknown>()];
+        for (const [at, result] of results.entries()) {
+            if (result.status === "fulfilled") answers.set(members[at]!, result.value);
+            else errors.set(members[at]!, result.reason);
+        }
+        return { answers, errors };
+    }
+
+    /** The states of those members that answer. */
+    public async statesOf(members: readonly string[]): Promise<Map<string, Server>> {
+        return (await this.askAll(members, serverOf)).answers;
+    }
+
+    /** Resolves to false only if the server has refused the password. */
+    public acceptsLogin(target: Target): Promise<boolean> {
+        return this.ask(target, () => Promise.resolve(true)).catch((error: unknown) => {
+            if (isDenied(error)) return false;
+            throw error;
+        });
+    }
+
+    /** Whether a login succeeds now. A member that is not reachable may still run, and have data. */
+    public isReachable(member: string): Promise<boolean> {
+        return this.acceptsLogin(member).catch(() => false);
+    }
+
+    /** The IP address of a member: that of its pod, or in layout cluster-per-zone that of its load balancer. */
+    public addressOf(member: string): Promise<string> {
+        return this.network.addressOf(this.pod.hostOf(member));
+    }
+
+    /** The changes of the record for a new primary. If its address is unknown now, its agent writes the address later. */
+    public async ledBy(primary: string): Promise<Changes> {
+        const address = await this.addressOf(primary).catch(() => undefined);
+        return { primary, ...(address !== undefined && { address }) };
+    }
+
+    private async open(target: Target, first: string, seconds: number) {
+        const { pod } = this;
+        const host = target === WRITE_SERVICE ? pod.serviceHost() : pod.hostOf(target);
+        const to = { host, port: SQL_PORT, authority: pod.certificate("ca.crt") };
+        const login = this.login ?? { user: "quorum", password: pod.password("admin-password") };
+        return this.network.open(to, login, first, seconds);
+    }
+}

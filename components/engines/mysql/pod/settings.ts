@@ -1,0 +1,34 @@
+// Where a running server differs from quorum:settings.
+
+import { literal, type Sql } from "./connection";
+import { RUN, type Settings } from "./plans";
+import { textsOf } from "./queries";
+
+/** The settings for which the server has a value of SET PERSIST. That takes precedence over the option files. */
+export async function persistedOf(sql: Sql, { values }: Settings): Promise<string[]> {
+    const names = Object.keys(values).map((name) =>
+        literal(name.replace(/^default_(?=time_zone$)/, "")),
+    );
+    if (names.length === 0) return [];
+    return textsOf(
+        sql,
+        `SELECT variable_name AS text FROM performance_schema.persisted_variables WHERE variable_name IN (${names.join()}) ORDER BY 1`,
+    );
+}
+
+/**
+ * A clause for each setting that is not in force, and that meets a condition. A server that was started with other settings has none. The
+ * server knows from which file each variable comes, and the agent writes report_host into the option file (agent/start.ts).
+ */
+export async function differencesOf(
+    sql: Sql,
+    settings: Settings,
+    condition = "TRUE",
+): Promise<string[]> {
+    if (settings.differences === undefined) return [];
+    return textsOf(
+        sql,
+        `${settings.differences} AND ${condition} AND EXISTS (SELECT 1 FROM performance_schema.variables_info
+            WHERE variable_name = 'report_host' AND variable_path = '${RUN}/${settings.optionFile}') ORDER BY 1`,
+    );
+}

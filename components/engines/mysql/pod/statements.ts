@@ -1,0 +1,68 @@
+// Statements that both agents and jobs send.
+
+import type { Pod } from "../../../pod/pod";
+import { literal, runAll, type Sql } from "./connection";
+import { SQL_PORT } from "./plans";
+import { formatTransactions, type Transactions } from "./transactions";
+
+/** The file with the certificate of the members' CA, as a value in a statement. */
+export const authorityFile = ({ paths }: Pod): string => literal(`${paths.certificates}/ca.crt`);
+
+export const replicationAccount = (pod: Pod): string =>
+    `SOURCE_USER='replication', SOURCE_PASSWORD=${literal(pod.password("replication-password"))}`;
+
+/**
+ * Sets the account with which a server logs in to the other members of its group. If START GROUP_REPLICATION named it, a new password would
+ * have no effect until the group stops.
+ */
+export const recoveryAccount = (pod: Pod): string =>
+    `CHANGE REPLICATION SOURCE TO ${replicationAccount(pod)} FOR CHANNEL 'group_replication_recovery'`;
+
+/**
+ * Prepares a server for its group. MySQL's own protocol asks for a password and verifies the other server. The default, XCOM, accepts every
+ * client that can reach its port.
+ */
+export const groupSettings = (pod: Pod, member: string, group: string): string[] =>
+    [
+        "communication_stack='MYSQL'",
+        `local_address='${pod.hostOf(member)}:${SQL_PORT}'`,
+        `recovery_ssl_ca=${authorityFile(pod)}`,
+        "recovery_ssl_verify_server_cert=ON",
+        `group_name=${literal(group)}`,
+    ].map((setting) => `SET GLOBAL group_replication_${setting}`);
+
+/** Starts a group that others can join. The caller has made sure that there is no other group. */
+export async function startGroup(sql: Sql, pod: Pod, member: string, group: string): Promise<void> {
+    await runAll(sql, [...groupSettings(pod, member, group), recoveryAccount(pod)]);
+    await sql("SET GLOBAL group_replication_bootstrap_group=ON");
+    await sql("START GROUP_REPLICATION").finally(() =>
+        sql("SET GLOBAL group_replication_bootstrap_group=OFF"),
+    );
+}
+
+/** The server ends transactions that are still open after 10 s. Without that argument it would wait for them without a limit. */
+export const makePrimary = (id: string): string =>
+    `SELECT group_replication_set_as_primary(${literal(id)}, 10)`;
+
+/** The statement waits for open transactions, and new ones wait for the statement. It fails after so many seconds. */
+export const closeForWrites = (sql: Sql, seconds = 10): Promise<void> =>
+    runAll(sql, [`SET lock_wait_timeout=${seconds}`, "SET GLOBAL super_read_only=ON"]);
+
+/** Rejects if the server has not applied these transactions after so many seconds. */
+export async function catchUp(sql: Sql, to: Transactions, seconds: number): Promise<void> {
+    const wait = `WAIT_FOR_EXECUTED_GTID_SET(${literal(formatTransactions(to))}, ${seconds})`;
+    const [row] = await sql<{ isLate: number }>(`SELECT ${wait} AS isLate`, 2 * seconds);
+    if (row?.isLate !== 0) throw new Error("is still behind the primary");
+}
+
+/** Ends the connections that meet a condition. One may have ended by itself since the query. */
+export async function disconnect(sql: Sql, condition: string): Promise<void> {
+    const query = `SELECT id AS id FROM information_schema.processlist WHERE ${condition}`;
+    for (const { id } of await sql<{ id: number }>(query)) {
+        await sql(`KILL ${id}`).catch(() => undefined);
+    }
+}
+
+/** Adds the scheduled events that are really disabled to their list (agent/events.ts). It writes nothing if the list has all of them. */
+export const LIST_DISABLED_EVENTS = `INSERT INTO quorum.disabled_events SELECT event_schema, event_name FROM information_schema.events
+    WHERE status = 'DISABLED' AND (event_schema, event_name) NOT IN (SELECT * FROM quorum.disabled_events)`;
