@@ -1,5 +1,5 @@
-// The add-on pooler: PgBouncer in front of PostgreSQL. Clients keep their connections when the primary changes. Quorum's scripts pause
-// PgBouncer before a planned switchover (engines/postgresql/scripts/pooler.sh), and the new primary resumes it.
+// The add-on pooler: PgBouncer in front of PostgreSQL. Clients keep their connections when the primary changes. Agents and jobs pause
+// PgBouncer before a planned switchover (engines/postgresql/pod/pooler.ts), and the new primary resumes it.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
@@ -25,8 +25,8 @@ import {
 /** The port for clients: PostgreSQL's own. */
 const PORT = 5432;
 /**
- * PgBouncer cannot send reads and writes of one database to different hosts. So each has a process of its own. pooler.sh repeats these
- * ports.
+ * PgBouncer cannot send reads and writes of one database to different hosts. So each has a process of its own. PostgreSQL's
+ * programs have the same ports (`POOLER_PORTS`).
  */
 const PROCESSES = [
     { name: "writes", port: 6432, suffix: "" },

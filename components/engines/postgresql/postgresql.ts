@@ -15,34 +15,51 @@ import type { JobFacts, PodFacts } from "../../plan/facts";
 import { clusterLabels } from "../../plan/names";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { PATHS } from "../../pod/paths";
-import { type AccessRule, type Condition, type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER, type KinePart, type MemberPlan, type Port, type Probe, script } from "../engine";
 import {
-    clusterEnvironment,
-    recordAccess,
-    removalAccess,
-    SAME_OWNERS,
-    sameBut,
-} from "../shared";
+    type AccessRule,
+    type Condition,
+    type Engine,
+    type JobPart,
+    KINE_DATABASE,
+    KINE_USER,
+    type KinePart,
+    type MemberPlan,
+    type Needs,
+    type Port,
+    type Probe,
+    script,
+} from "../engine";
+import { removalAccess, SAME_OWNERS, sameBut } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
 import { ARCHIVE_SLOT } from "./pod/backup/slot";
+import {
+    type AgentPart,
+    dataDirectoryOn,
+    DISK,
+    MAX_LAG_MB,
+    type MembershipPart,
+    type PatroniSettings,
+    programsOf,
+    REST_PORT,
+    SQL_PORT,
+    type UpgradeCheckPart,
+} from "./pod/plans";
 
-const SQL: Port = { name: "postgresql", port: 5432, scope: "client" };
+const SQL: Port = { name: "postgresql", port: SQL_PORT, scope: "client" };
 /** Patroni's REST API: for probes, members, the membership job and metrics. */
-const REST: Port = { name: "patroni", port: 8008, scope: "peer" };
+const REST: Port = { name: "patroni", port: REST_PORT, scope: "peer" };
 
 /**
- * The user id in Spilo's image. PostgreSQL accepts any user but root. {@link PASSWD} gives this id a name, so members also run in an
- * image where `postgres` has another id or does not exist.
+ * The user id in Spilo's image. PostgreSQL accepts any user but root, and needs a name for it. pod/scripts/passwd has that name, so members
+ * also run in an image where `postgres` has another id or does not exist.
  */
 const POSTGRES_USER = 101;
 
-const DISK = "/quorum/data";
-/** The data directory. It is below the disk's root, because PostgreSQL requires mode 0700 and Patroni may rename the directory. */
-const PGDATA = `${DISK}/pgdata`;
-/** The directory of Patroni's configuration and password files. It is in memory, and only the database container sees it. */
+const PGDATA = dataDirectoryOn(DISK);
+/** The directory of Patroni's configuration and password files. It is in memory. */
 const PRIVATE = "/run/quorum";
 const SOCKETS = "/run/postgresql";
-/** The members' certificate. Patroni and PostgreSQL read it again at each reload (reload.sh). */
+/** The members' certificate. Patroni and PostgreSQL read it again at each reload. */
 const CERTIFICATE = {
     certfile: `${PATHS.certificates}/node.crt`,
     keyfile: `${PATHS.certificates}/node.key`,
@@ -77,10 +94,6 @@ const PRIMARY_START_SECONDS = 30;
 const PRIMARY_STOP_SECONDS = 30;
 /** The most bytes that a replica may lag and still become primary, with `durability: async`. Patroni's default. */
 const MAX_LAG_ON_FAILOVER = MIB;
-/** The most megabytes that a replica may lag and stay in the read Service: one WAL segment. */
-const MAX_LAG_READY_MB = 16;
-/** The same in bytes, for the jobs (`up_to_date` in scripts/cluster.sh). */
-const MAX_LAG = `${MAX_LAG_READY_MB * MIB}`;
 /** How long the primary keeps WAL for a member that is away. After that the member must copy all data. Patroni's default. */
 const MEMBER_SLOTS_TTL = "30min";
 /** Share of the disk for that WAL: a member that is away must not fill the disks of the others. */
@@ -108,7 +121,7 @@ const RESERVED_CONNECTIONS = 3;
 const MAX_WAL_SENDERS = 64;
 
 /**
- * Time for a member to stop: for the wait until no other member is stopping (turns.sh), a last checkpoint and the handover. Zalando's
+ * Time for a member to stop: for the wait until no other member is stopping, a last checkpoint and the handover. Zalando's
  * operator has the same (pod_terminate_grace_period: 5m).
  */
 const GRACE_SECONDS = 300;
@@ -123,12 +136,6 @@ const DEFAULT_VERSION = "18";
 const IMAGE = "ghcr.io/zalando/spilo-18:4.1-p2";
 /** The supported major versions. 17 is the first with a collation that does not depend on the image (initdb --locale-provider). */
 const MAJORS = [17, 18];
-
-/** The members' /etc/passwd: initdb needs a name for its user id, and an image may have none for {@link POSTGRES_USER}. */
-const PASSWD = `root:x:0:0:root:/root:/bin/bash
-postgres:x:${POSTGRES_USER}:${POSTGRES_USER}:PostgreSQL:${PRIVATE}:/bin/bash
-nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin
-`;
 
 const inMegabytes = (bytes: number): string => `${Math.floor(bytes / MIB)}MB`;
 
@@ -167,7 +174,7 @@ const FIXED_SETTINGS = {
  * Patroni's settings for the whole cluster. The membership job applies them to the running cluster. They are in no pod template and no
  * configuration file, so scaling restarts no member.
  */
-export function clusterSettings(spec: ClusterSpec): Record<string, unknown> {
+export function clusterSettings(spec: ClusterSpec): PatroniSettings {
     const quorum = durabilityOf(spec) === "quorum";
     return {
         ...FIXED_SETTINGS,
@@ -229,7 +236,7 @@ const memberParameters = (spec: Pick<PodSpec, "resources">) => ({
     // has some.
     huge_pages: "off",
     password_encryption: "scram-sha-256",
-    // For the membership job (accounts.sh): it must get an answer when all other connections are in use.
+    // For the membership job (pod/accounts.ts): it must get an answer when all other connections are in use.
     reserved_connections: `${RESERVED_CONNECTIONS}`,
     wal_sender_timeout: PEER_TIMEOUT,
     wal_receiver_timeout: PEER_TIMEOUT,
@@ -243,7 +250,10 @@ const memberParameters = (spec: Pick<PodSpec, "resources">) => ({
     log_checkpoints: "off",
 });
 
-/** Patroni's configuration. serve.sh adds the passwords and what differs between members. */
+/** A command of Patroni that asks the agent (pod/agent/verbs.ts). It fails without an answer. */
+const hook = (name: string): string => script("ask.sh", name).join(" ");
+
+/** Patroni's configuration. The agent adds the passwords and what differs between members. */
 function configuration({ spec }: PodFacts): Record<string, string> {
     // Patroni finds members and its own objects by these labels, and sets them on the objects that it creates.
     const labels = Object.fromEntries(
@@ -284,11 +294,8 @@ function configuration({ spec }: PodFacts): Record<string, string> {
             // once a second whether its server has stopped, and keeps its lock for another second (patroni/postgresql/__init__.py,
             // STOP_POLLING_INTERVAL; ha.py, on_shutdown). If a checkpoint or a silent replica takes longer, Patroni completes the stop.
             before_stop: `pg_ctl stop --pgdata=${PGDATA} --mode=fast --timeout=2`,
-            pre_promote: script("before-promotion.sh").join(" "),
-            callbacks: {
-                on_start: script("lead.sh").join(" "),
-                on_role_change: script("lead.sh").join(" "),
-            },
+            pre_promote: hook("promote"),
+            callbacks: { on_start: hook("role"), on_role_change: hook("role") },
             basebackup: { checkpoint: "fast" },
             // If a member's data has diverged from the primary's and pg_rewind cannot repair it, the member removes its data and copies
             // the primary's. With `durability: quorum` the primary has every acknowledged write.
@@ -311,23 +318,25 @@ function configuration({ spec }: PodFacts): Record<string, string> {
                 // The same as in memberParameters, which the server gets only after initdb.
                 { set: "huge_pages=off" },
             ],
-            post_bootstrap: script("accounts.sh").join(" "),
+            post_bootstrap: hook("bootstrap"),
         },
     };
     const file = (content: object) => `${JSON.stringify(content, undefined, 2)}\n`;
-    return {
-        "patroni.yml": file(patroni),
-        "form.yml": file(form),
-        passwd: PASSWD,
-    };
+    return { "patroni.yml": file(patroni), "form.yml": file(form) };
 }
 
-const environment = (facts: PodFacts): Record<string, string> => ({
-    ...clusterEnvironment(facts),
-    QUORUM_MAJOR: `${majorOf(facts.spec.version)}`,
-    // Independent of the image's locales: C.UTF-8 is part of the C library of all these images.
-    LC_ALL: "C.UTF-8",
-});
+/** What PostgreSQL's programs need in every container. */
+const programs = ({ spec }: PodFacts, home = "/tmp") =>
+    ({
+        files: { "/etc/passwd": "passwd" },
+        env: {
+            QUORUM_PROGRAMS: programsOf(majorOf(spec.version)),
+            // Independent of the image's locales: C.UTF-8 is part of the C library of all these images.
+            LC_ALL: "C.UTF-8",
+            HOME: home,
+        },
+        scratch: { tmp: "/tmp" },
+    }) satisfies Needs;
 
 const https = (request: string): Probe["http"] => ({
     path: request,
@@ -335,57 +344,47 @@ const https = (request: string): Probe["http"] => ({
     scheme: "HTTPS",
 });
 
-function member(facts: PodFacts, self: Member): MemberPlan {
+function member(facts: PodFacts): MemberPlan {
     const { spec } = facts;
     const limit = parseQuantity(spec.resources.memory);
+    const needs = programs(facts, PRIVATE);
+    const agent: AgentPart = { major: majorOf(spec.version), home: PRIVATE, sockets: SOCKETS };
     return {
         graceSeconds: GRACE_SECONDS,
         labels: { "cluster-name": spec.name },
-        init: [],
-        containers: [
-            {
-                name: "postgresql",
-                command: script("serve.sh"),
-                env: {
-                    ...environment(facts),
-                    QUORUM_MEMBER: self.name,
-                    HOME: PRIVATE,
-                },
-                ports: [SQL, REST],
-                credentials: true,
-                certificates: true,
-                api: true,
-                data: DISK,
-                scratch: {
-                    private: PRIVATE,
-                    sockets: SOCKETS,
-                    tmp: "/tmp",
-                    shm: { path: "/dev/shm", size: `${Math.floor((limit * SHM_SHARE) / MIB)}Mi` },
-                },
-                files: { "/etc/passwd": "passwd" },
-                resources: "spec",
-                startup: {
-                    http: https("/liveness"),
-                    periodSeconds: 2,
-                    timeoutSeconds: 5,
-                    failureThreshold: STARTUP_SECONDS / 2,
-                },
-                readiness: {
-                    http: https(`/readiness?lag=${MAX_LAG_READY_MB}MB`),
-                    periodSeconds: 2,
-                    timeoutSeconds: 5,
-                    failureThreshold: READINESS_SECONDS / 2,
-                },
-                // Succeeds while Patroni's loop runs, whatever the member's role and the state of the API server are.
-                liveness: {
-                    http: https("/liveness"),
-                    periodSeconds: 10,
-                    timeoutSeconds: 5,
-                    failureThreshold: 3,
-                },
-                preStop: script("before-stop.sh"),
+        agent,
+        server: {
+            ...needs,
+            ports: [SQL, REST],
+            // Patroni keeps its lock and its notes in Kubernetes.
+            api: true,
+            data: DISK,
+            scratch: {
+                ...needs.scratch,
+                private: PRIVATE,
+                sockets: SOCKETS,
+                shm: { path: "/dev/shm", size: `${Math.floor((limit * SHM_SHARE) / MIB)}Mi` },
             },
-        ],
+            startup: {
+                http: https("/liveness"),
+                periodSeconds: 2,
+                timeoutSeconds: 5,
+                failureThreshold: STARTUP_SECONDS / 2,
+            },
+            readiness: {
+                http: https(`/readiness?lag=${MAX_LAG_MB}MB`),
+                periodSeconds: 2,
+                timeoutSeconds: 5,
+                failureThreshold: READINESS_SECONDS / 2,
+            },
+            // Succeeds while Patroni's loop runs, whatever the member's role and the state of the API server are.
+            liveness: {
+                http: https("/liveness"),
+                periodSeconds: 10,
+                timeoutSeconds: 5,
+                failureThreshold: 3,
+            },
+        },
     };
 }
 
@@ -405,8 +404,7 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
         message: "a member may create only Patroni's ConfigMaps",
     };
     return [
-        recordAccess(facts),
-        ...removalAccess(facts, self),
+        removalAccess(facts),
         {
             ...configMaps,
             names: ["config", "leader", "sync"].map(object),
@@ -425,55 +423,32 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
     ];
 }
 
-function membership(facts: JobFacts): ContainerPlan {
+function membership(facts: JobFacts): JobPart {
     const { spec } = facts;
+    const own: MembershipPart = { patroni: clusterSettings(spec), hasOrigin: Boolean(spec.origin) };
+    if (!spec.settings) return { own };
+    const memory = Math.floor(parseQuantity(spec.resources.memory) / MIB);
+    const settings = { values: spec.settings, ofMembers: memberParameters(spec), memory };
+    const needs = programs(facts);
     return {
-        name: "membership",
-        command: script("membership.sh"),
-        // settings.sh starts a server there to try the settings. The files of a new server take 40 MB [measured].
-        scratch: { ...CLIENT_MOUNTS.scratch, data: { path: DISK, size: "128Mi" } },
-        files: { "/etc/passwd": "passwd" },
-        resources: { cpu: "50m", memory: "256Mi" },
-        env: {
-            ...environment(facts),
-            HOME: "/tmp",
-            SETTINGS: JSON.stringify(clusterSettings(spec)),
-            MAX_LAG,
-            ...(spec.origin && { ORIGIN: "true" }),
-            ...(spec.settings && {
-                TUNED: JSON.stringify(spec.settings),
-                MEMORY: `${Math.floor(parseQuantity(spec.resources.memory) / MIB)}`,
-            }),
+        own: { ...own, settings } satisfies MembershipPart,
+        // The job starts a server to try the settings. The files of a new server take 40 MB [measured].
+        tools: {
+            ...needs,
+            scratch: { ...needs.scratch, data: { path: DISK, size: "128Mi" } },
+            resources: { cpu: "50m", memory: "256Mi" },
         },
+        followsImage: true,
     };
 }
 
-function rotation(facts: JobFacts): ContainerPlan {
-    return {
-        name: "rotation",
-        command: script("rotate.sh"),
-        api: true,
-        certificates: true,
-        scratch: { tmp: "/tmp" },
-        files: { "/etc/passwd": "passwd" },
-        env: { ...environment(facts), HOME: "/tmp" },
+function upgradeCheck(facts: JobFacts): JobPart {
+    const { version, allowChanges } = facts.spec;
+    const own: UpgradeCheckPart = {
+        major: majorOf(version),
+        mayLack: allowedBy("image", allowChanges),
     };
-}
-
-function upgradeCheck(facts: JobFacts): ContainerPlan {
-    const mayLack = allowedBy("image", facts.spec.allowChanges).join(",");
-    return {
-        name: "upgrade-check",
-        command: script("upgrade-check.sh"),
-        files: { "/etc/passwd": "passwd" },
-        resources: { cpu: "50m", memory: "128Mi" },
-        env: {
-            ...environment(facts),
-            HOME: "/tmp",
-            MAX_LAG,
-            ...(mayLack !== "" && { MAY_LACK: mayLack }),
-        },
-    };
+    return { own, tools: { ...programs(facts), resources: { cpu: "50m", memory: "128Mi" } } };
 }
 
 /** Docker's official image, which has no Patroni (https://github.com/docker-library/postgres). */
@@ -541,14 +516,8 @@ const kine: KinePart = {
     endpoint: ({ service }, password) =>
         `postgres://${KINE_USER}:${password}@${service("")}:${SQL.port}/${KINE_DATABASE}?` +
         "channel_binding=require&target_session_attrs=read-write",
-    scripts: path.join(__dirname, "kine"),
-    database: (facts) => ({
-        credentials: true,
-        certificates: true,
-        scratch: { tmp: "/tmp" },
-        files: { "/etc/passwd": "passwd" },
-        env: { ...environment(facts), HOME: "/tmp" },
-    }),
+    schema: path.join(__dirname, "kine/schema.sql"),
+    database: () => ({ own: {} }),
 };
 
 /** PostgreSQL with Patroni. */
@@ -605,7 +574,7 @@ export const postgresql: Engine = {
         durability: ["quorum", "async"],
         settings: { refusal: settingRefusal, taken: "at once" },
         credentials: {
-            job: rotation,
+            job: () => ({ own: {} }),
             effect: "connections go on, and new ones need the new password within minutes",
         },
     },
@@ -615,13 +584,11 @@ export const postgresql: Engine = {
     upgradeRefusal,
     upgradeCheck,
     configuration,
-    scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts")],
+    folder: path.join(__dirname, "pod"),
+    driver: "pg",
     member,
     memberAccess,
-    client: (facts) => ({
-        files: { "/etc/passwd": "passwd" },
-        env: { ...environment(facts), HOME: "/tmp" },
-    }),
+    client: (facts) => ({ ...programs(facts), credentials: true, certificates: true }),
     membership,
     jobAccess: (facts) => [
         // Patroni's settings, and its note of the last leader, which the job removes when that leader is lost for good.
@@ -643,13 +610,10 @@ export const postgresql: Engine = {
         }),
     },
     backup: {
-        tools: ({ spec }) => ({
-            files: { "/etc/passwd": "passwd" },
-            env: {
-                LC_ALL: "C.UTF-8",
-                QUORUM_PROGRAMS: `/usr/lib/postgresql/${majorOf(spec.version)}/bin`,
-            },
-        }),
+        tools: (facts) => {
+            const { files, env } = programs(facts);
+            return { files, env, configuration: true };
+        },
         requests: { cpu: "10m", memory: "64Mi" },
     },
     kine,

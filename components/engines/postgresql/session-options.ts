@@ -1,4 +1,4 @@
-// The settings with which Quorum opens every privileged session of PostgreSQL. scripts/patroni.sh repeats them.
+// The settings with which Quorum opens every privileged session of PostgreSQL.
 //
 // The owner of a database chooses the defaults of all sessions in it, also of a superuser's (ALTER DATABASE ... SET). Start-up options take
 // precedence, and hold from before the first statement. They do not make the owner's tables safe to read: views, policies and index

@@ -1,6 +1,5 @@
 // Opens a copy of the data with a private server, which replays the WAL.
 
-import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import type { Opened, Replay } from "../../../../pod/backup/database";
 import {
@@ -16,6 +15,7 @@ import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
 import { formatTime, type Time } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
 import { SESSION_OPTIONS } from "../../session-options";
+import { verifierOf } from "../accounts";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
@@ -319,12 +319,3 @@ export function opened(
  * shows "pending restart" then. So the last private server has limits that no cluster is below.
  */
 const LEAST: Settings = { max_connections: 25, max_locks_per_transaction: 32, max_wal_senders: 0 };
-
-/** What PostgreSQL stores of a password (RFC 5803), as scripts/verifier.py. Statements contain it in place of the password. */
-export function verifierOf(password: string): string {
-    const [salt, rounds] = [randomBytes(16), 4096];
-    const salted = pbkdf2Sync(password, salt, rounds, 32, "sha256");
-    const keyOf = (name: string) => createHmac("sha256", salted).update(name).digest();
-    const stored = createHash("sha256").update(keyOf("Client Key")).digest("base64");
-    return `SCRAM-SHA-256$${rounds}:${salt.toString("base64")}$${stored}:${keyOf("Server Key").toString("base64")}`;
-}

@@ -9,6 +9,7 @@ import { refuseDifferences } from "../../../../../pod/backup/migration/differenc
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
 import type { Runner } from "../../../../../pod/runner";
 import { FOLDERS } from "../../../../../pod/backup/task";
+import { adminCreation } from "../../accounts";
 import { FORM, opened, socketOf, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
@@ -50,7 +51,7 @@ export async function copy(
     await prepare(old, source, kind.database, data);
     try {
         const definitions = await fill(context, old, source);
-        await createAccounts(runner, passwordOf);
+        await createAccounts(passwordOf);
         await complete(old, source, kind.database, definitions);
     } catch (error) {
         await Session.with(source, (session) => withdraw(session, source)).catch((cause: unknown) =>
@@ -225,19 +226,8 @@ async function copyDatabaseRights(
         COMMENT ON DATABASE ${database} IS ${comment}; REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);
 }
 
-/** Creates Quorum's accounts, as Patroni and accounts.sh do for an empty cluster. */
-async function createAccounts(
-    runner: Runner,
-    passwordOf: (account: string) => string,
-): Promise<void> {
-    runner.file("admin-password", passwordOf("admin"));
-    await runner.run([
-        "env",
-        `QUORUM_CREDENTIALS=${FOLDERS.run}`,
-        "bash",
-        "/quorum/scripts/accounts.sh",
-        socketOf("postgres"),
-    ]);
+/** Creates Quorum's accounts, as Patroni and the agent do for an empty cluster. */
+async function createAccounts(passwordOf: (account: string) => string): Promise<void> {
     // patroni/postgresql/bootstrap.py
     const functions = [
         "pg_ls_dir(text, boolean, boolean)",
@@ -245,11 +235,12 @@ async function createAccounts(
         "pg_read_binary_file(text)",
         "pg_read_binary_file(text, bigint, bigint, boolean)",
     ];
-    await Session.with(local("postgres"), (target) =>
-        target.run(
+    await Session.with(local("postgres"), async (target) => {
+        for (const statement of adminCreation(passwordOf("admin"))) await target.run(statement);
+        await target.run(
             `CREATE ROLE replication LOGIN REPLICATION; CREATE ROLE rewind LOGIN; GRANT EXECUTE ON FUNCTION ${functions.join()} TO rewind`,
-        ),
-    );
+        );
+    });
 }
 
 /** Copies the settings, compares all definitions, and gives the follower its rights. */

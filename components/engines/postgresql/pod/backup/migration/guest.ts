@@ -1,7 +1,7 @@
 // A login to the new cluster that has the rights of one owner, and no others. The owner's code may run in its sessions (dump.ts).
 
 import { randomBytes } from "node:crypto";
-import { verifierOf } from "../recover";
+import { verifierOf } from "../../accounts";
 import { FOLLOWER } from "./roles";
 import { type Address, named, type Session } from "./session";
 

@@ -1,0 +1,32 @@
+// PostgreSQL's accounts, and the form in which statements contain their passwords.
+
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
+
+/** The account of jobs and of other members. It is also the user of Patroni's REST API and of PgBouncer's console. */
+export const ADMIN = "quorum";
+
+/** Without this the server would log a statement that fails, and so a password's verifier. */
+export const HIDE_STATEMENTS = "SET log_min_error_statement = panic";
+
+/**
+ * What PostgreSQL stores of a password (RFC 5803). Statements contain it in place of the password, so neither an error message nor a
+ * server's log can contain the password itself. Quorum's passwords are ASCII, which SASLprep does not change.
+ */
+export function verifierOf(password: string): string {
+    const [salt, rounds] = [randomBytes(16), 4096];
+    const salted = pbkdf2Sync(password, salt, rounds, 32, "sha256");
+    const keyOf = (name: string) => createHmac("sha256", salted).update(name).digest();
+    const stored = createHash("sha256").update(keyOf("Client Key")).digest("base64");
+    return `SCRAM-SHA-256$${rounds}:${salt.toString("base64")}$${stored}:${keyOf("Server Key").toString("base64")}`;
+}
+
+/**
+ * The statements by which the superuser creates {@link ADMIN}. The account may create databases and roles, and can connect when all other
+ * connections are in use. It is no superuser: superusers can connect only from inside the pod (pg_hba).
+ */
+export const adminCreation = (password: string): string[] => [
+    HIDE_STATEMENTS,
+    `CREATE ROLE ${ADMIN} LOGIN CREATEDB CREATEROLE PASSWORD '${verifierOf(password)}'`,
+    `GRANT pg_monitor, pg_use_reserved_connections TO ${ADMIN}`,
+    `GRANT SET ON PARAMETER log_min_error_statement TO ${ADMIN}`,
+];

@@ -1,0 +1,135 @@
+// The member's data directory, and PostgreSQL's programs that work on it. They run in the server's container.
+
+import { closeSync, existsSync, fchmodSync, fstatSync, readdirSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
+import type { Pod } from "../../../../pod/pod";
+import { CommandError } from "../../../../pod/runner";
+import { openFolder, readTextIfAny, writeShared } from "../../../../pod/shared-files";
+import { type PatroniSettings, programsOf } from "../plans";
+
+/** Time limits, in seconds. */
+const PROGRAM_SECONDS = 30;
+const STOP_SECONDS = 60;
+const REMOVAL_SECONDS = 3600;
+
+/** pg_basebackup writes this file last, so data without it is an incomplete copy. */
+const CONTROL_FILE = "global/pg_control";
+/** Patroni's copy of its settings. It recreates lost ConfigMaps from it. */
+const SETTINGS_FILE = "patroni.dynamic.json";
+
+export interface Programs {
+    readonly folder: string;
+    /** As `postgres --version` prints it. */
+    readonly version: string;
+}
+
+/** The image lacks the major version of the data. The message is a clause about the member. */
+export class MissingPrograms extends Error {}
+
+/** For `catch`: the failure of a program that has run. Every other error is no answer, and is thrown again. */
+export function ifProgramFailed(error: unknown): CommandError {
+    if (error instanceof CommandError) return error;
+    throw error;
+}
+
+export class DataDirectory {
+    private readonly found = new Map<string, Programs>();
+
+    public constructor(
+        private readonly pod: Pod,
+        public readonly path: string,
+        private readonly plannedMajor: number,
+    ) {}
+
+    public get isComplete(): boolean {
+        return existsSync(`${this.path}/${CONTROL_FILE}`);
+    }
+
+    /** The names in a folder; none if it is missing. */
+    public list(folder = "."): string[] {
+        const path = `${this.path}/${folder}`;
+        return existsSync(path) ? readdirSync(path).sort() : [];
+    }
+
+    /** The text of a file; empty if it is missing. */
+    public read(file: string): string {
+        return readTextIfAny(`${this.path}/${file}`);
+    }
+
+    /** Patroni's settings as it has last seen them; none while it writes the file. */
+    public get settings(): PatroniSettings {
+        try {
+            return JSON.parse(this.read(SETTINGS_FILE)) as PatroniSettings;
+        } catch {
+            return {};
+        }
+    }
+
+    /** The control file goes first, so what an interrupted removal leaves does not count as data. */
+    public async remove(): Promise<void> {
+        await this.run(["rm", "-rf", `${this.path}/${CONTROL_FILE}`, this.path], REMOVAL_SECONDS);
+    }
+
+    /** The programs of the data's major version, or of the planned one without data. */
+    public async programs(): Promise<Programs> {
+        const major = this.read("PG_VERSION").trim() || `${this.plannedMajor}`;
+        const known = this.found.get(major);
+        if (known) return known;
+        const search = "PATH=$0:$PATH; command -v postgres && postgres --version || true";
+        const answer = await this.run(["bash", "-c", search, programsOf(major)]);
+        const [file = "", version = ""] = answer.split("\n");
+        if (/ (\d+)/.exec(version)?.[1] !== major) {
+            const has = version || "none";
+            throw new MissingPrograms(`needs PostgreSQL ${major}, and the image has ${has}`);
+        }
+        return this.found.set(major, { folder: dirname(file), version }).get(major)!;
+    }
+
+    /** The command line of one of PostgreSQL's programs. Its output is in English, and its times are in UTC. */
+    public async command(program: string, ...args: string[]): Promise<string[]> {
+        return [
+            "env",
+            "LC_ALL=C",
+            "TZ=UTC",
+            `${(await this.programs()).folder}/${program}`,
+            ...args,
+        ];
+    }
+
+    public async run(command: readonly string[], seconds = PROGRAM_SECONDS): Promise<string> {
+        return (await this.pod.tools()).run(command, { seconds });
+    }
+
+    /** The values of the control file, by the names that pg_controldata prints. */
+    public async control(): Promise<(name: string) => string> {
+        const lines = (await this.run(await this.command("pg_controldata", this.path))).split("\n");
+        return (name) => {
+            const line = lines.find((each) => each.startsWith(`${name}:`));
+            if (line === undefined) throw new Error(`pg_controldata does not print "${name}"`);
+            return line.slice(name.length + 1).trim();
+        };
+    }
+
+    /** A fast stop: the server disconnects clients and writes a checkpoint. pg_ctl fails if no server runs, or if the stop takes too long. */
+    public async stopServer(): Promise<void> {
+        const options = [`--pgdata=${this.path}`, "--mode=fast", `--timeout=${STOP_SECONDS}`];
+        const command = await this.command("pg_ctl", "stop", ...options);
+        await this.run(command, STOP_SECONDS + PROGRAM_SECONDS).catch(ifProgramFailed);
+    }
+
+    /** Removes what would keep the server from starting. No server may run. */
+    public prepareStart(): void {
+        if (!existsSync(this.path)) return;
+        // After a removal of the whole database, the settings still have Patroni's pause (stop.ts).
+        const { pause, ...others } = this.settings;
+        if (pause) writeShared(`${this.path}/${SETTINGS_FILE}`, JSON.stringify(others));
+        // PostgreSQL refuses a data directory that its group may write to, as the kubelet makes it for fsGroup.
+        const folder = openFolder(this.path);
+        if (fstatSync(folder).uid === process.getuid?.()) fchmodSync(folder, 0o700);
+        closeSync(folder);
+        // It also refuses a lock file without a process id, which a crash can leave.
+        if (!/^\d/m.test(this.read("postmaster.pid"))) {
+            rmSync(`${this.path}/postmaster.pid`, { force: true });
+        }
+    }
+}

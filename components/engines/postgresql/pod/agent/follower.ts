@@ -1,0 +1,124 @@
+// Repairs by a replica: it copies all data again if it cannot follow the leader, and it helps Patroni to replace a lost leader.
+
+import type { ClusterRecord } from "../../../../pod/record";
+import { settingsOf } from "../dcs";
+import { verifiedLogin } from "../members";
+import { withSession } from "../network";
+import { isStreaming, podOf } from "../view";
+import type { Context } from "./context";
+import { missingVoters } from "./votes";
+
+/**
+ * How long a replica may be without a stream although the leader accepts its connection, in seconds. After that it never gets one: the
+ * leader no longer has the WAL that it needs, or its own WAL cannot be read further. [Seen: "invalid record length", repeated for ever.]
+ */
+const STUCK_SECONDS = 60;
+/** The seconds between two looks at the stream. */
+const STREAM_SECONDS = 15;
+const QUERY_SECONDS = 5;
+
+/** A replica that still has WAL to replay does not ask for a stream (https://www.postgresql.org/docs/18/monitoring-stats.html). */
+const STREAM = `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') AS streams, EXISTS (
+    SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+    AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream')) AS "waitsForWal"`;
+
+interface Stream {
+    readonly streams: boolean;
+    readonly waitsForWal: boolean;
+}
+
+/** It lasts while the server is a replica. */
+export class Follower {
+    private lookedAt = -Infinity;
+    private stuckSince: number | undefined;
+
+    /** @param isReplica whether the server still has that role. A round may take seconds. */
+    public constructor(
+        private readonly context: Context,
+        private readonly isReplica: () => boolean,
+    ) {}
+
+    public async round(record: ClusterRecord): Promise<void> {
+        const { history, clock } = this.context;
+        if (!history.hasBirths(record.timelines) && (await history.differsFrom(record.timelines))) {
+            return this.copyAgain(
+                record,
+                "has data of another history with the same timeline number",
+            );
+        }
+        if (clock.now() < this.lookedAt + STREAM_SECONDS) return;
+        this.lookedAt = clock.now();
+        await this.lookAtStream(record);
+    }
+
+    private async lookAtStream(record: ClusterRecord): Promise<void> {
+        const { member, members, server, history, clock } = this.context;
+        const since = this.stuckSince ?? clock.now();
+        this.stuckSince = undefined;
+        const stream = await server.row<Stream>(STREAM).catch(() => undefined);
+        const isNoted = history.hasBirths(record.timelines) && record.copying !== member.name;
+        if (stream?.streams && isNoted) return;
+        const view = await members.view(record);
+        const [leader, own] = [view.leader, view.statusOf(member.name)];
+        if (leader === undefined) return this.nameVoters(record);
+        if (own && isStreaming(own)) return this.noteStreaming(record);
+        if (own?.state !== "running" || own.replication_state || !stream?.waitsForWal) return;
+        this.stuckSince = since;
+        const seconds = Math.round(clock.now() - since);
+        if (seconds < STUCK_SECONDS || !(await this.takesReplicas(leader))) return;
+        await this.copyAgain(record, `has not followed ${leader} for ${seconds} s`);
+    }
+
+    /** This replica streams the leader's history. So the leader's births also hold for timelines that are no longer in its own WAL. */
+    private async noteStreaming(record: ClusterRecord): Promise<void> {
+        const { member, history } = this.context;
+        if (Object.keys(record.timelines).length > 0 && this.isReplica()) {
+            history.keepBirths(record.timelines);
+        }
+        if (record.copying === member.name) await member.writeRecord(record, { copying: "" });
+    }
+
+    private async nameVoters(record: ClusterRecord): Promise<void> {
+        const { member, members, dcs } = this.context;
+        const sync = await dcs.read("sync");
+        // The members are asked after the note was read, and the write fails if the note has changed since.
+        const voters = missingVoters(sync, record, await members.view(record));
+        if (voters.length === 0) return;
+        // Otherwise a leader alone may have acknowledged writes.
+        if (settingsOf(await dcs.read("config")).synchronous_mode_strict !== true) return;
+        const note = { sync_standby: voters.map(podOf).join(","), quorum: `${voters.length - 1}` };
+        await dcs.change("sync", note, sync.version);
+        member.log(
+            "the last leader is lost, and all other members are there: the one with the newest data may lead",
+        );
+    }
+
+    /** Whether the leader accepts a connection for replication. Without that, a new copy would not help. */
+    private takesReplicas(leader: string): Promise<boolean> {
+        const { pod } = this.context.member;
+        const account = { user: "replication", password: pod.password("replication-password") };
+        const login = verifiedLogin(pod, {
+            host: pod.hostOf(leader),
+            database: "postgres",
+            ...account,
+        });
+        return withSession(
+            this.context.network,
+            { ...login, replication: "true", seconds: QUERY_SECONDS },
+            async (session) => (await session.rows("IDENTIFY_SYSTEM")).length > 0,
+        ).catch(() => false);
+    }
+
+    /** Patroni removes the old data before it copies the leader's. So only one member does this at a time, and the others keep their data. */
+    private async copyAgain(record: ClusterRecord, why: string): Promise<void> {
+        const { member, members } = this.context;
+        const isAnotherCopied =
+            !["", member.name].includes(record.copying) && (await members.answers(record.copying));
+        if (isAnotherCopied || !this.isReplica()) return;
+        await member.writeRecord(record, { copying: member.name });
+        member.log(`${member.name} ${why}: it is copied again from the leader`);
+        this.stuckSince = undefined;
+        const body = { force: true, from_leader: true };
+        await members.send(member.name, { method: "POST", path: "/reinitialize", body });
+    }
+}

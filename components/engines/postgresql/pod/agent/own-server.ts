@@ -1,0 +1,56 @@
+// The server in this pod, as its superuser. The login is by the socket and needs no password: the kernel tells the server the user id of
+// the agent, which is the server's own in every container of the pod (pg_hba, `peer`).
+
+import { type Network, runEach, withSession } from "../network";
+import type { Login, Session } from "../session";
+
+const QUERY_SECONDS = 5;
+
+export class OwnServer {
+    private session: Session | undefined;
+    private last: Promise<unknown> = Promise.resolve();
+
+    public constructor(
+        private readonly network: Network,
+        private readonly sockets: string,
+    ) {}
+
+    /** Runs a short query. All of them share one connection, because each new one costs the server a process. */
+    public rows<Row extends object>(text: string, ...values: unknown[]): Promise<Row[]> {
+        const query = async () => {
+            try {
+                this.session ??= await this.network.open(this.login(QUERY_SECONDS));
+                return await this.session.rows<Row>(text, ...values);
+            } catch (error) {
+                this.session?.end();
+                this.session = undefined;
+                throw error;
+            }
+        };
+        return (this.last = this.last.then(query, query));
+    }
+
+    public async row<Row extends object>(text: string): Promise<Row> {
+        return (await this.rows<Row>(text))[0]!;
+    }
+
+    public async isInRecovery(): Promise<boolean> {
+        return (await this.row<{ recovers: boolean }>("SELECT pg_is_in_recovery() AS recovers"))
+            .recovers;
+    }
+
+    /** Runs statements in a session of their own, each with a time limit. */
+    public run(seconds: number, statements: readonly string[]): Promise<void> {
+        return withSession(this.network, this.login(seconds), (own) => runEach(own, statements));
+    }
+
+    private login(seconds: number): Login {
+        return {
+            to: "socket",
+            host: this.sockets,
+            database: "postgres",
+            user: "postgres",
+            seconds,
+        };
+    }
+}

@@ -1,0 +1,66 @@
+// Which replica may replace a lost leader with quorum commit, so that no acknowledged write is lost. Pure.
+
+import { type ClusterRecord, union, without } from "../../../../pod/record";
+import { lastLeaderOf, type Notes, votersOf } from "../dcs";
+import { endOfWal, isRunningReplica, type Status, type View } from "../view";
+
+/** How many members must have no newer data than the candidate, so that one of them has each acknowledged write. 0: it needs no vote. */
+export function votesNeeded(sync: Notes<"sync">, members: readonly string[], candidate: string) {
+    // There is no note without quorum commit, after an election, and after a person has given the last writes up.
+    if (["", candidate].includes(lastLeaderOf(sync)) || members.length < 2) return 0;
+    // The replicas that confirm a write (patroni/quorum.py). They are fewer than planned during scaling, and while most are away.
+    const confirming = votersOf(sync).length - Number(sync.quorum ?? 0);
+    return members.length - Math.min(Math.max(confirming, 1), Math.floor(members.length / 2));
+}
+
+/** Whether enough members, the candidate among them, have no newer data than it. The former leader has every write, so it is enough. */
+export function hasVotes(
+    answers: View,
+    candidate: string,
+    sync: Notes<"sync">,
+    { members, timelines }: Pick<ClusterRecord, "members" | "timelines">,
+): boolean {
+    const own = answers.statusOf(candidate);
+    const timeline = own?.timeline;
+    if (!own || !timeline || !isRunningReplica(own)) return false;
+    // A member that reports no timeline may have the newest one in the cluster record.
+    const newest = Math.max(timeline, ...Object.keys(timelines).map((each) => parseInt(each, 16)));
+    const isNotAhead = (other: Status) =>
+        ((other.timeline ?? newest) - timeline || endOfWal(other) - endOfWal(own)) <= 0;
+    const voters = members.filter((member) => {
+        const status = answers.statusOf(member);
+        return (
+            status !== undefined &&
+            isRunningReplica(status) &&
+            status.database_system_identifier === own.database_system_identifier &&
+            isNotAhead(status)
+        );
+    });
+    return (
+        voters.includes(lastLeaderOf(sync)) ||
+        voters.length >= votesNeeded(sync, members, candidate)
+    );
+}
+
+/**
+ * The voters by which replicas can replace a leader that was lost after they were away. None while that is not needed, or not safe.
+ *
+ * Patroni's note names no voter then, so no replica may lead. But a leader alone acknowledges nothing: each acknowledged write is on one of
+ * the other members. So those on the newest timeline become voters, and Patroni promotes the one that is not behind any other. It compares
+ * positions, which is right only within one timeline.
+ */
+export function missingVoters(
+    sync: Notes<"sync">,
+    { members, leaving }: Pick<ClusterRecord, "members" | "leaving">,
+    view: View,
+): string[] {
+    if (lastLeaderOf(sync) === "" || votersOf(sync).length > 0) return [];
+    const others = without(union(members, leaving), lastLeaderOf(sync)).sort();
+    const replicas = others
+        .flatMap((member) => view.statusOf(member) ?? [])
+        .filter((status) => isRunningReplica(status) && status.cluster_unlocked);
+    const databases = new Set(replicas.map((status) => status.database_system_identifier));
+    if (replicas.length < others.length || databases.size > 1) return [];
+    const newest = Math.max(...replicas.map(({ timeline }) => timeline ?? 0));
+    return others.filter((member) => (view.statusOf(member)!.timeline ?? newest) === newest);
+}

@@ -1,0 +1,15 @@
+// PostgreSQL's jobs.
+
+import { runJobs } from "../../../../pod/jobs/main";
+import { networkOf } from "../network";
+import { prepareKine } from "./kine";
+import { membershipVerbs } from "./membership";
+import { rotate } from "./rotation";
+import { upgradeCheckVerbs } from "./upgrade-check";
+
+runJobs({
+    membership: (job) => membershipVerbs(job, networkOf(job.pod)),
+    upgradeCheck: (job) => upgradeCheckVerbs(job, networkOf(job.pod)),
+    rotate: (job, passwords) => rotate(job, passwords, networkOf(job.pod)),
+    prepareKine: (job, password) => prepareKine(job, password, networkOf(job.pod)),
+});

@@ -1,0 +1,100 @@
+// The one way in which agents and jobs open a session: with a member, with the pod's own server, and with PgBouncer's console.
+
+import pg from "pg";
+import { SESSION_OPTIONS } from "../session-options";
+import { SQL_PORT } from "./plans";
+
+export const { escapeIdentifier: named } = pg;
+
+const CONNECT_SECONDS = 5;
+
+export interface Target {
+    /** A host name, an address, or the folder of a socket. */
+    readonly host: string;
+    readonly port?: number;
+    readonly database: string;
+    readonly user: string;
+    /** The time limit of each statement. */
+    readonly seconds: number;
+}
+
+export type Login = Target &
+    (
+        | { readonly to: "socket" }
+        | {
+              readonly to: "member";
+              readonly password: string;
+              /** The certificate of the CA that has signed the server's. */
+              readonly authority: string;
+              readonly replication?: "true";
+          }
+        // PgBouncer's certificate is of another CA, which members and jobs do not have.
+        | { readonly to: "pooler"; readonly password: string }
+    );
+
+export interface Session {
+    /** Resolves to the rows of one statement. Several statements run in one transaction, and their rows are left out. */
+    rows<Row extends object>(text: string, ...values: unknown[]): Promise<Row[]>;
+    end(): void;
+}
+
+export async function openSession(login: Login): Promise<Session> {
+    const { host, port = SQL_PORT, database, user, seconds } = login;
+    let isAskedSafely = false;
+    let hasProved = login.to === "socket";
+    const client = new pg.Client({
+        ...{ host, port, database, user, ...transportOf(login) },
+        password: () => {
+            if (login.to !== "socket" && isAskedSafely) return login.password;
+            throw new Error(`${host} asks for the password in a way that does not protect it`);
+        },
+        application_name: "quorum",
+        connectionTimeoutMillis: Math.min(seconds, CONNECT_SECONDS) * 1000,
+        query_timeout: seconds * 1000,
+    });
+    // The driver only prefers SCRAM with channel binding, and accepts whatever the server asks for. These listeners require it, like
+    // libpq's channel_binding=require: the server must know the password, and be the other end of the same TLS connection.
+    const mechanism = login.to === "member" ? "SCRAM-SHA-256-PLUS" : "SCRAM-SHA-256";
+    client.connection
+        .on("authenticationSASL", ({ mechanisms }: { mechanisms: string[] }) => {
+            isAskedSafely = mechanisms.includes(mechanism);
+        })
+        .on("authenticationCleartextPassword", () => (isAskedSafely = false))
+        .on("authenticationMD5Password", () => (isAskedSafely = false))
+        // The driver ends the login if this message has no valid proof.
+        .on("authenticationSASLFinal", () => (hasProved = true));
+    // The next statement reports a lost connection.
+    client.on("error", () => undefined);
+    const end = () => void client.end().catch(() => undefined);
+    try {
+        await client.connect();
+        if (!hasProved) throw new Error(`${host} has not proved that it knows the password`);
+    } catch (error) {
+        end();
+        throw error;
+    }
+    return {
+        rows: async <Row extends object>(text: string, ...values: unknown[]) => {
+            const result = await client.query<Row>(text, values);
+            return Array.isArray(result) ? [] : result.rows;
+        },
+        end,
+    };
+}
+
+function transportOf(login: Login): pg.ClientConfig {
+    switch (login.to) {
+        case "socket":
+            return { options: SESSION_OPTIONS };
+        case "member":
+            return {
+                options: SESSION_OPTIONS,
+                // Without `host`, Node.js would compare the certificate of an address with "localhost".
+                ssl: { host: login.host, ca: login.authority },
+                enableChannelBinding: true,
+                ...(login.replication && { replication: login.replication }),
+            };
+        case "pooler":
+            return { ssl: { rejectUnauthorized: false } };
+    }
+}
