@@ -10,25 +10,32 @@ import type { CompleteSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { MAIN_ROLE, type Member, type Role, zonesOf } from "../../plan/topology";
 import {
-    type ContainerPlan,
+    askingAgent,
     type Engine,
+    type JobPart,
     KINE_DATABASE,
     KINE_USER,
     type KinePart,
     type MemberPlan,
     type Port,
-    type Probe,
-    script,
 } from "../engine";
-import { clusterEnvironment, recordAccess } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
+import {
+    type AgentPart,
+    type MembershipPart,
+    PORTS,
+    REPLICATION_FACTOR,
+    type UpgradeCheckPart,
+    VERSION_PAGE,
+    YSQL_PORT,
+} from "./pod/plans";
 
-const YSQL: Port = { name: "ysql", port: 5433, scope: "client" };
-const MASTER_RPC: Port = { name: "master-rpc", port: 7100, scope: "peer" };
-const TSERVER_RPC: Port = { name: "tserver-rpc", port: 9100, scope: "peer" };
+const YSQL: Port = { name: "ysql", port: YSQL_PORT, scope: "client" };
+const MASTER_RPC: Port = { name: "master-rpc", port: PORTS.master.rpc, scope: "peer" };
+const TSERVER_RPC: Port = { name: "tserver-rpc", port: PORTS.tserver.rpc, scope: "peer" };
 /** The consoles show the cluster's state and metrics, and have no password. */
-const MASTER_WEB: Port = { name: "master-http", port: 7000, scope: "peer" };
-const TSERVER_WEB: Port = { name: "tserver-http", port: 9000, scope: "peer" };
+const MASTER_WEB: Port = { name: "master-http", port: PORTS.master.console, scope: "peer" };
+const TSERVER_WEB: Port = { name: "tserver-http", port: PORTS.tserver.console, scope: "peer" };
 const YSQL_METRICS: Port = { name: "ysql-metrics", port: 13000, scope: "peer" };
 const MASTER_PORTS = [MASTER_RPC, MASTER_WEB];
 const TSERVER_PORTS = [YSQL, TSERVER_RPC, TSERVER_WEB, YSQL_METRICS];
@@ -37,13 +44,10 @@ const TSERVER_PORTS = [YSQL, TSERVER_RPC, TSERVER_WEB, YSQL_METRICS];
 const YUGABYTE_USER = 10001;
 
 const DISK = "/quorum/data";
-/** The directory, in memory, of password files, and of certificates under the names that YugabyteDB expects. */
-const PRIVATE = "/run/quorum";
+/** Where the vendor's programs may write. */
+const WRITABLE = { scratch: { tmp: "/tmp" }, env: { HOME: "/tmp" } };
 
 const MASTER = "master";
-
-/** The number of copies of each tablet, and of masters: the vendor's default. The universe survives the loss of any one. */
-const REPLICATION_FACTOR = 3;
 
 /** YugabyteDB places data by cloud, region and zone. Quorum knows zones only, so these two are constant. */
 const CLOUD = "quorum";
@@ -69,12 +73,14 @@ const MIN_MEMORY = GIB;
 /** A tserver's memory by default, as in the chart (resource.tserver). */
 const DEFAULT_MEMORY = "4Gi";
 
-/** Time for a member to stop, as in the chart. It includes the wait until no other member is stopping (turns.sh). */
+/** Time for a member to stop, as in the chart. It includes the wait until no other member is stopping (pod/agent/turns.ts). */
 const GRACE_SECONDS = 300;
 /** Time for a process to start: a tserver replays its logs before it listens. */
 const STARTUP_SECONDS = 600;
 /** How long the readiness probe may fail: while masters restart one by one, a tserver may get no answer from them. */
 const READINESS_SECONDS = 30;
+/** How long a console may be silent before its process is restarted. The masters count a tserver as dead after the same time. */
+const LIVENESS_SECONDS = 60;
 
 const DEFAULT_VERSION = "2026.1.0.1-b1"; // renovate: yugabytedb/yugabyte
 /** The oldest supported series: the first with PostgreSQL 15. Older data needs a special procedure (YSQL major upgrade). */
@@ -109,12 +115,9 @@ export const releaseOf = (version: string): string => version.split("-")[0]!;
 const addresses = (facts: PodFacts): string =>
     facts.pinned.map((master) => `${facts.address(master)}:${MASTER_RPC.port}`).join(",");
 
-const environment = (facts: PodFacts): Record<string, string> => ({
-    ...clusterEnvironment(facts),
-    MASTERS: addresses(facts),
-});
+const mastersOf = ({ pinned }: PodFacts): string[] => pinned.map(({ name }) => name);
 
-/** The flags of a master or tserver. serve.sh adds its address and what depends on the cluster record. */
+/** The flags of a master or tserver. The agent adds its address, its certificates, and what depends on the cluster record. */
 function flagsOf(facts: PodFacts, self: Member, memory: string): string[] {
     const common = {
         fs_data_dirs: DISK,
@@ -123,7 +126,6 @@ function flagsOf(facts: PodFacts, self: Member, memory: string): string[] {
         placement_region: REGION,
         placement_zone: self.zone,
         memory_limit_hard_bytes: memoryLimit(self.role, memory),
-        certs_dir: `${PRIVATE}/certificates`,
         use_node_to_node_encryption: true,
         use_client_to_server_encryption: true,
         allow_insecure_connections: false,
@@ -161,67 +163,64 @@ function member(facts: PodFacts, self: Member): MemberPlan {
     const { cpu, memory } = facts.spec.resources;
     const isMaster = self.role === MASTER;
     const limit = isMaster ? masterMemory(memory) : memory;
-    const probe = (name: string, periodSeconds: number, seconds: number): Probe => ({
-        command: script(name),
+    const ports = PORTS[isMaster ? "master" : "tserver"];
+    const timing = (periodSeconds: number, seconds: number) => ({
         periodSeconds,
         timeoutSeconds: 10,
         failureThreshold: Math.ceil(seconds / periodSeconds),
     });
     return {
         graceSeconds: GRACE_SECONDS,
-        init: [],
-        containers: [
-            {
-                name: "yugabytedb",
-                command: script("serve.sh", ...flagsOf(facts, self, limit)),
-                env: {
-                    ...environment(facts),
-                    QUORUM_MEMBER: self.name,
-                    QUORUM_ADDRESS: facts.address(self),
-                    ROLE: isMaster ? MASTER : "tserver",
-                    RPC_PORT: `${isMaster ? MASTER_RPC.port : TSERVER_RPC.port}`,
-                    HOME: PRIVATE,
-                },
-                ports: isMaster ? MASTER_PORTS : TSERVER_PORTS,
-                credentials: !isMaster,
-                certificates: true,
-                api: true,
-                data: DISK,
-                scratch: { private: PRIVATE, tmp: "/tmp" },
-                resources: { cpu, memory: limit },
-                startup: probe("listens.sh", 2, STARTUP_SECONDS),
-                readiness: probe("ready.sh", 5, READINESS_SECONDS),
-                // As in YugabyteDB's chart: a disk that accepts no writes is the only fault that a restart could repair.
-                liveness: probe("writable.sh", 10, 30),
-                preStop: script("before-stop.sh"),
+        server: {
+            ...WRITABLE,
+            // For pod/scripts/yb-admin.sh.
+            env: { ...WRITABLE.env, MASTERS: addresses(facts) },
+            ports: isMaster ? MASTER_PORTS : TSERVER_PORTS,
+            credentials: !isMaster,
+            data: DISK,
+            resources: { cpu, memory: limit },
+            // It does not ask about the universe, which does not exist yet when the first master starts.
+            startup: { tcp: ports.rpc, ...timing(2, STARTUP_SECONDS) },
+            readiness: askingAgent(timing(5, READINESS_SECONDS)),
+            // It does not check roles or quorum, because a restart would repair neither.
+            liveness: {
+                http: { path: VERSION_PAGE, port: ports.console },
+                ...timing(10, LIVENESS_SECONDS),
             },
-        ],
+        },
+        agent: {
+            masters: mastersOf(facts),
+            flags: flagsOf(facts, self, limit),
+            hasZonePerCopy:
+                new Set(facts.pinned.map(({ zone }) => zone)).size === REPLICATION_FACTOR,
+        } satisfies AgentPart,
     };
 }
 
-/** The common part of the membership job and the upgrade check. */
-const job = (facts: PodFacts, file: string, env: Record<string, string>): ContainerPlan => ({
-    name: "membership",
-    command: script(file),
-    api: true,
-    credentials: true,
+/** The container in which a job runs yb-admin and ysqlsh. */
+const TOOLS: JobPart["tools"] = {
+    ...WRITABLE,
     certificates: true,
-    scratch: { private: PRIVATE, tmp: "/tmp" },
     resources: { cpu: "50m", memory: "256Mi" },
-    env: { ...environment(facts), HOME: "/tmp", ...env },
-});
+};
 
-function membership(facts: JobFacts): ContainerPlan {
-    const { spec } = facts;
-    const names = (members: readonly Member[]) => members.map(({ name }) => name).join(",");
-    return job(facts, "membership.sh", {
-        MASTER_MEMBERS: names(facts.ofRole(MASTER)),
-        PLACEMENT: zonesOf(spec)
+const membership = (facts: JobFacts): JobPart => ({
+    own: {
+        masters: mastersOf(facts),
+        placement: zonesOf(facts.spec)
             .map((zone) => `${CLOUD}.${REGION}.${zone}:1`)
             .join(","),
-        REPLICATION_FACTOR: `${REPLICATION_FACTOR}`,
-    });
-}
+    } satisfies MembershipPart,
+    tools: TOOLS,
+});
+
+const upgradeCheck = (facts: JobFacts): JobPart => ({
+    own: {
+        masters: mastersOf(facts),
+        release: releaseOf(facts.spec.version),
+    } satisfies UpgradeCheckPart,
+    tools: TOOLS,
+});
 
 function validate(spec: CompleteSpec): Problem[] {
     const problems: Problem[] = [];
@@ -241,7 +240,7 @@ function validate(spec: CompleteSpec): Problem[] {
     return problems;
 }
 
-/** Upgrades may skip series. The previous upgrade must be finalized, which upgrade-check.sh verifies. */
+/** Upgrades may skip series. The previous upgrade must be finalized, which the upgrade check verifies. */
 function upgradeRefusal(from: string, to: string): string | undefined {
     const numbers = (version: string) => version.split(/[.-]b?/).join(".");
     return compareSeries(numbers(to), numbers(from)) < 0
@@ -258,13 +257,8 @@ const kine: KinePart = {
     plainRefusal:
         "is plain Kine, which on YugabyteDB reports new objects as existing: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",
-    scripts: path.join(__dirname, "kine"),
-    database: (facts) => ({
-        credentials: true,
-        certificates: true,
-        scratch: { private: PRIVATE, tmp: "/tmp" },
-        env: { ...environment(facts), HOME: "/tmp" },
-    }),
+    schema: path.join(__dirname, "kine/schema.sql"),
+    database: () => ({ own: {}, tools: TOOLS }),
 };
 
 /** YugabyteDB. */
@@ -318,20 +312,11 @@ export const yugabytedb: Engine = {
     },
     // RSA keys, as in the vendor's documentation (secure/tls-encryption/server-certificates).
     certificates: { keys: "RSA" },
-    upgradeCheck: (facts) =>
-        job(facts, "upgrade-check.sh", {
-            SERIES: releaseOf(facts.spec.version),
-        }),
+    upgradeCheck,
     configuration: () => ({}),
-    scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts")],
+    folder: path.join(__dirname, "pod"),
     member,
-    memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
-    client: (facts) => ({
-        credentials: true,
-        certificates: true,
-        scratch: { private: PRIVATE, tmp: "/tmp" },
-        env: { ...environment(facts), HOME: "/tmp" },
-    }),
+    client: () => ({ ...WRITABLE, credentials: true, certificates: true }),
     membership,
     protocol: {
         name: "postgresql",

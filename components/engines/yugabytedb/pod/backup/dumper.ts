@@ -4,35 +4,27 @@
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { readText, writeShared } from "../../../../pod/shared-files";
 import { PATHS } from "../../../../pod/paths";
+import { YSQL_PORT } from "../plans";
+import { environmentOf, SUPERUSER, YSQLSH } from "../ysql";
 
 const TOOLS = "/home/yugabyte/postgres/bin";
-const YSQLSH = [
-    "/home/yugabyte/bin/ysqlsh",
-    "--no-psqlrc",
-    "--quiet",
-    "--tuples-only",
-    "--no-align",
-];
 
 /** The databases with user data that every universe has. They are emptied and filled; all others are dropped and created. */
 const BUILT_IN = ["yugabyte", "postgres"];
 const DATABASES =
     "SELECT json_agg(datname ORDER BY datname) FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> 'system_platform'";
 
-/** Returns functions that run a client as the superuser. It needs a certificate of the cluster's CA beside its password (yugabytedb.ts). */
+/**
+ * Returns functions that run a client as the superuser. The options of its sessions do not keep a load from running the functions of
+ * constraints (docs/engines/yugabytedb.md).
+ */
 async function connect({ runner, cluster }: Dump) {
-    const password = (await cluster.passwords())("superuser");
-    const environment = Object.entries({
-        PGPASSFILE: runner.file("pgpass", `*:*:*:yugabyte:${password}\n`),
-        PGCONNECT_TIMEOUT: "5",
-        // As in scripts/yugabyte.sh. This does not keep a load from running the functions of constraints (docs/engines/yugabytedb.md).
-        PGOPTIONS: "-c search_path=pg_catalog,pg_temp -c role=none -c local_preload_libraries=",
-        PGSSLMODE: "verify-full",
-        PGSSLROOTCERT: `${PATHS.certificates}/ca.crt`,
-        PGSSLCERT: `${PATHS.certificates}/node.crt`,
-        PGSSLKEY: `${PATHS.certificates}/node.key`,
-    }).map(([name, value]) => `${name}=${value}`);
-    const login = [`--host=${cluster.writeHost}`, "--port=5433", "--username=yugabyte"];
+    const environment = environmentOf(runner, {
+        user: SUPERUSER,
+        password: (await cluster.passwords())("superuser"),
+        certificates: PATHS.certificates,
+    });
+    const login = [`--host=${cluster.writeHost}`, `--port=${YSQL_PORT}`, `--username=${SUPERUSER}`];
     // As an argument, a name with `=` would be read as a connection string.
     const run = (database: string, command: readonly string[], input = "") =>
         runner.run(
@@ -46,12 +38,10 @@ async function connect({ runner, cluster }: Dump) {
             ],
             { input },
         );
-    // An error does not show the statement, which may contain a password.
-    const strict = [...YSQLSH, "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
     return {
         run,
-        ask: (statements: string) => run("yugabyte", strict, statements),
-        load: (database: string, file: string) => run(database, [...strict, `--file=${file}`]),
+        ask: (statements: string) => run("yugabyte", YSQLSH, statements),
+        load: (database: string, file: string) => run(database, [...YSQLSH, `--file=${file}`]),
     };
 }
 
