@@ -67,7 +67,7 @@ export function memberContainers(engine: Engine, facts: PodFacts, self: Member):
             command: script("start.sh"),
             preStop: script("ask.sh", "stop"),
             env: { ...clusterEnvironment(facts), QUORUM_MEMBER: member, ...server.env },
-            resources: "spec",
+            resources: server.resources ?? "spec",
         },
         {
             ...running(facts, "agent", "run"),

@@ -151,6 +151,8 @@ export interface MemberPlan {
             "ports" | "startup" | "readiness" | "liveness" | "temporary" | "api"
         > & {
             readonly data: string;
+            /** For a role with other needs. Default: `quorum:resources`. */
+            readonly resources?: ContainerPlan["resources"];
         };
     /** The part `own` of the agent's plan. It must be JSON. */
     readonly agent: unknown;
