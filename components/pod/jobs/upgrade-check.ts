@@ -18,10 +18,11 @@ export async function runUpgradeCheck(
         return job.log("done: no pod has changed since the last check");
     }
     await verbs.checkImage?.();
-    if (isFormed(record)) await verbs.checkCluster();
+    const exists = isFormed(record) || (await verbs.isRunning?.());
+    if (exists) await verbs.checkCluster();
     await job.changeRecord({ checked: record.pods });
     job.log(
-        isFormed(record)
+        exists
             ? "done: the members may be restarted, one by one"
             : "done: nothing was formed yet, so there is nothing to restart",
     );

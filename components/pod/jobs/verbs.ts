@@ -61,10 +61,12 @@ export interface MembershipVerbs {
     finish?(): Promise<void>;
 }
 
-/** The check before members are restarted. Both verbs throw `Refused` if a restart would do harm. */
+/** The check before members are restarted. The checks throw `Refused` if a restart would do harm. */
 export interface UpgradeCheckVerbs {
     /** Checks the next image and settings by themselves. It also runs for a new cluster. */
     checkImage?(): Promise<void>;
+    /** Whether a cluster runs although the record has none, because the record was deleted. Default: none runs. */
+    isRunning?(): Promise<boolean>;
     /** Checks the running cluster, usually with `awaitMembers`. */
     checkCluster(): Promise<void>;
 }
