@@ -1,4 +1,4 @@
-// docs/adding-an-engine.md names the verbs of the membership job and the parts of the engine contract: all of them, and no others.
+// docs/adding-an-engine.md names the verbs of the agent and of the membership job, and the parts of the engine contract: all of them, and no others.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
@@ -9,12 +9,18 @@ const page = read("docs/adding-an-engine.md");
 const namesIn = (text: string, pattern: RegExp): string[] =>
     [...new Set([...text.matchAll(pattern)].map(([, name]) => name!))].sort();
 
-test("the verbs are those of the procedure", () => {
-    const [, verbs] = /^# --- the verbs -+\n([^]*?)^# --- the procedure/m.exec(
-        read("components/engines/shared/procedure.sh"),
+test.each([
+    ["The agent", "agent", "AgentVerbs"],
+    ["The membership job", "jobs", "MembershipVerbs"],
+])("the verbs of the section %s are those of the interface", (title, folder, name) => {
+    const [, verbs] = new RegExp(`^export interface ${name} \\{\\n([^]*?)^\\}`, "m").exec(
+        read(`components/pod/${folder}/verbs.ts`),
     )!;
-    const inProcedure = namesIn(verbs!, /^(?:# {3})?(?:verb_)?([a-z_]+)(?:\(\)| MEMBER )/gm);
-    expect(namesIn(page, /^\| `verb_([a-z_]+)/gm)).toEqual(inProcedure);
+    const [, section] = new RegExp(`^### ${title}\\n([^]*?)^##`, "m").exec(page)!;
+    const declared = namesIn(verbs!, /^ {4}(?:readonly )?(\w+)/gm);
+    expect(namesIn(section!, /^\| `(\w+)`/gm)).toEqual(declared);
+    const required = namesIn(verbs!, /^ {4}(?:readonly )?(\w+)[(:]/gm);
+    expect(namesIn(section!, /^\| `(\w+)` +\| yes/gm)).toEqual(required);
 });
 
 test("the parts are those of the contract", () => {
