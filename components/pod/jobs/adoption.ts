@@ -16,7 +16,7 @@ const ANSWER_SECONDS = 10;
  */
 export async function findOnDisks(job: MembershipJob): Promise<Formed | undefined> {
     const { members, adopt } = job.plan;
-    if (!adopt && !job.record.wasFormed) return undefined;
+    if (!adopt && !(await job.readRecord()).wasFormed) return undefined;
     await job.changeRecord({ isAdopting: true });
     const allHaveSaid = ({ found }: ClusterRecord) => members.every((member) => member in found);
     await job.await(

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, test } from "vitest";
 
-const SCRIPT = path.resolve(import.meta.dirname, "../../components/engines/shared/while-used.sh");
+const SCRIPT = path.resolve(import.meta.dirname, "../../../components/pod/scripts/while-used.sh");
 
 test("the client pod stays while it is in use, and for half a minute after that", async () => {
     const root = mkdtempSync(path.join(tmpdir(), "quorum-client-"));
