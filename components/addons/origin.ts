@@ -33,7 +33,7 @@ export function registerOrigin(
     args: OriginArgs,
 ): Origin | undefined {
     const origin = originOf(cluster.spec, cluster.facts.members);
-    const isFormed = found?.record?.["cluster-id"] !== undefined;
+    const isFormed = Boolean(found?.record?.clusterId);
     const hasData = found?.reached !== undefined || (isFormed && !cluster.engine.backup?.dumps);
     return origin && !hasData ? new Origin(cluster, origin, args) : undefined;
 }

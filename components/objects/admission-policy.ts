@@ -26,7 +26,7 @@ const OPERATIONS: Readonly<Record<string, string>> = {
  * that may not create one could not delete it either.
  */
 export const hasPolicy = (running: Running | undefined): boolean =>
-    running?.takesPolicies === true || running?.record?.["policy"] !== undefined;
+    running?.takesPolicies === true || running?.record?.hasPolicy === true;
 
 /** Registers the policy and its binding to the cluster's namespace. */
 export function registerPolicy(cluster: Cluster): void {

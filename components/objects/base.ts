@@ -69,10 +69,10 @@ function newestOf(cluster: Cluster, { input, isPoliced }: BaseArgs): Newest {
         plan: membershipHash(cluster),
         pods: files.roles,
         first: facts.first.name,
-        ...(isPoliced && { policy: "made" }),
+        hasPolicy: isPoliced,
         // Until the first update has completed, only the record stores which zones were chosen.
-        ...(input.zones === undefined && { zones: spec.zones.join(","), spread: spec.spread }),
-        ...(spec.credentials && { rotate: `${spec.credentials.rotate}` }),
+        ...(input.zones === undefined && { zones: spec.zones, spread: spec.spread }),
+        rotate: `${spec.credentials?.rotate ?? ""}`,
         outside: certifiedOutside(facts, surroundings).apply((names) => names || undefined),
     };
 }

@@ -13,7 +13,7 @@ import type { AccessRule, Condition } from "../engines/engine";
 import { recordAccess } from "../engines/shared";
 import { type ProgressArgs, progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
-import { forgottenBy, recordOf, repairsOf } from "../rules/reality";
+import { carriedOver, forgottenBy, repairsOf } from "../rules/reality";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { deletesClaims } from "./disk";
@@ -145,7 +145,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
             ...ofUpdate("plan", membershipHash(cluster)),
             RECORD_UID: uidOf(args.record),
             // An interrupted `pulumi destroy` leaves the database closed for writes. Then this value runs the job again, which opens it.
-            CLOSING: (running && recordOf(running, spec).closing) ?? "",
+            CLOSING: (running && carriedOver(running, spec).closing) ?? "",
             ...(repairs && { REPAIRS: repairs }),
         },
         // The program ends by itself when it makes no progress for `membershipTimeout`. This limit is for a container that never starts, for

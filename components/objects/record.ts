@@ -3,29 +3,29 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames, STACK_ID_ANNOTATION } from "../plan/names";
+import { annotationOf, annotationsOf, type ClusterRecord } from "../pod/record";
 import type { Engine } from "../engines/engine";
 import { type Reached, type Running, writeReached } from "../running/running";
 import { unknownText } from "../running/update";
-import { recordOf, repairsOf } from "../rules/reality";
+import { carriedOver, repairsOf } from "../rules/reality";
 import type { Cluster } from "./cluster";
 import { isKept } from "./namespace";
 
-/** What the cluster record says about the newest update: `quorum.dev/NAME` -> value. */
-export type Newest = Readonly<Record<"plan" | "pods" | "first", string>> & {
-    readonly policy?: string;
-    readonly zones?: string;
-    readonly spread?: string;
-    readonly rotate?: string;
-    /** Left out if the certificates contain no name or address outside of Kubernetes. */
-    readonly outside?: pulumi.Output<string | undefined>;
-};
+/** What the cluster record says about the newest update. */
+export interface Newest
+    extends
+        Pick<ClusterRecord, "plan" | "pods" | "first" | "hasPolicy" | "rotate">,
+        Partial<Pick<ClusterRecord, "zones" | "spread">> {
+    /** `undefined` if the certificates contain no name or address outside of Kubernetes. */
+    readonly outside: pulumi.Output<string | undefined>;
+}
 
 /** The Service that leads to the address in the cluster record. Most engines have none. */
 export const leaderService = ({ services }: Engine) =>
     services.find(({ target }) => target.kind === "leader");
 
 /**
- * Registers the cluster record (scripts: record.sh): annotations that the members and the membership job maintain. Where a Service leads to
+ * Registers the cluster record (pod/record.ts): annotations that the members and the membership job maintain. Where a Service leads to
  * the address in the record, the record is the EndpointSlice of that Service, so that one write changes both.
  *
  * If the record was deleted by hand, the next update recreates it: the record stores its creation time, and another time triggers a
@@ -33,23 +33,24 @@ export const leaderService = ({ services }: Engine) =>
  */
 export function registerRecord(
     cluster: Cluster,
-    newest: Newest,
+    { outside, ...newest }: Newest,
     { running, isLater }: { readonly running: Running | undefined; readonly isLater: boolean },
 ): k8s.discovery.v1.EndpointSlice {
-    const own = running && recordOf(running, cluster.spec);
+    const own = running && carriedOver(running, cluster.spec);
     // A saved plan must not have the preview's time.
     const now = () => (pulumi.runtime.isDryRun() ? unknownText() : new Date().toISOString());
-    const made = own || isLater ? (own?.made ?? now()) : undefined;
-    const formed = own?.formed;
-    const annotations = Object.fromEntries(
-        Object.entries({ ...newest, made, formed, repairs: repairsOf(running, cluster.spec) }).map(
-            ([name, value]) => [`quorum.dev/${name}`, value],
-        ),
-    ) as Record<string, pulumi.Input<string>>;
+    const made = own || isLater ? own?.made || now() : undefined;
+    const repairs = repairsOf(running, cluster.spec) ?? "";
+    const known = annotationsOf({ ...newest, wasFormed: own?.wasFormed ?? false, repairs });
+    const annotations = {
+        ...Object.fromEntries(Object.entries(known).filter(([, text]) => text !== null)),
+        [annotationOf("outside")]: outside,
+        [annotationOf("made")]: made,
+    } as Record<string, pulumi.Input<string>>;
     return registerSlice(cluster, annotations, {
         replacementTrigger: own && made,
         // An existing record is never replaced (replacement.ts).
-        deleteBeforeReplace: own?.made === undefined,
+        deleteBeforeReplace: !own?.made,
     });
 }
 

@@ -52,12 +52,12 @@ function chosenBefore({ reached, record }: Running): Places | undefined {
     if (zones !== undefined) {
         return { zones, spread };
     }
-    return record?.["zones"] === undefined
-        ? undefined
-        : {
-              zones: record["zones"].split(",").filter((zone) => zone !== ""),
-              spread: record["spread"] === "preferred" ? "preferred" : "required",
-          };
+    // The zones may be none, but a spread is always chosen with them.
+    if (!record?.spread) return undefined;
+    return {
+        zones: [...record.zones],
+        spread: record.spread === "preferred" ? "preferred" : "required",
+    };
 }
 
 /** Number of members of the smallest cluster that survives the loss of one. */

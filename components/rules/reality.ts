@@ -9,6 +9,7 @@ import type { Wording } from "../specification/wording";
 import { freeVolume } from "../plan/commands";
 import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
+import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
 import { engineOf } from "../engines";
 import { AGENT_CONTAINER, programFile } from "../engines/containers";
 import { versionOfImage } from "../engines/image-version";
@@ -34,7 +35,7 @@ export function startOf(
     completed: boolean,
     running: Running | undefined,
 ): Start {
-    const isFormed = completed || !running || running.record?.["cluster-id"] !== undefined;
+    const isFormed = completed || !running || Boolean(running.record?.clusterId);
     if (running?.reached === undefined) {
         const { image, version } = attempted;
         const releases = running ? releasesOf(running, attempted, attempted) : [];
@@ -45,7 +46,7 @@ export function startOf(
     const known = memberNames(reached);
     const { members, claims } = running;
     const { allowChanges, finalizeUpgrade, primary, replicas, storage, zones } = attempted;
-    const leader = running.record?.["preferred"] ?? running.record?.["primary"];
+    const leader = running.record?.preferred || running.record?.primary;
     const hasGrown = claims.some(({ size }) => same(size, storage.size));
     const pods = members.flatMap(({ name, pod }) => (pod === undefined ? [] : [[name, pod]]));
     const old: Compared = {
@@ -59,7 +60,7 @@ export function startOf(
         ...newestOf(releasesOf(running, attempted, reached)),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
-        ...(primary !== reached.primary && leader !== undefined && { primary: leader }),
+        ...(primary !== reached.primary && leader && { primary: leader }),
         storage: { ...reached.storage, ...(hasGrown && { size: storage.size }) },
         // It is unknown whether the job had already finalized the upgrade.
         ...(finalizeUpgrade !== undefined && { finalizeUpgrade }),
@@ -111,11 +112,12 @@ export const awayRule = (
 ): Finding[] => {
     const { chain } = wanted.plan;
     // The members may be down because of the version that this update takes back.
-    if (!running?.record?.["cluster-id"] || allowedBy("version", wanted.allowChanges).length > 0) {
+    if (!running?.record?.clusterId || allowedBy("version", wanted.allowChanges).length > 0) {
         return [];
     }
     // Until the cluster is formed, a member that is down is no loss.
-    if (running.record["forming"]) return [];
+    if (running.record.forming) return [];
+    const told = [...running.record.leaving, ...running.record.retired];
     const found = new Map(running.members.map((member) => [member.name, member]));
     const members = chain.filter(({ name }) => found.has(name));
     const away = new Set(
@@ -129,7 +131,6 @@ export const awayRule = (
         away.delete(name);
         if (away.size > 0) {
             const left = chain.length - away.size - 1;
-            const told = ["leaving", "retired"].flatMap((key) => running.record![key]?.split(","));
             const leaving = [...away].filter((each) => told.includes(each));
             const way =
                 leaving.length > 0
@@ -191,7 +192,7 @@ function claimDrift(
  * that was deleted with the claims.
  */
 const hasOnlyRecord = ({ record, members, claims }: Running, spec: CompleteSpec): boolean =>
-    record?.["cluster-id"] !== undefined &&
+    Boolean(record?.clusterId) &&
     members.length === 0 &&
     claims.length === 0 &&
     // Other Kubernetes clusters may have members, and some disks outlive their claims.
@@ -199,24 +200,19 @@ const hasOnlyRecord = ({ record, members, claims }: Running, spec: CompleteSpec)
     !STORAGE_DRIVERS[spec.storage.driver].bindsAtOnce;
 
 /**
- * The values with which an update writes the cluster record. `made` is the time of its creation, and is left out for a record that must be
- * created. `formed` says that there was a cluster when the record was lost, so that no second one is
- * formed beside it.
+ * The values that an update carries over from the running cluster record. `made` is empty for a record that must be created. `wasFormed`
+ * says that there was a cluster when the record was lost, so that no second one is formed beside it.
  */
-export function recordOf(
+export function carriedOver(
     running: Running,
     spec: CompleteSpec,
-): { made?: string; formed?: string; closing?: string } {
+): Pick<ClusterRecord, "made" | "wasFormed" | "closing"> {
     const { claims, members, reached } = running;
     const record = hasOnlyRecord(running, spec) ? undefined : running.record;
     const hasServed = reached !== undefined || members.some(({ isReady }) => isReady);
     const isLost = record === undefined && hasServed && claims.some(({ isBound }) => isBound);
-    const formed = isLost ? "true" : record?.["formed"];
-    return {
-        ...(record?.["made"] !== undefined && { made: record["made"] }),
-        ...(formed !== undefined && { formed }),
-        ...(record?.["closing"] !== undefined && { closing: record["closing"] }),
-    };
+    const { made, wasFormed, closing } = record ?? EMPTY_RECORD;
+    return { made, wasFormed: wasFormed || isLost, closing };
 }
 
 /**
@@ -249,7 +245,7 @@ function needsRepair({ members, reached }: Running, { engine }: CompleteSpec): b
  */
 export function repairsOf(running: Running | undefined, spec: CompleteSpec): string | undefined {
     if (!engineOf(spec.engine).rejoinsByJob) return undefined;
-    const before = running?.record?.["repairs"];
+    const before = running?.record?.repairs || undefined;
     return running && needsRepair(running, spec) ? `${Number(before ?? 0) + 1}` : before;
 }
 
@@ -282,7 +278,7 @@ export function driftOf(running: Running, wanted: Side): string[] {
               ]
             : [];
     }
-    const inCluster = record?.["members"]?.split(",") ?? [];
+    const inCluster = record?.members ?? [];
     const planned = wanted.plan.chain.map(({ name }) => name);
     const sentences = planned.flatMap((name) => {
         const member = members.find((each) => each.name === name);
@@ -401,7 +397,7 @@ export function checkPasswords(
     // A first update may have created claims before the Secret. After a clean-up by hand, only the state may know of the database.
     const { members, reached, record, claims } = running;
     const hasRun =
-        members.length > 0 || Boolean(reached ?? record?.["cluster-id"]) || (wereChanged && !adopt);
+        members.length > 0 || Boolean(reached ?? record?.clusterId) || (wereChanged && !adopt);
     // Quorum's own disks outlive their claims and the namespace.
     const hasDisks =
         STORAGE_DRIVERS[storage.driver].bindsAtOnce || claims.some(({ isBound }) => isBound);
@@ -470,7 +466,7 @@ export const unadoptedMembers = (
  */
 export function stepsAtOnce(running: Running, { engine, plan, spec }: AcceptedSpec): number {
     const isThere = ({ name }: Member) => running.members.some((member) => member.name === name);
-    if (running.record?.["cluster-id"] !== undefined) {
+    if (running.record?.clusterId) {
         return plan.members.every(isThere) && !needsRepair(running, spec) ? 1 : 2;
     }
     const first = engine.roles.map(({ name, pinned }) =>

@@ -3,6 +3,7 @@
 import type {
     KubeConfig,
     V1ConfigMap,
+    V1EndpointSlice,
     V1LimitRange,
     V1ManagedFieldsEntry,
     V1Namespace,
@@ -27,6 +28,7 @@ import {
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../pod/backup/status";
 import { backupNames, followerStatus } from "../pod/backup/task";
+import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
@@ -50,10 +52,8 @@ export interface Running {
     readonly uids?: readonly string[];
     /** Whether the namespace is being deleted, with everything in it. */
     readonly isEnding?: true;
-    /**
-     * Values of the cluster record, by their names without `quorum.dev/` (scripts: record.sh). Left out if there is no record.
-     */
-    readonly record?: Readonly<Record<string, string>>;
+    /** The cluster record; left out if there is none. */
+    readonly record?: ClusterRecord;
     /** The result of the last update that completed. A destroyed stack that keeps the data keeps this too. */
     readonly reached?: Reached;
     readonly members: readonly RunningMember[];
@@ -154,7 +154,6 @@ export interface RunningClaim {
 export const POD_ANNOTATION = "quorum.dev/pod";
 /** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
 export const VERSION_ANNOTATION = "quorum.dev/version";
-const PREFIX = "quorum.dev/";
 
 /**
  * Reads the running state of a cluster, with a second try. Looks of one update that name the same `moment` log in and read the inventory
@@ -261,7 +260,7 @@ async function readRunning(
             ...(secrets?.items ?? []),
         ].map(({ metadata }) => metadata!.uid!),
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
-        ...(slice && { record: ownAnnotations(slice.metadata?.annotations ?? {}) }),
+        ...(slice && { record: recordIn(slice) }),
         ...(kept?.data && { reached: readReached(kept.data) }),
         ...(status && { backup: readStatus(status.data ?? {}) }),
         ...(follower && { isCutOver: progress.done !== undefined }),
@@ -438,12 +437,16 @@ function editedBy(
     return entry?.manager === undefined ? {} : { editedBy: entry.manager };
 }
 
-const ownAnnotations = (annotations: Readonly<Record<string, string>>): Record<string, string> =>
-    Object.fromEntries(
-        Object.entries(annotations)
-            .filter(([name]) => name.startsWith(PREFIX))
-            .map(([name, value]) => [name.slice(PREFIX.length), value]),
-    );
+/** The official client reads a time as a date, and pods read it as text. */
+const recordIn = ({ metadata = {}, endpoints }: V1EndpointSlice): ClusterRecord =>
+    recordOf({
+        metadata: {
+            ...metadata,
+            creationTimestamp: metadata.creationTimestamp?.toISOString(),
+            deletionTimestamp: undefined,
+        },
+        endpoints,
+    });
 
 /** The data of the ConfigMap that stores {@link Reached}. */
 export const writeReached = ({ stack, asked, specification }: Reached) => ({

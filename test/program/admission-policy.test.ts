@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { DatabaseCluster, existingPlatform } from "../../components/index.js";
 import type { EngineName } from "../../components/specification/spec.js";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
 import type { Running } from "../../components/running/running.js";
 import { see } from "./seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
@@ -28,7 +29,7 @@ test("a policy is created if that is possible, and stays if another user may cre
     expect(await policies("mysql", { ...NOTHING, takesPolicies: false })).toEqual([]);
     const made = await policies("mysql", { ...NOTHING, takesPolicies: true });
     expect(made).toHaveLength(2);
-    const record = { policy: "made" };
+    const record = { ...EMPTY_RECORD, hasPolicy: true };
     expect(await policies("mysql", { ...NOTHING, takesPolicies: false, record })).toEqual(made);
 });
 

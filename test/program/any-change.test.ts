@@ -9,6 +9,7 @@ import {
     existingPlatform,
     type ClusterSpecInput,
 } from "../../components/index.js";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges, refusals } from "../../components/rules/changes.js";
 import type { Running } from "../../components/running/running.js";
@@ -202,7 +203,12 @@ describe("another release of Quorum, with other defaults", () => {
     test.each(ENGINE_NAMES)("plans nothing for a running cluster of %s", async (name) => {
         const input: ClusterSpecInput = { name: "orders", engine: name, zones: ["a", "b", "c"] };
         // The cluster record has the time of its creation.
-        const found = { members: [], claims: [], jobs: [], record: { made: "then" } };
+        const found = {
+            members: [],
+            claims: [],
+            jobs: [],
+            record: { ...EMPTY_RECORD, made: "then" },
+        };
         const before = await register(input, undefined, found);
         const engine = engineOf(name) as {
             defaultVersion: string;

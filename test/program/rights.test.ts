@@ -308,7 +308,7 @@ test("a login that cannot create policies is detected, and the existing policy i
     const { token } = status as { token: string };
     const kubeconfig = plane.kubeconfig.replace(/"token":"[^"]*"/, `"token":"${token}"`);
     const viewer = await lookAt({ kubeconfig }, spec);
-    expect([viewer.takesPolicies, viewer.record?.["policy"]]).toEqual([false, "made"]);
+    expect([viewer.takesPolicies, viewer.record?.hasPolicy]).toEqual([false, true]);
 });
 
 test("a StorageClass is reported without its driver until the driver is installed", async () => {

@@ -2,13 +2,14 @@
 // that the running cluster is read.
 import { describe, expect, test } from "vitest";
 import { without } from "../../components/specification/input.js";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { withOriginalDefaults } from "../../components/rules/kept-defaults.js";
 import {
     checkOriginJob,
     checkParallel,
+    carriedOver,
     checkPasswords,
-    recordOf,
     repairsOf,
     startOf,
 } from "../../components/rules/reality.js";
@@ -39,9 +40,10 @@ const claim = (name: string) => ({ name, size: "10Gi", isBound: true, isLeaving:
 const reachedBy = (asked: ClusterSpecInput, stack = "quorum/prod") => ({
     reached: { stack, asked, specification: acceptSpec(asked).spec },
 });
+const RECORD = { ...EMPTY_RECORD, clusterId: "1", members: NAMES };
 const healthy: Running = {
     namespace: { "app.kubernetes.io/instance": "orders", "app.kubernetes.io/part-of": "quorum" },
-    record: { "cluster-id": "1", members: NAMES.join(",") },
+    record: RECORD,
     members: NAMES.map((name) => member(name)),
     claims: NAMES.map(claim),
     jobs: [],
@@ -80,7 +82,8 @@ const said = ({ from, to, pods, running = healthy, completed = true }: Update) =
 
 describe("the cluster record", () => {
     const made = "2026-12-01T00:00:00Z";
-    const record = { ...healthy.record, made };
+    const record = { ...RECORD, made };
+    const same = { made, wasFormed: false, closing: "" };
     const { spec } = acceptSpec(base);
     const onNodes = acceptSpec({
         ...base,
@@ -90,37 +93,37 @@ describe("the cluster record", () => {
     const deleted = (running: Running) => without(running, [["record"]]) as Running;
 
     test("stays as it is beside a cluster", () => {
-        expect(recordOf({ ...healthy, record }, spec)).toEqual({ made });
-        expect(recordOf({ ...healthy, record: { ...record, formed: "true" } }, spec)).toEqual({
-            made,
-            formed: "true",
+        expect(carriedOver({ ...healthy, record }, spec)).toEqual(same);
+        expect(carriedOver({ ...healthy, record: { ...record, wasFormed: true } }, spec)).toEqual({
+            ...same,
+            wasFormed: true,
         });
     });
     test("that was deleted is recreated, and says that there is a cluster, even a stopped one", () => {
         const stopped = { ...healthy, members: NAMES.map((name) => member(name, { replicas: 0 })) };
         for (const running of [healthy, stopped]) {
-            const now = recordOf(deleted(running), spec);
-            expect(now.formed).toBe("true");
-            expect(now.made).toBeUndefined();
+            const now = carriedOver(deleted(running), spec);
+            expect(now.wasFormed).toBe(true);
+            expect(now.made).toBe("");
         }
     });
     test("of a new cluster says that there is none", () => {
         const members = NAMES.map((name) => member(name, { isReady: false }));
         const forming = without({ ...healthy, members }, [["record"], ["reached"]]) as Running;
-        expect(recordOf(forming, spec).formed).toBeUndefined();
-        expect(recordOf({ members: [], claims: [], jobs: [] }, spec).formed).toBeUndefined();
+        expect(carriedOver(forming, spec).wasFormed).toBe(false);
+        expect(carriedOver({ members: [], claims: [], jobs: [] }, spec).wasFormed).toBe(false);
     });
     test("is recreated if the cluster's data was deleted, because members would wait for that data forever", () => {
-        const now = recordOf(hollow, spec);
-        expect(now.made).toBeUndefined();
-        expect(now.formed).toBeUndefined();
+        const now = carriedOver(hollow, spec);
+        expect(now.made).toBe("");
+        expect(now.wasFormed).toBe(false);
         const wanted = specOf(base);
         expect(texts(remarksOnDrift(wanted, { running: hollow }))).toEqual([
             "warning: orders: the members and their claims were deleted, and the data with them; only the cluster record is left: the next update forms a new, empty cluster.",
         ]);
     });
     test("stays if the disks outlive their claims", () => {
-        expect(recordOf(hollow, onNodes)).toEqual({ made });
+        expect(carriedOver(hollow, onNodes)).toEqual(same);
     });
 });
 
@@ -137,7 +140,7 @@ describe("a restart while another member is away", () => {
     });
     test("says how to take back a member that was told to leave", () => {
         const leaving = withMember("orders-c-0", { isReady: false });
-        const record = { ...leaving.record, retired: "orders-c-0" };
+        const record = { ...RECORD, retired: ["orders-c-0"] };
         expect(upgrade({ ...leaving, record }).join()).toContain(
             "orders-c-0 was told to leave: an update that changes nothing else lets it stay.",
         );
@@ -165,7 +168,7 @@ describe("a restart while another member is away", () => {
         expect(upgrade(away, allow("orders-a-0")).join()).toContain("error");
     });
     test("is accepted before there is a cluster", () => {
-        const forming = { ...withMember("orders-c-0", { isReady: false }), record: {} };
+        const forming = { ...withMember("orders-c-0", { isReady: false }), record: EMPTY_RECORD };
         expect(upgrade(forming).join()).not.toContain("error");
     });
 });
@@ -185,7 +188,7 @@ describe("after an update that did not complete", () => {
     });
     test("leadership that has moved already is announced to move again", () => {
         const first = reachedBy({ ...base, primary: "orders-a-0" });
-        const moved = { record: { ...healthy.record, preferred: "orders-c-0" } };
+        const moved = { record: { ...RECORD, preferred: "orders-c-0" } };
         const other = { ...base, primary: "orders-c-0" };
         expect(take(other, { ...first, ...moved }).join()).toContain("leadership moves");
         expect(take(other, first)).toEqual([]);
@@ -435,7 +438,7 @@ test("an update stops if the Secret with the passwords is gone, and names the co
     expect(check({ hasPasswords: false, members: [], reached: undefined })).toThrow("is gone");
     // A first update that has failed before the Secret, and one without disks.
     expect(
-        check({ hasPasswords: false, members: [], reached: undefined, record: {} }),
+        check({ hasPasswords: false, members: [], reached: undefined, record: EMPTY_RECORD }),
     ).not.toThrow();
     expect(check({ hasPasswords: false, members: down, claims: [] })).not.toThrow();
     // These disks outlive their claims.
@@ -510,7 +513,7 @@ describe("a manual change is reported with its consequence", () => {
             "a member that is not planned",
             {
                 ...healthy,
-                record: { ...healthy.record, members: [...NAMES, "orders-x-0"].join(",") },
+                record: { ...RECORD, members: [...NAMES, "orders-x-0"] },
             },
             "the cluster counts orders-x-0 as a member, but nothing of it exists: the next run of the membership job retires it.",
         ],
@@ -630,7 +633,10 @@ test.each([
     );
     const reached = { stack: "", asked: {}, specification: spec };
     expect(
-        repairsOf({ members, reached, record: { repairs: "4" }, claims: [], jobs: [] }, spec),
+        repairsOf(
+            { members, reached, record: { ...EMPTY_RECORD, repairs: "4" }, claims: [], jobs: [] },
+            spec,
+        ),
     ).toBe(number);
 });
 

@@ -1,6 +1,7 @@
 // The nodes and storage of Kubernetes, and what follows from them: places for members if a configuration names no zones, and refusals
 // of clusters that would only wait.
 import { describe, expect, test } from "vitest";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
 import type { Inventory, InventoryNode } from "../../components/running/inventory.js";
 import { inConfiguration } from "../../components/index.js";
 import { remarksOn } from "../../components/rules/guard.js";
@@ -97,7 +98,7 @@ describe("a configuration without zones", () => {
         const reached = { stack: "", asked: orders, specification: spec };
         expect(placed({ ...kubernetes(cloud), reached })).toEqual(placed(laptop));
         // The first update did not complete.
-        const record = { zones: "", spread: "preferred" };
+        const record = { ...EMPTY_RECORD, zones: [], spread: "preferred" };
         expect(placed({ ...kubernetes(cloud), record })).toEqual(placed(laptop));
     });
 
@@ -303,7 +304,7 @@ test("a joining member needs a place too, and a growing disk needs a class that 
     const names = ["orders-a-0", "orders-b-0", "orders-c-0"];
     const running: Running = {
         ...kubernetes(cloud),
-        record: { "cluster-id": "7" },
+        record: { ...EMPTY_RECORD, clusterId: "7" },
         members: names.map((name) => ({
             name,
             image: spec.image,

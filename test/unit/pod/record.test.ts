@@ -9,9 +9,13 @@ import {
 } from "../../../components/pod/record.js";
 import type { RecordValues } from "./api.js";
 
-/** Field -> its annotation without `quorum.dev/`, a text as running clusters have it, and its value. */
+/** Field of all engines -> its annotation without `quorum.dev/`, a text as running clusters have it, and its value. */
 const STORED: {
-    readonly [Name in Exclude<keyof RecordValues, "address">]: [string, string, RecordValues[Name]];
+    readonly [Name in Exclude<keyof RecordValues, "address">]?: [
+        string,
+        string,
+        RecordValues[Name],
+    ];
 } = {
     made: ["made", "2026-12-01T00:00:00.000Z", "2026-12-01T00:00:00.000Z"],
     wasFormed: ["formed", "true", true],
