@@ -1,7 +1,7 @@
 // The planner: it makes the members and their order from a specification. It is a pure function: the same specification always
 // gives the same members with the same names. A changed specification changes as few members as possible.
 
-import type { ClusterSpec } from "../specification/spec";
+import type { ClusterSpec, CompleteSpec } from "../specification/spec";
 
 /** The keys that a plan depends on. */
 export type PlannedSpec = Pick<
@@ -173,3 +173,6 @@ function memberId(name: string): number {
     }
     return hash >>> 0 || 1;
 }
+
+/** A complete specification with its plan. */
+export type SizedSpec = CompleteSpec & { readonly plan: Plan };

@@ -1,9 +1,9 @@
 // Acceptance of a specification: the general rules, then the engine's own. All problems are reported at once.
 
-import { at, keysOf, plainProblems, putBack, without } from "../specification/input";
+import { at, keysOf, putBack, without } from "../specification/input";
 import { whyWithout } from "../specification/misplaced";
 import { OTHER_TOOLS } from "../specification/other-tools";
-import { type Problem, SpecError, toProblems } from "../specification/problems";
+import { plainProblems, type Problem, SpecError, toProblems } from "../specification/problems";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries } from "../specification/series";
 import {

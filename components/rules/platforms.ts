@@ -4,7 +4,7 @@ import type * as k8s from "@pulumi/kubernetes";
 import type { Problem } from "../specification/problems";
 import type { ClusterSpec, CompleteSpec, PodSpec } from "../specification/spec";
 import { MEMBERS_LABEL } from "../plan/names";
-import type { Plan } from "../plan/topology";
+import type { Plan, SizedSpec } from "../plan/topology";
 import type * as planCost from "./gke/plan-cost";
 import { inputProblems, planProblems } from "./gke/problems";
 
@@ -13,9 +13,6 @@ export interface Placement {
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly tolerations?: readonly k8s.types.input.core.v1.Toleration[];
 }
-
-/** A complete specification with its plan. */
-export type SizedSpec = CompleteSpec & { readonly plan: Plan };
 
 /** The rules of one platform. They create no resources. */
 export interface PlatformRules {

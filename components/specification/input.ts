@@ -1,7 +1,5 @@
 // Access to an unchecked input, which may contain anything.
 
-import type { Problem } from "./problems";
-
 /** The value at a path of an unchecked input; `undefined` if there is none. */
 export function at(input: unknown, path: readonly PropertyKey[]): unknown {
     return path.reduce<unknown>(
@@ -73,34 +71,4 @@ export function putBack<T>(
 function untilList(input: unknown, path: readonly PropertyKey[]): readonly PropertyKey[] {
     const list = path.findIndex((_, position) => Array.isArray(at(input, path.slice(0, position))));
     return list === -1 ? path : path.slice(0, list);
-}
-
-/** Finds values that are not plain data. A specification with such values cannot be checked any further. */
-export function plainProblems(
-    value: unknown,
-    path: readonly string[] = [],
-    above: readonly unknown[] = [],
-): Problem[] {
-    const refuse = (reason: string): Problem[] => [{ path: path.join("."), value, reason }];
-    if (["bigint", "function", "symbol"].includes(typeof value)) {
-        return refuse("must be plain data: text, numbers, true or false, lists and objects");
-    }
-    if (typeof value !== "object" || value === null) {
-        return [];
-    }
-    if (above.includes(value)) {
-        return refuse("contains itself");
-    }
-    const kind: unknown = Object.getPrototypeOf(value);
-    if (!Array.isArray(value) && kind !== Object.prototype && kind !== null) {
-        return refuse(
-            "must be plain data, known before anything runs: an output of a resource is known too late. Write the value itself, and add that resource to dependsOn",
-        );
-    }
-    if (Object.hasOwn(value, "__proto__")) {
-        return refuse("has a key __proto__, which is not allowed");
-    }
-    return Object.entries(value).flatMap(([key, part]) =>
-        plainProblems(part, [...path, key], [...above, value]),
-    );
 }

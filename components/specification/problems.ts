@@ -160,3 +160,33 @@ const WORDS: Readonly<Record<string, string>> = {
     string: "text",
     boolean: "true or false",
 };
+
+/** Finds values that are not plain data. A specification with such values cannot be checked any further. */
+export function plainProblems(
+    value: unknown,
+    path: readonly string[] = [],
+    above: readonly unknown[] = [],
+): Problem[] {
+    const refuse = (reason: string): Problem[] => [{ path: path.join("."), value, reason }];
+    if (["bigint", "function", "symbol"].includes(typeof value)) {
+        return refuse("must be plain data: text, numbers, true or false, lists and objects");
+    }
+    if (typeof value !== "object" || value === null) {
+        return [];
+    }
+    if (above.includes(value)) {
+        return refuse("contains itself");
+    }
+    const kind: unknown = Object.getPrototypeOf(value);
+    if (!Array.isArray(value) && kind !== Object.prototype && kind !== null) {
+        return refuse(
+            "must be plain data, known before anything runs: an output of a resource is known too late. Write the value itself, and add that resource to dependsOn",
+        );
+    }
+    if (Object.hasOwn(value, "__proto__")) {
+        return refuse("has a key __proto__, which is not allowed");
+    }
+    return Object.entries(value).flatMap(([key, part]) =>
+        plainProblems(part, [...path, key], [...above, value]),
+    );
+}

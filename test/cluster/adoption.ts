@@ -5,7 +5,7 @@ import { execa } from "execa";
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubectl, kubeconfigPath, zoneDown, zoneUp } from "../../sandbox/index.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { apply, eventually, Namespace } from "./kubernetes.js";
 import { unless } from "./skipped.js";
 import { missingRows } from "./missing-rows.js";

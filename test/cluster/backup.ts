@@ -6,7 +6,7 @@ import pg from "pg";
 import { readStatus, type Status } from "../../components/pod/backup/status.js";
 import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../sandbox/index.js";
 import { binary } from "../../sandbox/tools.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";

@@ -11,7 +11,7 @@ import {
     kubeconfigPath,
     type NetworkFault,
 } from "../../sandbox/index.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { eventually, Namespace, signalControlPlane, signalPod } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded, type Config } from "./stack.js";

@@ -11,7 +11,7 @@ import {
 } from "../../sandbox/index.js";
 import { cloudDirectory } from "../../sandbox/places.js";
 import { EVERY_NODE_POOL, EVERY_ZONAL_DISK } from "../../sandbox/cloud/paths.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
 import { testUnless } from "./skipped.js";

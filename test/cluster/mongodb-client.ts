@@ -7,7 +7,6 @@ import { isIP, type LookupFunction } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { checkServerIdentity } from "node:tls";
 import type { Namespace } from "./kubernetes.js";
-import type { WideOutputs } from "./per-zone.js";
 import type { EngineClient, Session } from "./workload.js";
 
 /** Time limit of a request, in milliseconds. A slower write counts as failed. */
@@ -93,7 +92,11 @@ const rowsOf = (client: MongoClient): Collection<Row> => client.db("app").collec
 /** A client for a replica set over several Kubernetes clusters. `dns` is the address of a name server that resolves the members' names. */
 export function wideMongodbClient(
     cluster: string,
-    { password, authority, addresses }: WideOutputs,
+    {
+        password,
+        authority,
+        addresses,
+    }: { password: string; authority: string; addresses: readonly string[] },
     dns: string,
 ): EngineClient {
     const set = { replicaSet: cluster, lookup: lookupAt(dns) };

@@ -16,7 +16,7 @@ import {
     type Sandbox,
 } from "../../sandbox/index.js";
 import { cloudDirectory } from "../../sandbox/places.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { PROJECT } from "./gke.js";
 import { eventually, hasStartedSince, isReady, MEMBERS, type Pod } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";

@@ -4,7 +4,7 @@ import { expect, type RunnerTestSuite } from "vitest";
 import { ensureSandbox, kubeconfigPath, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { keepRecord, type Row } from "./conformance-record.js";
 import { tableOfRows } from "./conformance-rows.js";
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import { isLost, Namespace } from "./kubernetes.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded, type Config } from "./stack.js";
 import { countingHere, type CountingClient } from "./workload.js";

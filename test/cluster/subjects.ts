@@ -1,5 +1,5 @@
 // The tested engines: one subject for each way of replication, with its settings for the tests.
-import type { Subject } from "./conformance.js";
+import type { Subject } from "./subject.js";
 import type { FaultSubject } from "./faults.js";
 import type { Namespace } from "./kubernetes.js";
 import { leaderOf } from "./mongodb-client.js";

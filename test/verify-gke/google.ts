@@ -1,6 +1,6 @@
 // Google Cloud itself, used through the user's own Pulumi, gcloud and kubectl. This has never been run: see docs/gke.md.
 import { stateDirectory } from "../../sandbox/places.js";
-import type { Subject } from "../cluster/conformance.js";
+import type { Subject } from "../cluster/subject.js";
 import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { hear, missingPrograms, PULUMI, type Program } from "../verify/programs.js";
 import type { Remedy } from "../verify/verification.js";

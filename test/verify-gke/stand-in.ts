@@ -4,7 +4,7 @@ import path from "node:path";
 import { NODE_IMAGE } from "../../sandbox/images/node.js";
 import { ensureSandbox, ON_CLOUD } from "../../sandbox/index.js";
 import { cloudDirectory, stateDirectory } from "../../sandbox/places.js";
-import type { Subject } from "../cluster/conformance.js";
+import type { Subject } from "../cluster/subject.js";
 import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { sandboxPulumi } from "../verify/workspace.js";
 import { NAME, STACK, type CloudEngine, type GoogleCloud } from "./cloud.js";

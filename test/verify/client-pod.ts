@@ -5,7 +5,7 @@ import path from "node:path";
 import { RESTRICTED, podSecurity } from "../../components/objects/pod.js";
 import { engineOf } from "../../components/engines/index.js";
 import type { EngineName } from "../../components/specification/spec.js";
-import type { Subject } from "../cluster/conformance.js";
+import type { Subject } from "../cluster/subject.js";
 import type { Kubectl, Namespace } from "../cluster/kubernetes.js";
 import { authorityOf } from "../cluster/mongodb-client.js";
 import { sleep, type CountingClient, type Hosts, type Report } from "../cluster/workload.js";

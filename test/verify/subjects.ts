@@ -2,7 +2,7 @@
 import { engineOf } from "../../components/engines/index.js";
 import { versionOfImage } from "../../components/engines/image-version.js";
 import type { EngineName } from "../../components/specification/spec.js";
-import type { Subject } from "../cluster/conformance.js";
+import type { Subject } from "../cluster/subject.js";
 import type { Namespace } from "../cluster/kubernetes.js";
 import * as tested from "../cluster/subjects.js";
 

@@ -3,12 +3,11 @@
 import { Cluster, type ClusterArgs } from "@pulumi/gcp/container/cluster";
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import type { KubernetesPlan } from "../../plan/gke";
 import { recurring } from "../../plan/gke-maintenance";
 import { cloudLabels } from "../../plan/names";
 import { FIXED_SETTINGS } from "../../objects/platform";
+import type { GkeClusterArgs } from "./cluster-args";
 import { kubeconfigOf } from "./kubeconfig";
-import type { GkeParts, Placed } from "./network";
 import { NODE_SCOPES, type NodeAccount } from "./node-account";
 import { NodePools } from "./pools";
 
@@ -30,14 +29,6 @@ const FOR_EVER = [
 
 /** Google needs up to half an hour to create, change or delete a cluster. Its own Terraform module waits for 45 min. */
 const TIMEOUT = "60m";
-
-export interface GkeClusterArgs extends GkeParts {
-    readonly kubernetes: KubernetesPlan;
-    readonly placed: Placed;
-    readonly account: NodeAccount;
-    /** Node pools in the previous zones, which are changed first. */
-    readonly after: readonly pulumi.Resource[];
-}
 
 /** A Kubernetes cluster on Google Cloud, with its node pools. */
 export class GkeCluster extends pulumi.ComponentResource {

@@ -5,7 +5,7 @@ import { NodePool, type NodePoolArgs } from "@pulumi/gcp/container/nodePool";
 import * as pulumi from "@pulumi/pulumi";
 import type { PoolPlan } from "../../plan/gke";
 import { MEMBERS_LABEL } from "../../plan/names";
-import type { GkeClusterArgs } from "./kubernetes";
+import type { GkeClusterArgs } from "./cluster-args";
 import { NODE_SCOPES } from "./node-account";
 
 interface NodePoolsArgs extends GkeClusterArgs {

@@ -3,6 +3,7 @@
 import type { Cluster } from "./cluster";
 import type { Runner } from "../runner";
 import type { Migration } from "./migration/link";
+import type { Opened } from "./opened";
 import type { DataKind } from "./task";
 import type { Time } from "./time";
 
@@ -59,20 +60,6 @@ export interface Replay {
     readonly until?: Time | undefined;
     /** Whether the log is applied without a check for ambiguous statements (quorum:origin.trustOwners). */
     readonly isTrusted?: boolean | undefined;
-}
-
-/** A private server on restored data. It listens to no network. */
-export interface Opened {
-    /** Checks all tables with the engine's own tool, and throws if one is damaged. It may roll back prepared transactions. */
-    readonly check: () => Promise<void>;
-    /** Resolves to a sentence for each part of the data that will surprise people after a restore. */
-    readonly notes: () => Promise<string[]>;
-    /** Runs a query by the application's own login, and resolves to its first value; empty without a row. The data is of no use after it. */
-    readonly query: (text: string) => Promise<string>;
-    /** Makes the data that of a new cluster: it gets the cluster's passwords, and forgets the members and sources of the old one. */
-    readonly renew: (passwordOf: (account: string) => string) => Promise<void>;
-    /** Stops the server cleanly. */
-    readonly stop: () => Promise<void>;
 }
 
 export interface Database {

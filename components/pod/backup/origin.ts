@@ -7,16 +7,18 @@ import { findDonor } from "./base";
 import { formatRange, rangesOf, type Way, wayTo } from "./catalogue";
 import { Damaged } from "./checksums";
 import { Cluster } from "./cluster";
-import type { Database, Opened } from "./database";
+import type { Database } from "./database";
+import type { Opened } from "./opened";
 import { readTextIfAny, writeShared } from "../shared-files";
 import { deleteObject } from "./objects";
 import { log, Refused } from "../log";
-import { type Pod, recordId } from "./pod";
+import type { Pod } from "./pod";
 import { restore, restoredIn } from "./restore";
 import { sourceOf } from "./migration/source";
 import { Store } from "./store";
 import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
 import {
+    recordId,
     type DataKind,
     FOLDERS,
     guestRole,

@@ -8,7 +8,7 @@ import { getObject, patchObject } from "./objects";
 import { Runner } from "../runner";
 import { readStatus, type Status } from "./status";
 import { Store } from "./store";
-import { backupNames, FOLDERS, type Task } from "./task";
+import { backupNames, FOLDERS, recordId, type Task } from "./task";
 
 export interface TaskContext {
     readonly task: Task;
@@ -40,9 +40,6 @@ export function emptied(folder: string): string {
     mkdirSync(folder, { mode: 0o700 });
     return folder;
 }
-
-/** The UID of the cluster record. */
-export const recordId = (): string => process.env["QUORUM_ARCHIVE"]!;
 
 /** The cluster's own archive. Its path has the UID of the cluster record, so no other cluster ever writes there. */
 export const ownArchive = ({ cluster, backup }: Task): Archive =>

@@ -67,6 +67,9 @@ export interface Task {
     readonly origin?: OriginTask;
 }
 
+/** The UID of the cluster record. Pulumi knows it only during the update, so it has a variable of its own. */
+export const recordId = (): string => process.env["QUORUM_ARCHIVE"]!;
+
 /** What a pod does. main.ts and dumps/main.ts describe each. */
 export type Role =
     | "receive"

@@ -3,12 +3,11 @@
 import type { ClusterSpec } from "../../specification/spec";
 import { type GkePlan, gkePlanOf, type PoolPlan } from "../../plan/gke";
 import { type DoorName, DOORS } from "../../plan/outside";
-import { MAIN_ROLE } from "../../plan/topology";
+import { MAIN_ROLE, type SizedSpec } from "../../plan/topology";
 import { engineOf } from "../../engines";
 import { type CostItem, costOf, type CostReport, differenceOf } from "./cost";
 import { differenceTable } from "./cost-table";
 import { pricesWith } from "./prices";
-import type { SizedSpec } from "../platforms";
 
 const PURPOSES: Readonly<Record<PoolPlan["purpose"], string>> = {
     member: "members",

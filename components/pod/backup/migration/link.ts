@@ -2,7 +2,7 @@
 // its messages are the same for all engines: comparison.ts, cutover.ts, follower.ts.
 
 import type { Cluster } from "../cluster";
-import type { Opened } from "../database";
+import type { Opened } from "../opened";
 import type { Checksum } from "./checksum";
 import type { Source } from "./source";
 

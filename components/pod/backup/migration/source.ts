@@ -2,8 +2,7 @@
 
 import { readSecret } from "../objects";
 import { Refused } from "../../log";
-import { recordId } from "../pod";
-import type { ServerOrigin, Task } from "../task";
+import { recordId, type ServerOrigin, type Task } from "../task";
 
 export interface Source extends Omit<ServerOrigin, "from" | "secret" | "cutover"> {
     readonly username: string;

@@ -2,7 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
-import type { Opened, Replay, BackupContext } from "../../../../pod/backup/database";
+import type { Replay, BackupContext } from "../../../../pod/backup/database";
+import type { Opened } from "../../../../pod/backup/opened";
 import { FOLDERS } from "../../../../pod/backup/task";
 import { APPLIER } from "./migration/applier";
 import { replayed } from "./replay";

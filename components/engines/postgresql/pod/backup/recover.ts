@@ -1,7 +1,8 @@
 // Opens a copy of the data with a private server, which replays the WAL.
 
 import * as fs from "node:fs";
-import type { Opened, Replay } from "../../../../pod/backup/database";
+import type { Replay } from "../../../../pod/backup/database";
+import type { Opened } from "../../../../pod/backup/opened";
 import {
     readBytes,
     readText,

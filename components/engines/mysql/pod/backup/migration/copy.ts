@@ -2,7 +2,8 @@
 
 import { randomUUID } from "node:crypto";
 import { statfsSync } from "node:fs";
-import type { Opened, BackupContext } from "../../../../../pod/backup/database";
+import type { BackupContext } from "../../../../../pod/backup/database";
+import type { Opened } from "../../../../../pod/backup/opened";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
 import type { Description } from "../../../../../pod/backup/migration/link";

@@ -2,7 +2,8 @@
 
 import { readFileSync, statfsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import type { Opened, BackupContext } from "../../../../../pod/backup/database";
+import type { BackupContext } from "../../../../../pod/backup/database";
+import type { Opened } from "../../../../../pod/backup/opened";
 import { writeShared } from "../../../../../pod/shared-files";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";

@@ -2,6 +2,7 @@
 
 import { log, messageOf } from "../../../../../pod/log";
 import { pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
+import type { Ends } from "./ends";
 import { type Entry, entriesIn, isKind, listOption, ownerOf, TRIGGERS } from "./entries";
 import { asGuest } from "./guest";
 import { unquoted } from "./keywords";
@@ -10,7 +11,6 @@ import { awaitConfirmation } from "./replication";
 import { newName } from "./roles";
 import { type Address, loginOptions, Session } from "./session";
 import { addEntries, PAIRS } from "./state";
-import type { Ends } from "./tables";
 
 /** Resolves to the tables that the new cluster has then, and to the partitions that have failed, each with the reason. */
 export async function followPartitions(

@@ -1,10 +1,8 @@
 // Keeps the set of replicated tables current. Logical replication carries no definitions. A partition follows by itself (partitions.ts).
 // Another new table is replicated once a person has created it on both sides.
 
-import type { BackupContext } from "../../../../../pod/backup/database";
 import { log, messageOf } from "../../../../../pod/log";
-import type { Both } from "../../../../../pod/backup/migration/link";
-import type { Source } from "../../../../../pod/backup/migration/source";
+import type { Ends } from "./ends";
 import { lifting } from "./forced";
 import { asGuest } from "./guest";
 import { followPartitions } from "./partitions";
@@ -12,21 +10,10 @@ import { NAME, type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation, awaitRelease, SUBSCRIPTION } from "./replication";
 import { newName } from "./roles";
 import { copyTable, withoutWriters } from "./rows";
-import { type Address, Session } from "./session";
+import { Session } from "./session";
 import { addEntries, entriesOf, FOLLOWED, PENDING } from "./state";
 
 const REFRESH = `ALTER SUBSCRIPTION ${SUBSCRIPTION} REFRESH PUBLICATION WITH (copy_data = false)`;
-
-export interface Ends {
-    readonly context: BackupContext;
-    readonly source: Source;
-    readonly primary: Address;
-    readonly sessions: Both<Session>;
-    /** A session in the new cluster's database `postgres`. */
-    readonly outside: Session;
-    /** Opens a second session in the old database. */
-    readonly locker: () => Promise<Session>;
-}
 
 /** The tables that have their rows, and get later writes. */
 export async function replicatedTables({
