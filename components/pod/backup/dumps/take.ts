@@ -19,7 +19,12 @@ export function dumpOf(
     const { writeHost } = cluster;
     return {
         runner,
-        cluster: { ...task.cluster, writeHost, passwords: () => cluster.passwords() },
+        cluster: {
+            ...task.cluster,
+            writeHost,
+            passwords: () => cluster.passwords(),
+            authority: () => cluster.authority(),
+        },
         folder: `${folder}/dump`,
         files: async () => {
             const login = await store.login();
