@@ -77,8 +77,7 @@ export const SHORT = {
      */
     others: [
         ...some("engines", "mysql-group postgresql mongodb"),
-        ...some("scripts", "static-checks procedure postgresql-election superseded turns"),
-        ...some("program", "manifests refusals admission-policy"),
+        ...some("program", "static-checks manifests refusals admission-policy"),
         ...some("library", "entries"),
         ...some("backup", "archive"),
     ],
