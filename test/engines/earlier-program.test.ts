@@ -10,12 +10,14 @@ import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
 import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
 import { pulumiBinary } from "../../sandbox/tools.js";
 import { isReady, Namespace } from "../cluster/kubernetes.js";
+import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
+import { unless } from "../cluster/skipped.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "../cluster/stack.js";
-import { mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
+import { mongodb, mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { compare, Workload } from "../cluster/workload.js";
 
-/** The last commit in which MySQL's agent was a shell script. */
-const EARLIER = "6458700";
+/** The last commit in which pods ran shell scripts, and only MySQL had an agent. */
+const EARLIER = "4ef8ba62";
 /** Limit for the time without writes, in milliseconds, where another member takes over from a primary that restarts. */
 const LONGEST_HAND_OVER = 10_000;
 
@@ -38,15 +40,33 @@ beforeAll(async () => {
     process.env["PATH"] = [path.dirname(await pulumiBinary()), process.env["PATH"]].join(
         path.delimiter,
     );
-    const file = path.join(await checkout(EARLIER), "test/cluster/stack.ts");
-    ({ Stack: earlier } = (await import(pathToFileURL(file).href)) as { Stack: typeof Stack });
+    const folder = await checkout(EARLIER);
+    const load = <Module>(file: string) =>
+        import(pathToFileURL(path.join(folder, file)).href) as Promise<Module>;
+    // Its pods need an image with curl and openssl, which only its own sandbox builds.
+    await (await load<{ ensureSandbox: typeof ensureSandbox }>("sandbox/index.ts")).ensureSandbox();
+    ({ Stack: earlier } = await load<{ Stack: typeof Stack }>("test/cluster/stack.ts"));
 });
 
-describe.each([
+/** A member of MongoDB is ready only as a primary, or as a secondary that has caught up. */
+async function areReady(namespace: Namespace, members: number): Promise<boolean> {
+    return [...(await namespace.members()).values()].filter(isReady).length === members;
+}
+
+const CASES = [
     { subject: mysqlGroup, cluster: "old-group" },
     { subject: mysqlAsync, cluster: "old-async" },
     { subject: postgresql, cluster: "old-pgsql" },
-])("$subject.title", ({ subject, cluster }) => {
+    {
+        subject: { ...mongodb, client: mongodbClient("old-mongo"), allIn: areReady },
+        cluster: "old-mongo",
+    },
+];
+
+for (const each of CASES)
+    describe(each.subject.title, unless(each.subject.lack), () => updating(each));
+
+function updating({ subject, cluster }: (typeof CASES)[number]): void {
     const namespace = new Namespace(cluster);
     const config = {
         ...subject.config,
@@ -66,24 +86,22 @@ describe.each([
     afterAll(() => discard(stack, namespace));
 
     if (subject === mysqlGroup)
-        test("keeps its other members while the first one cannot start", async () => {
-            const others = async () =>
-                [...(await namespace.members())]
-                    .filter(([name]) => name !== `${cluster}-b-0`)
-                    .map(([name, pod]) => [
-                        name,
-                        isReady(pod),
-                        pod.status.containerStatuses?.map((each) => each.restartCount),
-                    ]);
-            const before = await others();
-            // The update waits for two minutes. By then all pods have the new scripts.
+        test("keeps its members while the new programs cannot start", async () => {
+            const members = async () =>
+                [...(await namespace.members())].map(([name, pod]) => [
+                    name,
+                    isReady(pod),
+                    pod.status.containerStatuses?.map((each) => each.restartCount),
+                ]);
+            const before = await members();
+            // The update waits until its first job has reached its time limit.
             const stalled = await stack.up({
                 ...config,
                 agentImage: "localhost/node:none",
                 membershipTimeout: 60,
             });
             expect(stalled.output).toContain("cannot pull image localhost/node:none");
-            expect(await others()).toEqual(before);
+            expect(await members()).toEqual(before);
         });
 
     test("is updated by the current version, and no acknowledged write is lost", async () => {
@@ -116,4 +134,4 @@ describe.each([
         succeeded(await stack.up({ ...config, replicas: 5 }));
         expect(await subject.allIn(namespace, 5)).toBe(true);
     });
-});
+}
