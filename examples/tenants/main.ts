@@ -7,8 +7,8 @@ import {
     kubeconfigPath,
     preparePulumi,
     stateDirectory,
-    TOOLS_IMAGE,
 } from "../../sandbox/index.js";
+import { HELPER_IMAGES } from "../../sandbox/images/index.js";
 import { createServer } from "./server.js";
 import { Tenants, type TenantsOptions } from "./tenants.js";
 
@@ -18,7 +18,7 @@ const PORT = Number(process.env["PORT"] ?? 8080);
 const COMMON: TenantsOptions["common"] = {
     engine: "postgresql",
     image: "localhost/postgresql:18",
-    toolsImage: TOOLS_IMAGE,
+    agentImage: HELPER_IMAGES.agentImage,
     zones: ["a", "b", "c"],
     replicas: 1,
     storage: { size: "1Gi", onDelete: "delete" },

@@ -1,4 +1,4 @@
-// The image of Node.js, in place of the official image `node`, for MySQL's agents and for clients that must run in a pod.
+// The image of Node.js, in place of the official image `node`, for Quorum's agents and jobs, and for clients that must run in a pod.
 
 import type { ImageRecipe } from "./recipe.js";
 import { NODE_ROOT } from "./simulator.js";

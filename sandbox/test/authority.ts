@@ -1,4 +1,4 @@
-// A certificate authority for tests with TLS. Its certificates are like those that a cluster's job issues (shared/authority.sh).
+// A certificate authority for tests with TLS. Its certificates are like those that a cluster's job issues (components/pod/certificates).
 import { execaSync } from "execa";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";

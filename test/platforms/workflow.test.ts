@@ -26,7 +26,6 @@ import type { Terminal } from "../workflow/terminal.js";
 const folder = mkdtempSync(path.join(tmpdir(), "quorum-workflow-"));
 const images = {
     ...Object.fromEntries(VENDOR_IMAGES.map((name) => [name, imageFor(name)!])),
-    tools: HELPER_IMAGES.toolsImage,
     node: HELPER_IMAGES.agentImage,
     store: S3_SERVER_IMAGE,
 };
@@ -51,14 +50,14 @@ afterAll(async () => {
 
 test("the comparison finds each kind of difference", async () => {
     const facts = {
-        ...vendorFacts("tools"),
+        ...vendorFacts("node"),
         environment: { PATH: "/bin" },
-        versions: { bash: "4.4" },
+        versions: { node: "4.4" },
         programs: ["emacs"],
-        lacks: ["curl"],
+        lacks: ["tar"],
     };
-    expect((await compareImage("tools", await openTerminal(), facts)).join("\n")).toMatch(
-        /PATH is \/usr.*bash is 5.*emacs is missing.*curl is there/s,
+    expect((await compareImage("node", await openTerminal(), facts)).join("\n")).toMatch(
+        /PATH is \/usr.*node is \d.*emacs is missing.*tar is there/s,
     );
 });
 

@@ -49,7 +49,6 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
     timeSeriesDatabase: ["metrics", "sensors"],
     replication: ["group", "async"],
     durability: ["quorum", "async"],
-    toolsImage: ["tools:1", "tools:2"],
     agentImage: ["node:22", "node:24"],
     imagePullPolicy: ["Always", "IfNotPresent", "Never"],
     maxUnavailable: [1, 2],

@@ -7,7 +7,7 @@ import { inConfiguration } from "../../components/index.js";
 import { remarksOn } from "../../components/rules/guard.js";
 import { acceptPlaced } from "../../components/rules/places.js";
 import type { Running } from "../../components/running/running.js";
-import type { ClusterSpecInput } from "../../components/specification/spec.js";
+import { type ClusterSpecInput, ENGINE_NAMES } from "../../components/specification/spec.js";
 import { GIB, MIB } from "../../components/specification/quantity.js";
 
 const node = (name: string, zone?: string, over: Partial<InventoryNode> = {}): InventoryNode => ({
@@ -155,10 +155,10 @@ describe("a new cluster without a place is refused", () => {
             "Take fewer members (pulumi config set quorum:replicas 1), or ask for less (quorum:resources.memory, quorum:resources.cpu), or add nodes.",
         ],
         [
-            "on a node whose kubelet refuses MySQL's pods",
+            "on a node whose kubelet has no sidecars",
             {},
             kubernetes([...cloud, node("old", "a", { release: "1.28" })]),
-            "Kubernetes 1.28 is too old: MySQL needs 1.29 or newer, on every node.",
+            "Kubernetes 1.28 is too old: Quorum needs 1.29 or newer, on every node.",
         ],
         [
             "with less memory than an engine's minimum",
@@ -275,6 +275,13 @@ describe("a new cluster without a place is refused", () => {
         const [first] = said(running, { ...orders, ...over });
         expect(first).toMatch(/^error: /);
         expect(first).toContain(message);
+    });
+
+    test.each(ENGINE_NAMES)("%s on a Kubernetes without sidecars, with no override", (engine) => {
+        const input = { ...orders, engine, allowChanges: ["room:kubernetes-1.28"] };
+        const on = (release: string) => said(kubernetes(cloud, { release }), input).join();
+        expect(on("1.28")).toMatch(/error: .*Kubernetes 1.28 is too old/s);
+        expect(on("1.29")).not.toContain("too old");
     });
 
     test("but not if nodes are added on demand, or if it is allowed", () => {

@@ -26,7 +26,6 @@ describe("a specification", () => {
     test("needs a name and an engine; everything else has a default", () => {
         expect(acceptSpec(good).spec).toEqual({
             ...good,
-            toolsImage: "buildpack-deps:bookworm-curl",
             rcloneImage: "rclone/rclone:1.75.2",
             agentImage: "node:24.22.2-bookworm-slim",
             version: "9.7.4",

@@ -24,7 +24,6 @@ const DEFAULTS = {
             image(defaultVersion),
         ]),
     ),
-    tools: defaults.toolsImage,
     node: defaults.agentImage,
     backup: defaults.rcloneImage,
     kine: defaults.kine!.image,

@@ -84,7 +84,7 @@ async function announcement(
 }
 
 function imagesOf(trial: ClusterTrial): Needed[] {
-    const { engine, image, toolsImage, agentImage, version } = specOf(trial);
+    const { image, agentImage, version } = specOf(trial);
     const { title } = subjectOf(trial);
     return [
         {
@@ -96,19 +96,10 @@ function imagesOf(trial: ClusterTrial): Needed[] {
             instead: "IMAGE=... names another one",
         },
         {
-            image: toolsImage,
-            what: "which provides curl and openssl for the members",
-            instead: "CONFIG='{toolsImage: ...}' names another one",
+            image: agentImage,
+            what: "which runs the agent beside each server, and the jobs",
+            instead: "CONFIG='{agentImage: ...}' names another one",
         },
-        ...(engine === "mysql"
-            ? [
-                  {
-                      image: agentImage,
-                      what: "which runs the agent beside each server",
-                      instead: "CONFIG='{agentImage: ...}' names another one",
-                  },
-              ]
-            : []),
         {
             image: trial.clientImage,
             what: "which runs the client",

@@ -51,7 +51,6 @@ export async function followReadme(
     await set({
         engine,
         image: images[engine],
-        toolsImage: images["tools"],
         agentImage: images["node"],
         rcloneImage: images["backup"],
     });

@@ -8,7 +8,6 @@ const checkedIn = {
     "quorum:engine": "mysql",
     "quorum:image": "localhost/mysql:9.7",
     "quorum:version": "9.7.4",
-    "quorum:toolsImage": "localhost/tools:bookworm",
     "quorum:agentImage": "localhost/node:sid",
     "quorum:rcloneImage": "localhost/rclone:sid",
 };
@@ -30,7 +29,6 @@ test("another engine gets its own sandbox image, and the previous version is rem
         "quorum:name": "orders",
         "quorum:engine": "postgresql",
         "quorum:image": "localhost/postgresql:18",
-        "quorum:toolsImage": "localhost/tools:bookworm",
         "quorum:agentImage": "localhost/node:sid",
         "quorum:rcloneImage": "localhost/rclone:sid",
     });
@@ -59,10 +57,10 @@ test("a requested image takes precedence", () => {
     });
 });
 
-test("the tools come from the sandbox's own image, also in older stacks, unless another one is set", () => {
-    const { "quorum:toolsImage": image, ...before } = checkedIn;
-    expect(applyWishes(before, {})).toEqual({ ...before, "quorum:toolsImage": image });
-    const own = { ...checkedIn, "quorum:toolsImage": "tools:2" };
+test("Node.js comes from the sandbox's own image, also in older stacks, unless another one is set", () => {
+    const { "quorum:agentImage": image, ...before } = checkedIn;
+    expect(applyWishes(before, {})).toEqual({ ...before, "quorum:agentImage": image });
+    const own = { ...checkedIn, "quorum:agentImage": "node:22" };
     expect(applyWishes(own, {})).toEqual(own);
 });
 
