@@ -29,10 +29,7 @@ const { namespace } = trial;
 const leaver = trial.member("a", 1);
 
 const admin = (command: string): Promise<string> =>
-    trial.inside(
-        trial.member("b"),
-        ...["bash", "-c", `source /quorum/scripts/yugabyte.sh; admin ${command}`],
-    );
+    trial.inside(trial.member("b"), "bash", "/quorum/scripts/yb-admin.sh", command);
 
 test("a cluster of the previous series is created and upgraded, masters first", async () => {
     await trial.up();

@@ -6,6 +6,7 @@ import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, union, without } from "../../../../pod/record";
 import type { Observation, Problem } from "../../../../pod/report";
 import { CommandError } from "../../../../pod/runner";
+import { within } from "../../../../pod/wait";
 import { type AgentPart, BIN, MAJORITY } from "../plans";
 import { LATE_SECONDS, type Universe } from "../universe";
 import { SUPERUSER, ysql } from "../ysql";
@@ -15,6 +16,8 @@ import { certificatesOf, hasCatalogue, LOST_DISK, tokenOnDisk } from "./start";
 const RECHECK_SECONDS = 30;
 /** The time limit of yb-ts-cli, and of a statement, in seconds. */
 const TOOL_SECONDS = 4;
+/** How long a look waits for the record, in seconds. The rest of its time is for the members. */
+const RECORD_SECONDS = 2;
 /** This file exists when a tserver's tablets have caught up after its start. Tablets that it gets later do not make it unready. */
 const CAUGHT_UP = "caught-up";
 
@@ -40,7 +43,7 @@ export class Observations {
         const version = await universe.releaseOf(member.name, "127.0.0.1");
         const [record, leader] = await Promise.all([
             // A member stays ready while the API server is away.
-            member.readRecord().catch(() => undefined),
+            within(RECORD_SECONDS, member.readRecord()).catch(() => undefined),
             universe.leader(),
         ]);
         const seen = await (universe.processOf(member.name) === "master"

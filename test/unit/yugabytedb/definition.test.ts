@@ -6,19 +6,27 @@ import {
     masterMemory,
     memoryLimit,
     yugabytedb,
-} from "../../components/engines/yugabytedb/yugabytedb.js";
-import { uriOf } from "../../components/objects/binding.js";
-import { membershipHash } from "../../components/objects/membership.js";
-import { commandLine } from "../../sandbox/simulators/shared/index.js";
+} from "../../../components/engines/yugabytedb/yugabytedb.js";
+import { certificateFiles } from "../../../components/engines/certificates.js";
+import { memberContainers } from "../../../components/engines/containers.js";
+import type { AgentPart } from "../../../components/engines/yugabytedb/pod/plans.js";
+import { uriOf } from "../../../components/objects/binding.js";
+import { membershipHash } from "../../../components/objects/membership.js";
+import { commandLine } from "../../../sandbox/simulators/shared/index.js";
 import {
     localEndpointMismatch,
     needsCertificate,
     TSERVER_FLAGS,
-} from "../../sandbox/simulators/yugabytedb/process.js";
-import { given } from "./given.js";
+} from "../../../sandbox/simulators/yugabytedb/process.js";
+import { given } from "../given.js";
 
 const { spec, facts } = given(yugabytedb);
 const MIB = 2 ** 20;
+
+const known = facts(spec());
+const agentOf = (role: string, of = known) =>
+    yugabytedb.member(of, of.ofRole(role)[0]!).agent as AgentPart;
+const flagsOf = (role: string, of = known) => agentOf(role, of).flags;
 
 describe("memory follows the limit", () => {
     test("a tserver leaves room for PostgreSQL's backends, less of it on large members", () => {
@@ -32,13 +40,13 @@ describe("memory follows the limit", () => {
         expect(memoryLimit("master", "2048Mi") / MIB).toBeCloseTo(1741, 0);
     });
     test("both limits are in the flags of their own container", () => {
-        const known = facts(spec({ resources: { memory: "4Gi" } }));
+        const sized = facts(spec({ resources: { memory: "4Gi" } }));
         const of = (role: string) =>
-            yugabytedb.member(known, known.ofRole(role)[0]!).containers[0]!;
+            memberContainers(yugabytedb, sized, sized.ofRole(role)[0]!)[0]!;
         expect(of("master").resources).toEqual({ cpu: "250m", memory: "2048Mi" });
-        expect(of("master").command).toContain("--memory_limit_hard_bytes=1825361100");
+        expect(flagsOf("master", sized)).toContain("--memory_limit_hard_bytes=1825361100");
         expect(of("member").resources).toEqual({ cpu: "250m", memory: "4Gi" });
-        expect(of("member").command).toContain("--memory_limit_hard_bytes=2415919104");
+        expect(flagsOf("member", sized)).toContain("--memory_limit_hard_bytes=2415919104");
     });
 });
 
@@ -73,7 +81,22 @@ describe("members", () => {
         expect(plan(after)).not.toBe(plan(before));
     });
     test("the CA's key is mounted in no pod", () =>
-        expect(yugabytedb.certificates!.mounted).not.toContain("ca.key"));
+        expect(certificateFiles(yugabytedb)).not.toContain("ca.key"));
+    test("a server has no token, and only its readiness depends on the agent", () => {
+        const servers = ["master", "member"].map(
+            (role) => memberContainers(yugabytedb, known, known.ofRole(role)[0]!)[0]!,
+        );
+        expect(
+            servers.map(({ api, startup, liveness }) => [api, startup?.tcp, liveness?.http?.port]),
+        ).toEqual([
+            [undefined, 7100, 7000],
+            [undefined, 9100, 9000],
+        ]);
+    });
+    test("each copy has a zone of its own only with three zones", () => {
+        expect(agentOf("member").hasZonePerCopy).toBe(true);
+        expect(agentOf("member", facts(spec({ zones: ["a"] }))).hasZonePerCopy).toBe(false);
+    });
 });
 
 describe("YugabyteDB refuses", () => {
@@ -115,14 +138,10 @@ test("an upgrade within a series is finalized too, so finalizeUpgrade names the 
     expect(yugabytedb.choices.finalizeUpgrade!.series(version)).toBe("2026.1.1.1");
     const finalised = spec({ version, finalizeUpgrade: "2026.1.1.1" });
     expect(finalised.finalizeUpgrade).toBe("2026.1.1.1");
-    expect(yugabytedb.upgradeCheck!(facts(finalised)).env!["SERIES"]).toBe("2026.1.1.1");
+    expect(yugabytedb.upgradeCheck(facts(finalised)).own).toMatchObject({ release: "2026.1.1.1" });
 });
 
-const known = facts(spec());
-const commandOf = (role: string) =>
-    yugabytedb.member(known, known.ofRole(role)[0]!).containers[0]!.command;
-
-/** A certificate like those of certificates.sh: for names, and for no pod's IP. */
+/** A certificate like the members': for names, and for no pod's IP. */
 const certificate = async () => {
     const { stdout } = await execa("openssl", [
         ...["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null"],
@@ -135,7 +154,7 @@ const certificate = async () => {
 test("clients that verify names find the name that they use in the members' certificate", async () => {
     const shown = new X509Certificate(await certificate());
     const urls = [
-        uriOf(yugabytedb, known, "x", yugabytedb.protocol.verifying!("ca.crt", known.spec)),
+        uriOf(yugabytedb, known, "x", yugabytedb.protocol.verifying("ca.crt", known.spec)),
         yugabytedb.kine!.endpoint(known, "x"),
     ];
     for (const url of urls.map((text) => new URL(text))) {
@@ -148,7 +167,7 @@ test("clients that verify names find the name that they use in the members' cert
 });
 
 test("the default password of a new universe is useless without a certificate", () => {
-    const { flags } = commandLine(commandOf("member").slice(2), TSERVER_FLAGS);
+    const { flags } = commandLine(flagsOf("member"), TSERVER_FLAGS);
     expect(needsCertificate(flags, "yugabyte")).toBe(true);
     expect(needsCertificate(flags, "app")).toBe(false);
     expect(needsCertificate(flags, "kine")).toBe(false);
@@ -156,26 +175,22 @@ test("the default password of a new universe is useless without a certificate", 
 
 test("nothing is sent to the vendor, and unused protocols are off", () => {
     for (const role of ["master", "member"]) {
-        expect(commandOf(role)).toContain("--callhome_enabled=false");
+        expect(flagsOf(role)).toContain("--callhome_enabled=false");
     }
     for (const protocol of ["cql", "redis"]) {
-        expect(commandOf("member")).toContain(`--start_${protocol}_proxy=false`);
+        expect(flagsOf("member")).toContain(`--start_${protocol}_proxy=false`);
     }
 });
 
 describe("PostgreSQL's backends reach their own tserver", () => {
     test("by its name, because no certificate has a pod's IP", () => {
         for (const role of ["master", "member"]) {
-            expect(commandOf(role)).toContain("--use_node_hostname_for_local_tserver=true");
+            expect(flagsOf(role)).toContain("--use_node_hostname_for_local_tserver=true");
         }
     });
     test("and the simulator refuses SQL otherwise, as the server does", async () => {
         const pem = await certificate();
-        const flagged = (command: readonly string[]) => {
-            const { flags } = commandLine(command.slice(2), TSERVER_FLAGS);
-            return flags;
-        };
-        const flags = flagged(commandOf("member"));
+        const { flags } = commandLine(flagsOf("member"), TSERVER_FLAGS);
         expect(localEndpointMismatch(flags, pem, "10.0.0.8")).toBeUndefined();
         const without = { ...flags, use_node_hostname_for_local_tserver: undefined };
         expect(localEndpointMismatch(without, pem, "10.0.0.8")).toBe(
