@@ -1,19 +1,21 @@
 // MongoDB's settings, votes, versions and configuration files.
-import { BSON } from "bson";
-import { readFileSync } from "node:fs";
+import { execa } from "execa";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import { uriOf } from "../../components/objects/binding.js";
+import { uriOf } from "../../../components/objects/binding.js";
 import {
     cacheSize,
     mongodb,
     replicaSetOf,
     votersOf,
-} from "../../components/engines/mongodb/mongodb.js";
-import { podTemplate } from "../../components/objects/member.js";
-import { membershipHash } from "../../components/objects/membership.js";
-import type { CompleteSpec } from "../../components/specification/spec.js";
-import { given } from "./given.js";
+} from "../../../components/engines/mongodb/mongodb.js";
+import { memberContainers } from "../../../components/engines/containers.js";
+import { membershipHash } from "../../../components/objects/membership.js";
+import type { CompleteSpec } from "../../../components/specification/spec.js";
+import { given } from "../given.js";
+import { Scene } from "../pod/scene.js";
 
 const { spec, facts, problemsOf } = given(mongodb);
 
@@ -58,21 +60,43 @@ describe("votes", () => {
         expect(voters({ replicas: 4, primary: "orders-a-1" })).toEqual(["a-1", "b-0", "c-0"]);
     });
 
-    test("the set's configuration has zones as tags, and the highest priority for the primary", () => {
-        expect(replicaSetOf(facts(spec({ replicas: 4 })))).toEqual(
-            [
-                ["a", 0, 1, 2],
-                ["a", 1, 0, 0],
-                ["b", 0, 1, 1],
-                ["c", 0, 1, 1],
-            ].map(([zone, index, votes, priority]) => ({
-                name: `orders-${zone!}-${index!}`,
-                host: `orders-${zone!}-${index!}.orders.svc.cluster.local:27017`,
-                zone,
-                votes,
-                priority,
-            })),
-        );
+    test("the planned set has each member's zone and vote", () => {
+        expect(replicaSetOf(facts(spec({ replicas: 4 }))).members).toEqual([
+            { name: "orders-a-0", zone: "a", votes: 1 },
+            { name: "orders-a-1", zone: "a", votes: 0 },
+            { name: "orders-b-0", zone: "b", votes: 1 },
+            { name: "orders-c-0", zone: "c", votes: 1 },
+        ]);
+    });
+});
+
+describe("access from outside", () => {
+    const door = (type: string) => ({ type, sourceRanges: ["192.0.2.0/24"] });
+    const names = { domain: "db.example.com" };
+    test.each([
+        ["db.example.com", { access: { members: door("LoadBalancer") }, names }],
+        [undefined, { access: { members: door("LoadBalancer") } }],
+        [undefined, { access: { members: door("NodePort") }, names }],
+    ])("gives the set names in %s: %j", (domain, changes) => {
+        expect(replicaSetOf(facts(spec(changes))).outsideDomain).toBe(domain);
+    });
+
+    test("gives the set no second names where the members' own names are those outside", () => {
+        const open = spec({ access: { members: door("LoadBalancer") }, names });
+        const perZone = { ...facts(open), spec: { ...open, layout: "cluster-per-zone" as const } };
+        expect(replicaSetOf(perZone).outsideDomain).toBeUndefined();
+    });
+
+    test("through the clients' Services is refused", () => {
+        expect(problemsOf({ access: { clients: door("LoadBalancer") } })).toEqual([
+            {
+                path: "access.clients.type",
+                value: "LoadBalancer",
+                reason:
+                    "MongoDB's drivers connect to each member by its own name, so one address for all members is of no use to them: " +
+                    "remove quorum:access.clients, and set quorum:access.members.type to LoadBalancer and quorum:names.domain",
+            },
+        ]);
     });
 });
 
@@ -137,18 +161,14 @@ describe("a member that stays", () => {
 test("a member's name leads to itself within its pod, whatever DNS says", () => {
     const known = facts(spec());
     const member = known.members.find(({ name }) => name === "orders-b-0")!;
-    const args = { engine: mongodb, facts: known, member, checksum: "", claim: "", account: "" };
-    expect(podTemplate(args).spec).toMatchObject({
-        hostAliases: [{ ip: "127.0.0.1", hostnames: ["orders-b-0.orders.svc.cluster.local"] }],
-    });
+    expect(mongodb.member(known, member).ownNames).toEqual(["orders-b-0.orders.svc.cluster.local"]);
 });
 
-test("jobs and clients have the members' CA", () => {
+test("the server's container has no token, and lives without its agent", () => {
     const known = facts(spec());
-    for (const plan of [mongodb.membership(known), mongodb.client(known)]) {
-        expect(plan.certificates).toBe(true);
-        expect(plan.env).toMatchObject({ AUTHORITY: "/quorum/certificates/ca.crt" });
-    }
+    const [server] = memberContainers(mongodb, known, known.primary);
+    expect(server!.api).toBeUndefined();
+    expect([server!.startup!.tcp, server!.liveness!.tcp]).toEqual([27017, 27017]);
 });
 
 test("the configuration file has no secret", () => {
@@ -199,53 +219,29 @@ test("the connection string lets the driver find the primary, and can verify the
     );
 });
 
+const SERVICE = "orders.shop.svc.cluster.local:27017";
 test.each([
-    [
-        "",
-        "",
-        "app:secret@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=app",
-    ],
-    ["true", "", "quorum:secret@orders.orders.svc.cluster.local:27017/admin?replicaSet=orders"],
-    ["true", "orders-a-0", "quorum:secret@127.0.0.1:27017/admin?directConnection=true"],
-])(
-    "the client in the cluster verifies the server, ADMIN='%s', member '%s'",
-    (ADMIN, QUORUM_MEMBER, expected) => {
-        const file = path.resolve(
-            import.meta.dirname,
-            "../../components/engines/mongodb/scripts/client.js",
-        );
-        const env = {
-            ADMIN,
+    [[], "", `app:app%40secret@${SERVICE}/app?replicaSet=orders&authSource=app`],
+    [["--admin"], "", `quorum:admin%40secret@${SERVICE}/admin?replicaSet=orders&authSource=admin`],
+    [["--admin"], "orders-a-0", "quorum:admin%40secret@127.0.0.1:27017/admin?directConnection=true&authSource=admin"],
+])("client.sh %j in the pod of '%s' verifies the server, and reads the password from its file", async (args, QUORUM_MEMBER, place) => {
+    const programs = new Scene().folder("programs");
+    // An imitation of mongosh: it prints the code that it is given.
+    writeFileSync(path.join(programs, "mongosh"), '#!/bin/sh\necho "$4"', { mode: 0o755 });
+    const { stdout } = await execa("bash", [path.join(mongodb.folder, "scripts/client.sh"), ...args], {
+        env: {
+            PATH: `${programs}:${process.env["PATH"]!}`,
             QUORUM_MEMBER,
-            AUTHORITY: "/ca.crt",
             QUORUM_CLUSTER: "orders",
-            QUORUM_NAMESPACE: "orders",
+            QUORUM_NAMESPACE: "shop",
             QUORUM_CLUSTER_DOMAIN: "cluster.local",
             QUORUM_DATABASE: "app",
-        };
-        const uris: string[] = [];
-        // eslint-disable-next-line @typescript-eslint/no-implied-eval -- it is no module: mongosh loads it as a script
-        const script = new Function("process", "require", "connect", readFileSync(file, "utf8"));
-        const fs = { readFileSync: () => "secret\n" };
-        Reflect.apply(script, undefined, [{ env }, () => fs, (uri: string) => uris.push(uri)]);
-        expect(uris).toEqual([`mongodb://${expected}&tls=true&tlsCAFile=%2Fca.crt`]);
-    },
-);
-
-test("the probe's bytes are the command hello, as the vendor's library writes it", () => {
-    const file = path.resolve(
-        import.meta.dirname,
-        "../../components/engines/mongodb/scripts/health.sh",
-    );
-    const [, text] = /^readonly HELLO='(.*)'$/m.exec(readFileSync(file, "utf8"))!;
-    const bytes = text!.replace(/\\x([0-9a-f]{2})|\\0/g, (_, hex?: string) =>
-        String.fromCharCode(parseInt(hex ?? "0", 16)),
-    );
-    const message = Buffer.from(bytes, "latin1");
-    expect(message.readInt32LE(0)).toBe(message.length);
-    expect(message.readInt32LE(12)).toBe(2013);
-    expect(message.subarray(16, 21)).toEqual(Buffer.alloc(5));
-    expect(message.subarray(21)).toEqual(Buffer.from(BSON.serialize({ hello: 1, $db: "admin" })));
+        },
+    });
+    const readFileSync = (file: string) => `${/^\/quorum\/credentials\/(\w+)-password$/.exec(file)![1]!}@secret\n`;
+    const scope = { db: "", connect: String, require: () => ({ readFileSync }) };
+    runInNewContext(stdout, scope);
+    expect(scope.db).toBe(`mongodb://${place}&tls=true&tlsCAFile=/quorum/certificates/ca.crt`);
 });
 
 test("a disk that the journal and the oplog would fill is refused", () => {

@@ -1,7 +1,7 @@
-// The configuration of a replica set, and the rules for its changes, as pure functions. Rules and messages are those of
+// An imitation of the server's checks of a replica set's configuration. Rules and messages are those of
 // https://www.mongodb.com/docs/v8.0/reference/command/replSetReconfig/ and .../replica-configuration/.
 
-import { CommandFailure } from "./mongodb-wire.js";
+import { serverError } from "./transcript.js";
 
 /** A member in the configuration, with all defaults. */
 export interface ConfigMember {
@@ -10,6 +10,7 @@ export interface ConfigMember {
     readonly priority: number;
     readonly votes: number;
     readonly tags: Readonly<Record<string, string>>;
+    readonly horizons?: Readonly<Record<string, string>>;
 }
 
 export interface SetConfig {
@@ -23,9 +24,9 @@ export interface SetConfig {
 const MAX_MEMBERS = 50;
 const MAX_VOTERS = 7;
 
-const invalid = (message: string) => new CommandFailure(message, 93, "InvalidReplicaSetConfig");
+const invalid = (message: string) => serverError(93, message);
 const incompatible = (message: string) =>
-    new CommandFailure(message, 103, "NewReplicaSetConfigurationIncompatible");
+    serverError(103, message);
 
 /** Checks the members of one configuration. */
 function checkMembers(members: readonly ConfigMember[]): void {
@@ -40,6 +41,9 @@ function checkMembers(members: readonly ConfigMember[]): void {
         if (twice !== undefined) {
             throw invalid(`Found two member configurations with same ${key} field, ${twice}`);
         }
+    }
+    if (new Set(members.map(({ horizons = {} }) => Object.keys(horizons).join())).size > 1) {
+        throw invalid("Saw a replica set member with a different horizon mapping");
     }
     const voters = members.filter(({ votes }) => votes > 0).length;
     if (voters === 0 || voters > MAX_VOTERS) {
