@@ -85,7 +85,7 @@ export function reachedHooks(
     if (!knowsHooks()) return undefined;
     const { spec, files } = cluster;
     const hook = guard.hook("reached", async () => {
-        if (!(await hasRun(job, { QUORUM_PLAN: `plan=${membershipHash(cluster)}` }))) {
+        if (!(await hasRun(job, ofUpdate("plan", membershipHash(cluster))))) {
             throw new Refusal(
                 `${spec.name}: this update leaves the membership job out, so it is not complete. ${WHOLE_UPDATE}`,
             );
@@ -169,7 +169,7 @@ export class MembershipWatch {
         if (!running || changed.length === 0)
             return { started: Promise.resolve(), ended: Promise.resolve() };
         const variables = {
-            QUORUM_PLAN: `plan=${membershipHash(cluster)}`,
+            ...ofUpdate("plan", membershipHash(cluster)),
             FORGOTTEN: forgottenBy(running, spec).join(","),
         };
         const ended = hasRun(job, variables).then((isDone) => {
