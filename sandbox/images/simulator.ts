@@ -31,7 +31,7 @@ export const NODE_ROOT: DebianRoot = {
         'rm -rf "$1"/usr/share/{doc,man,info,locale,lintian,bug,i18n,zoneinfo,perl}',
         'rm -rf "$1"/var/lib/apt "$1"/var/cache/* "$1"/var/log/*',
         'rm -rf "$1"/var/lib/dpkg/info',
-        // Outside of PATH: CockroachDB's simulator creates certificates with it, but scripts must not rely on it.
+        // Outside of PATH, because some vendors' images lack it.
         'mv "$1"/usr/bin/openssl "$1"/usr/local/lib/openssl',
     ],
 };

@@ -1,17 +1,18 @@
 // Settings, rules and simulators of CockroachDB and KaiwuDB.
-import { readFileSync } from "node:fs";
-import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { findChanges, refusals } from "../../components/rules/changes.js";
 import { cockroachdb } from "../../components/engines/cockroachdb/cockroachdb.js";
-import { memoryFlags } from "../../components/engines/cockroachdb/family.js";
+import type { Questions } from "../../components/engines/cockroachdb/pod/jobs/dialect.js";
+import type { Node } from "../../components/engines/cockroachdb/pod/jobs/nodes.js";
+import type { AgentSettings } from "../../components/engines/cockroachdb/pod/plans.js";
+import { memberContainers } from "../../components/engines/containers.js";
+import type { Engine } from "../../components/engines/engine.js";
 import {
     CACHES,
     kaiwudb,
     kaiwudbCaches,
-    kaiwudbMemory,
 } from "../../components/engines/kaiwudb/kaiwudb.js";
-import { container } from "../../components/objects/pod.js";
+import { KAIWUDB } from "../../components/engines/kaiwudb/pod/jobs/kaiwudb.js";
 import { MIB, parseQuantity } from "../../components/specification/quantity.js";
 import { Cluster } from "../../sandbox/simulators/cockroachdb/cluster.js";
 import { cockroach, kwbase } from "../../sandbox/simulators/cockroachdb/dialect.js";
@@ -22,13 +23,52 @@ import { given } from "./given.js";
 
 const { spec, facts } = given(cockroachdb);
 
+/** The first member of a cluster with this memory limit. */
+function memberOf(engine: Engine, memory = "8Gi") {
+    const known = facts(spec({ engine: engine.name, resources: { cpu: "250m", memory } }));
+    const { agent, graceSeconds } = engine.member(known, known.first);
+    const { command, deadSeconds } = agent as AgentSettings;
+    const flag = (name: string) =>
+        command.find((word) => word.startsWith(`--${name}=`))?.split("=")[1];
+    const [server] = memberContainers(engine, known, known.first);
+    return { command, flag, deadSeconds, graceSeconds, server: server! };
+}
+
+test("a server starts on its disk, with its own address, its zone, the pinned join list, and its log in the pod's log", () => {
+    const address = (member: string) => `orders-${member}.orders.svc.cluster.local:26257`;
+    expect(memberOf(cockroachdb).command).toEqual([
+        ...["env", "--chdir=/quorum/data", "/cockroach/cockroach", "start"],
+        ...["--certs-dir=/run/quorum/certificates", "--store=/quorum/data/store"],
+        "--listen-addr=0.0.0.0:26257",
+        expect.stringMatching(/^--advertise-addr=orders-(.)-0\.orders\.svc\.cluster\.local:26257$/),
+        "--http-addr=0.0.0.0:8080",
+        `--join=${["a-0", "b-0", "c-0"].map(address).join()}`,
+        expect.stringMatching(/^--locality=zone=[abc]$/),
+        ...["--logtostderr=INFO", "--cache=2048MiB", "--max-sql-memory=2048MiB"],
+    ]);
+    expect(memberOf(kaiwudb).command).toEqual(
+        expect.arrayContaining(["--logtostderr=INFO", "--brpc-addr=0.0.0.0:27257"]),
+    );
+});
+
+test.each([cockroachdb, kaiwudb])("a server of $title has no token, and only its readiness depends on the agent", (engine) => {
+    const { api, startup, liveness, readiness } = memberOf(engine).server;
+    expect(api).toBeUndefined();
+    expect([startup, liveness, readiness].map((probe) => probe!.http!.port)).toEqual([8080, 8080, 8081]);
+});
+
+test("an update waits for KaiwuDB's replicas for as long as it takes to replace those of a dead node", () => {
+    const [, hours, minutes] = /^(\d+):(\d+):00$/m.exec(transcript("kaiwudb/sql-time-until-store-dead"))!;
+    expect(memberOf(kaiwudb).deadSeconds).toBe(3600 * Number(hours) + 60 * Number(minutes));
+});
+
 test.each([
-    ["512Mi", "128MiB"],
     ["1Gi", "256MiB"],
     ["8Gi", "2048MiB"],
-    ["1000Mi", "250MiB"],
+    ["2000Mi", "500MiB"],
 ])("a limit of %s gives CockroachDB's cache and SQL %s each", (limit, share) => {
-    expect(memoryFlags(limit, 1 / 4)).toEqual({ CACHE: share, SQL_MEMORY: share });
+    const { flag } = memberOf(cockroachdb, limit);
+    expect([flag("cache"), flag("max-sql-memory")]).toEqual([share, share]);
 });
 
 test.each([
@@ -36,25 +76,22 @@ test.each([
     ["2Gi", "256MiB", "2048"],
     ["16Gi", "2048MiB", "4096"],
 ])("a limit of %s gives KaiwuDB's cache and SQL %s each, and %s blocks", (limit, share, pool) => {
-    expect(kaiwudbMemory(limit)).toEqual({
-        CACHE: share,
-        SQL_MEMORY: share,
-        BUFFER_POOL: pool,
-    });
+    const { flag } = memberOf(kaiwudb, limit);
+    expect(["cache", "max-sql-memory", "buffer-pool-size"].map(flag)).toEqual([share, share, pool]);
 });
 
 test.each(["1Gi", "2Gi", "8Gi", "64Gi", "256Gi"])(
     "KaiwuDB's caches take less than three fifths of %s when all are full",
     (limit) => {
-        const { CACHE, SQL_MEMORY, BUFFER_POOL } = kaiwudbMemory(limit);
+        const { flag } = memberOf(kaiwudb, limit);
         const size = (text: string) => parseInt(text) * MIB;
         const timeSeries = Object.entries(kaiwudbCaches(limit)).map(
             ([name, value]) => size(value) * CACHES[name as keyof typeof CACHES].times,
         );
         const full =
-            size(CACHE!) +
-            size(SQL_MEMORY!) +
-            (Number(BUFFER_POOL) * MIB) / 16 +
+            size(flag("cache")!) +
+            size(flag("max-sql-memory")!) +
+            (Number(flag("buffer-pool-size")) * MIB) / 16 +
             timeSeries.reduce((sum, each) => sum + each, 0);
         expect(full).toBeLessThan(parseQuantity(limit) * 0.6);
         expect(full + 240 * MIB).toBeLessThan(parseQuantity(limit));
@@ -102,22 +139,10 @@ test("CockroachDB's least memory follows a CPU limit", () => {
 });
 
 test("KaiwuDB writes large queries to its data disk, and has time to wait for other members and 90 s to drain", () => {
-    const memberOf = (engine: typeof kaiwudb) => {
-        const known = facts(spec({ engine: engine.name }));
-        const { containers, graceSeconds } = engine.member(known, known.first);
-        const mounts = container({ engine, facts: known }, containers[0]!).volumeMounts as {
-            mountPath: string;
-        }[];
-        return { graceSeconds, tmp: mounts.filter(({ mountPath }) => mountPath === "/tmp") };
-    };
-    expect(memberOf(kaiwudb)).toEqual({
-        graceSeconds: 270,
-        tmp: [{ name: "data", mountPath: "/tmp", subPath: "temporary" }],
-    });
-    expect(memberOf(cockroachdb)).toEqual({
-        graceSeconds: 300,
-        tmp: [{ name: "scratch-tmp", mountPath: "/tmp" }],
-    });
+    const [kaiwu, roach] = [memberOf(kaiwudb), memberOf(cockroachdb)];
+    expect([kaiwu.graceSeconds, roach.graceSeconds]).toEqual([270, 300]);
+    expect([kaiwu.server.temporary, kaiwu.server.scratch!["tmp"]]).toEqual(["/tmp", undefined]);
+    expect([roach.server.temporary, roach.server.scratch!["tmp"]]).toEqual([undefined, "/tmp"]);
 });
 
 test("KaiwuDB 3.0 is refused: it cannot limit a cache of time series", () => {
@@ -274,21 +299,19 @@ describe("the simulators", () => {
         const session = { store, dialect, cluster: new Cluster(store, dialect), user: "root" };
         const run = (text: string) => execute({ ...session, clusterId: "this-one" }, text);
         const period = "ts.raft_log.sync_period";
-        const script = readFileSync(
-            path.join(import.meta.dirname, "../../components/engines/kaiwudb/dialect/dialect.sh"),
-            "utf8",
-        );
-        const parts = [...script.matchAll(/statement\+?="(.*)"$/gm)].map(([, part]) => part);
-        const isOld = async () => (await run(parts.join("").replaceAll('\\"', '"'))).rows;
+        const sql = async (text: string) => (await run(text)).rows.map((row) => row.join("\t"));
+        const node = { id: "1", version: "3.1.0", state: "live" } as Node;
+        const isOld = async () =>
+            (await KAIWUDB.upgradeRefusal({ sql } as Questions, [node], "3.2")) === undefined;
         await run("CREATE TS DATABASE IF NOT EXISTS metrics;");
         for (const [name, size] of Object.entries(kaiwudbCaches("8Gi"))) {
             await run(`SET CLUSTER SETTING ${name} = '${size}';`);
         }
-        expect(await isOld()).toEqual([["0"]]);
+        expect(await isOld()).toBe(false);
         await run(`SET CLUSTER SETTING ${period} = '0s';`);
-        expect(await isOld()).toEqual([["0"]]);
+        expect(await isOld()).toBe(false);
         kept.set(`set-at/${period}`, `${Date.now() - 6000}`);
-        expect(await isOld()).toEqual([["1"]]);
+        expect(await isOld()).toBe(true);
         expect([...kept.keys()]).toContain("databases/metrics");
     });
     test("let any KaiwuDB 3.x open the data of another 3.x, so only the change rules refuse to go back", () => {

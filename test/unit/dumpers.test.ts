@@ -30,6 +30,8 @@ describe("CockroachDB", () => {
             [/^/, ""],
         ];
         const run = (command: readonly string[], { input = "" } = {}) => {
+            if (command[0] === "install") return Promise.resolve("");
+            expect(command).toContain("--host=orders.shop:26257");
             expect(command.join(" ")).not.toContain("AWS");
             sent.push(input.replaceAll(urlOf(login), "URL"));
             const [, answer] = answers.find(([pattern]) => pattern.test(input))!;
@@ -37,7 +39,7 @@ describe("CockroachDB", () => {
         };
         const dump = {
             runner: { run },
-            cluster: { database: "app", version },
+            cluster: { database: "app", version, writeHost: "orders.shop" },
             files: () => Promise.resolve(login),
         } as unknown as Dump;
         return { dump, sent };

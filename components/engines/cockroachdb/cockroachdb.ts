@@ -5,13 +5,15 @@ import type { Problem } from "../../specification/problems";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
-import { familyEngine, memoryFlags, rootClient } from "./family";
+import { familyEngine, memoryFlags, ROOT_CLIENT } from "./family";
+import { COCKROACH } from "./pod/plans";
+import { nextRegular } from "./pod/releases";
 
 /** The newest regular release in the documentation of 2026-06-12. */
 const DEFAULT_VERSION = "26.2.2"; // renovate: cockroachdb/cockroach
 /**
- * The oldest supported series. It is the first in which a session can open the internal tables that jobs read (dialect.sh, `UNLOCK`). The
- * vendor no longer supports older ones.
+ * The oldest supported series. It is the first in which a session can open the internal tables that jobs read (pod/jobs/cockroachdb.ts).
+ * The vendor no longer supports older ones.
  */
 const OLDEST = "25.4";
 /** Share of the memory for the cache, and the same share for SQL, as the documentation asks. */
@@ -23,17 +25,10 @@ const MEMORY_SHARE = 0.25;
 const MEMORY_PER_CORE = { default: 4, least: 2 } as const;
 
 /**
- * Time for a member to stop, as in the vendor's chart and manual. A member waits until no other one is stopping (turns.sh). Then it drains:
+ * Time for a member to stop, as in the vendor's chart and manual. A member waits until no other one is stopping. Then it drains:
  * it moves leases to other members, and waits for clients.
  */
 const GRACE_SECONDS = 300;
-
-/** The next regular series. There are four series a year. Those with an even number are regular, and an upgrade cannot skip them. */
-function nextRegular(from: string): string {
-    const [year, number] = from.split(".").map(Number) as [number, number];
-    const next = number + 2 - (number % 2);
-    return next > 4 ? `${year + 1}.${next - 4}` : `${year}.${next}`;
-}
 
 /** https://www.cockroachlabs.com/docs/stable/upgrade-cockroach-version */
 function upgradeRefusal(from: string, to: string): string | undefined {
@@ -82,14 +77,16 @@ export const cockroachdb = familyEngine({
     spillsToTmp: false,
     graceSeconds: GRACE_SECONDS,
     ports: [],
-    memory: (limit) => memoryFlags(limit, MEMORY_SHARE),
-    dialect: path.join(__dirname, "dialect"),
+    program: COCKROACH,
+    deadSeconds: 5 * 60,
+    flags: (limit) => memoryFlags(limit, MEMORY_SHARE),
+    folder: path.join(__dirname, "pod"),
     choices: {
         licence: true,
         finalizeUpgrade: { series: seriesOf, effect: "its features are switched on" },
     },
     backup: {
-        tools: rootClient,
+        tools: () => ROOT_CLIENT,
         requests: { cpu: "10m", memory: "128Mi" },
         dumps: { means: "a full backup by CockroachDB's BACKUP", isDirect: true },
     },

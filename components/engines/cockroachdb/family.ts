@@ -1,26 +1,30 @@
 // The common part of CockroachDB and its fork KaiwuDB. Every member accepts writes. The data is divided into ranges, each with three
 // replicas that form a consensus group.
 
-import * as path from "path";
 import { MIB, parseQuantity } from "../../specification/quantity";
 import { seriesOf } from "../../specification/series";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import {
-    type ContainerPlan,
+    askingAgent,
     type Engine,
+    type JobPart,
     type MemberPlan,
+    type Needs,
     type Port,
     type Probe,
-    script,
 } from "../engine";
-import { clusterEnvironment, endingAccess, recordAccess, SHARED_SCRIPTS } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
+import {
+    type AgentSettings,
+    HTTP_PORT,
+    type MembershipSettings,
+    PRIVATE_CERTIFICATES,
+    SQL_PORT,
+    type UpgradeCheckSettings,
+} from "./pod/plans";
 
-/** The port for SQL, and for traffic between the nodes. */
-export const SQL: Port = { name: "sql", port: 26257, scope: "client" };
-/** The port for health and metrics. CockroachDB's console is there, too, and KaiwuDB's REST API. */
-const HTTP = { name: "http", port: 8080 } as const;
+const SQL: Port = { name: "sql", port: SQL_PORT, scope: "client" };
 
 /** What differs between the two engines. */
 export interface Kin extends Pick<
@@ -33,6 +37,7 @@ export interface Kin extends Pick<
     | "validate"
     | "choices"
     | "backup"
+    | "folder"
 > {
     /** The memory that the vendor recommends. */
     readonly defaultMemory: string;
@@ -46,10 +51,12 @@ export interface Kin extends Pick<
     readonly graceSeconds: number;
     /** Further ports, without SQL and HTTP. */
     readonly ports: readonly Port[];
-    /** The folder of the engine's dialect.sh. */
-    readonly dialect: string;
-    /** Memory flags for a memory limit, as variables of serve.sh. */
-    readonly memory: (limit: string) => Readonly<Record<string, string>>;
+    /** The command line of the vendor's program, before its arguments. */
+    readonly program: readonly string[];
+    /** The time after which the replicas of a dead node are replaced (server.time_until_store_dead). */
+    readonly deadSeconds: number;
+    /** Further flags of the server, for a memory limit. */
+    readonly flags: (limit: string) => readonly string[];
     /** Cluster settings that limit caches, for a memory limit. */
     readonly caches?: (limit: string) => Readonly<Record<string, string>>;
 }
@@ -61,111 +68,87 @@ const USER = 1000;
 const STARTUP_SECONDS = 600;
 
 const DISK = "/quorum/data";
-/** A directory in memory, for copies of the certificates with the file mode that the program requires. */
-const PRIVATE = { path: "/run/quorum", size: "1Mi" };
+const STORE = `${DISK}/store`;
+const PRIVATE = { path: PRIVATE_CERTIFICATES, size: "1Mi" };
 
 /**
  * The memory flags for a memory limit. The cache and SQL get `share` each, the rest is for the process itself. The flags have absolute
  * sizes: a fraction would follow the node's memory where the program cannot read the container's limit.
  */
-export function memoryFlags(limit: string, share: number): { CACHE: string; SQL_MEMORY: string } {
+export function memoryFlags(limit: string, share: number): string[] {
     const part = `${Math.floor((parseQuantity(limit) * share) / MIB)}MiB`;
-    return { CACHE: part, SQL_MEMORY: part };
+    return [`--cache=${part}`, `--max-sql-memory=${part}`];
 }
 
 const http = ({ hasConsole }: Kin): Port => ({
-    ...HTTP,
+    name: "http",
+    port: HTTP_PORT,
     scope: hasConsole ? "console" : "peer",
 });
 
-const environment = (facts: PodFacts): Record<string, string> => ({
-    ...clusterEnvironment(facts),
-    SEEDS: facts.seeds.map(({ name }) => name).join(","),
-});
-
-function member(kin: Kin, facts: PodFacts, self: Member): MemberPlan {
-    const health = (probe: Pick<Probe, "periodSeconds" | "failureThreshold">): Probe => ({
-        http: { path: "/health", port: HTTP.port, scheme: "HTTPS" },
-        timeoutSeconds: 5,
-        ...probe,
-    });
-    return {
-        graceSeconds: kin.graceSeconds,
-        init: [],
-        containers: [
-            {
-                name: kin.container,
-                command: script("serve.sh"),
-                env: {
-                    ...environment(facts),
-                    ...kin.memory(facts.spec.resources.memory),
-                    QUORUM_MEMBER: self.name,
-                    QUORUM_ZONE: self.zone,
-                },
-                ports: [SQL, http(kin), ...kin.ports],
-                api: true,
-                certificates: true,
-                data: DISK,
-                scratch: { private: PRIVATE, ...(!kin.spillsToTmp && { tmp: "/tmp" }) },
-                ...(kin.spillsToTmp && { temporary: "/tmp" }),
-                resources: "spec",
-                // The process answers as soon as it runs, also before it is part of the cluster.
-                startup: health({
-                    periodSeconds: 2,
-                    failureThreshold: STARTUP_SECONDS / 2,
-                }),
-                readiness: {
-                    command: script("ready.sh"),
-                    periodSeconds: 2,
-                    timeoutSeconds: 5,
-                    failureThreshold: 2,
-                },
-                liveness: health({ periodSeconds: 10, failureThreshold: 6 }),
-                preStop: script("before-stop.sh"),
-            },
-        ],
-    };
+function serverCommand(kin: Kin, facts: PodFacts, self: Member): string[] {
+    const addressOf = (member: Member) => `${facts.address(member)}:${SQL_PORT}`;
+    return [
+        ...["env", `--chdir=${DISK}`, ...kin.program, "start"],
+        `--certs-dir=${PRIVATE_CERTIFICATES}`,
+        `--store=${STORE}`,
+        `--listen-addr=0.0.0.0:${SQL_PORT}`,
+        `--advertise-addr=${addressOf(self)}`,
+        `--http-addr=0.0.0.0:${HTTP_PORT}`,
+        // The join list does not change, so scaling restarts no member. A member may find its own name in it.
+        `--join=${facts.seeds.map(addressOf).join()}`,
+        // The zone is a locality tier: the database spreads the replicas of a range over zones.
+        `--locality=zone=${self.zone}`,
+        "--logtostderr=INFO",
+        ...kin.flags(facts.spec.resources.memory),
+    ];
 }
 
-/** The common part of all jobs. Scaling does not change it, so scaling does not run the jobs for certificates and upgrades again. */
-const job = (facts: PodFacts, name: string, file: string, env: Record<string, string>) => ({
-    name,
-    command: script(file),
-    api: true,
-    scratch: { private: PRIVATE, tmp: "/tmp" },
-    resources: { cpu: "50m", memory: "256Mi" },
-    env: {
-        ...environment(facts),
-        ...env,
-    },
+/** The process answers as soon as it runs, also before it is part of the cluster. */
+const health = (timing: Pick<Probe, "periodSeconds" | "failureThreshold">): Probe => ({
+    http: { path: "/health", port: HTTP_PORT, scheme: "HTTPS" },
+    timeoutSeconds: 5,
+    ...timing,
 });
 
-/** What a container needs to run client.sh. */
-export const rootClient = (facts: PodFacts) => ({
+const member = (kin: Kin, facts: PodFacts, self: Member): MemberPlan => ({
+    graceSeconds: kin.graceSeconds,
+    server: {
+        ports: [SQL, http(kin), ...kin.ports],
+        data: DISK,
+        scratch: { private: PRIVATE, ...(!kin.spillsToTmp && { tmp: "/tmp" }) },
+        ...(kin.spillsToTmp && { temporary: "/tmp" }),
+        startup: health({ periodSeconds: 2, failureThreshold: STARTUP_SECONDS / 2 }),
+        readiness: askingAgent({ periodSeconds: 2, failureThreshold: 2 }),
+        liveness: health({ periodSeconds: 10, failureThreshold: 6 }),
+    },
+    agent: {
+        command: serverCommand(kin, facts, self),
+        store: STORE,
+        deadSeconds: kin.deadSeconds,
+    } satisfies AgentSettings,
+});
+
+/** What a container needs to run the vendor's client as root. */
+export const ROOT_CLIENT: Needs = {
     certificates: true,
     scratch: { private: PRIVATE, tmp: "/tmp" },
-    env: environment(facts),
-});
+};
+
+const TOOLS = { ...ROOT_CLIENT, resources: { cpu: "50m", memory: "256Mi" } };
 
 const LICENCE = "/quorum/licence";
 
-const pairs = (values: Readonly<Record<string, string>>): string =>
-    Object.entries(values)
-        .map(([name, value]) => `${name}=${value}`)
-        .join(",");
-
-function membership(kin: Kin, facts: JobFacts): ContainerPlan {
-    const { spec } = facts;
-    const { licence } = spec;
+function membership(kin: Kin, { spec }: JobFacts): JobPart {
+    const { licence, timeSeriesDatabase } = spec;
     return {
-        ...job(facts, "membership", "membership.sh", {
-            ...(spec.timeSeriesDatabase && { TIME_SERIES_DATABASE: spec.timeSeriesDatabase }),
-            LICENCE_ORGANIZATION: licence?.organization ?? "",
-            ...(kin.caches && { CACHES: pairs(kin.caches(spec.resources.memory)) }),
-        }),
-        certificates: true,
-        credentials: true,
-        ...(licence && { secrets: { [LICENCE]: licence.secret } }),
+        own: {
+            timeSeriesDatabase,
+            licence: licence && { organization: licence.organization, file: `${LICENCE}/licence` },
+            caches: kin.caches?.(spec.resources.memory) ?? {},
+        } satisfies MembershipSettings,
+        tools: TOOLS,
+        secrets: licence && { [LICENCE]: licence.secret },
     };
 }
 
@@ -208,22 +191,18 @@ export function familyEngine(kin: Kin): Engine {
         clusterPerZoneRefusal: () => undefined,
         upgradeRefusal: kin.upgradeRefusal,
         choices: kin.choices,
-        certificates: {
-            mounted: ["ca.crt", "node.crt", "node.key", "client.root.crt", "client.root.key"],
-            job: (facts, secret) =>
-                job(facts, "certificates", "certificates.sh", { SECRET: secret }),
-        },
-        upgradeCheck: (facts) => ({
-            ...job(facts, "upgrade-check", "upgrade-check.sh", {
-                SERIES: seriesOf(facts.spec.version),
-            }),
-            certificates: true,
+        // The vendor asks for CN=node with all names as alternative names, wildcards included, and for CN=root
+        // (https://www.cockroachlabs.com/docs/v26.2/authentication#using-cockroach-cert-or-openssl-commands). Keys and usages are those of
+        // `cockroach cert` and `kwbase cert` (pkg/security/x509.go). Go's tls.X509KeyPair reads the keys, and knows their format PKCS #8.
+        certificates: { keys: "RSA", commonName: "node", user: "root" },
+        upgradeCheck: ({ spec }) => ({
+            own: { series: seriesOf(spec.version) } satisfies UpgradeCheckSettings,
+            tools: TOOLS,
         }),
         configuration: () => ({}),
-        scripts: () => [SHARED_SCRIPTS, path.join(__dirname, "scripts"), kin.dialect],
+        folder: kin.folder,
         member: (facts, self) => member(kin, facts, self),
-        memberAccess: (facts, self) => [recordAccess(facts), endingAccess(self)],
-        client: (facts) => ({ ...rootClient(facts), api: true }),
+        client: () => ({ certificates: true, credentials: true, scratch: { tmp: "/tmp" } }),
         ...(kin.backup && { backup: kin.backup }),
         membership: (facts) => membership(kin, facts),
         protocol: {

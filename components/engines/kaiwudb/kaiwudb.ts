@@ -7,6 +7,7 @@ import { compareSeries, majorOf, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import { familyEngine, memoryFlags } from "../cockroachdb/family";
 import type { Port } from "../engine";
+import { KWBASE } from "./pod/plans";
 
 /** The newest image in the vendor's courses (github.com/KWDB/playground, 2026-08-11). */
 const DEFAULT_VERSION = "3.2.2"; // renovate: kwdb/kwdb
@@ -44,13 +45,14 @@ export const CACHES = {
     "ts.mem_segment_size.max_limit": { share: 1 / 128, times: 12, most: GIB / 2 },
 } as const;
 
-/** The memory flags for a memory limit. */
-export function kaiwudbMemory(limit: string): Readonly<Record<string, string>> {
+/** The flags for a memory limit. The time-series engine has an address of its own, and allocates its pool at the start (ee_mempool.cpp). */
+function flags(limit: string): string[] {
     const blocks = Math.floor((parseQuantity(limit) * POOL.share) / POOL.block);
-    return {
+    return [
         ...memoryFlags(limit, MEMORY_SHARE),
-        BUFFER_POOL: `${Math.min(POOL.most, blocks)}`,
-    };
+        `--brpc-addr=0.0.0.0:${BRPC.port}`,
+        `--buffer-pool-size=${Math.min(POOL.most, blocks)}`,
+    ];
 }
 
 /** The cluster settings for a memory limit. */
@@ -62,7 +64,7 @@ export const kaiwudbCaches = (limit: string): Readonly<Record<string, string>> =
         }),
     );
 
-/** Time for a member to stop: up to 180 s until no other member is stopping (turns.sh), and 90 s for the drain (dialect.sh). */
+/** Time for a member to stop: up to 180 s until no other member is stopping, and 90 s for the drain (pod/scripts/kwbase.sh). */
 const GRACE_SECONDS = 270;
 
 /** Upgrades are possible within 3.x, node by node. There are no downgrades, and data of 2.x needs an export and import. */
@@ -100,8 +102,10 @@ export const kaiwudb = familyEngine({
     spillsToTmp: true,
     graceSeconds: GRACE_SECONDS,
     ports: [BRPC],
-    dialect: path.join(__dirname, "dialect"),
-    memory: kaiwudbMemory,
+    program: KWBASE,
+    deadSeconds: 30 * 60,
+    flags,
+    folder: path.join(__dirname, "pod"),
     caches: kaiwudbCaches,
     choices: {
         timeSeriesDatabase: true,

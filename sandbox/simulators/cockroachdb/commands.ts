@@ -1,4 +1,4 @@
-// The command lines of `cockroach` and `kwbase`: init, node, sql, cert and version. `start` is in server.ts.
+// The command lines of `cockroach` and `kwbase`: init, node, sql and version. `start` is in server.ts.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,6 @@ import {
     type Destination,
     type Table,
 } from "../shared/index.js";
-import { certificate } from "./certificates.js";
 import type { NodeStatus } from "./cluster.js";
 import type { Dialect } from "./dialect.js";
 import { start } from "./server.js";
@@ -38,6 +37,19 @@ function destination(line: CommandLine): Destination {
     };
 }
 
+/** The login of `sql` by the URL in the environment, with a password. Only a URL that verifies the server is simulated. */
+function loginByUrl({ program }: Dialect) {
+    const text = process.env[`${program.toUpperCase()}_URL`];
+    if (text === undefined) return undefined;
+    const { hostname: host, port, username: user, password, searchParams } = new URL(text);
+    const authority = searchParams.get("sslrootcert");
+    if (searchParams.get("sslmode") !== "verify-full" || authority === null) {
+        throw new CommandError("only sslmode=verify-full with sslrootcert is simulated");
+    }
+    const tls = { ca: readFileSync(authority, "utf8") };
+    return { where: { host, port: Number(port), tls }, user, password };
+}
+
 /** Runs one command line. */
 export async function command(dialect: Dialect, args: readonly string[]): Promise<void> {
     const [verb, ...rest] = args;
@@ -50,8 +62,6 @@ export async function command(dialect: Dialect, args: readonly string[]): Promis
             return node(dialect, rest);
         case "sql":
             return sql(dialect, rest);
-        case "cert":
-            return certificate(rest);
         case "version":
         case "--version":
             console.log(`Build Tag:        v${dialect.version}`);
@@ -232,7 +242,10 @@ async function sql(dialect: Dialect, args: readonly string[]): Promise<void> {
         return arg !== "-e" && arg !== "--execute";
     });
     const line = commandLine(others, SQL_FLAGS, { u: "user", d: "database" });
-    const where = destination(line);
+    const { where, ...login } = loginByUrl(dialect) ?? {
+        where: destination(line),
+        user: line.flags["user"] ?? "root",
+    };
     const format = line.flags["format"] ?? (process.stdin.isTTY ? "table" : "tsv");
     // Scripts set a format, and expect nothing but rows.
     if (!line.has("format"))
@@ -241,13 +254,16 @@ async function sql(dialect: Dialect, args: readonly string[]): Promise<void> {
     let unsafe = false;
     const send = async (statement: string): Promise<void> => {
         if (statement.trim() === "") return;
-        const user = line.flags["user"] ?? "root";
-        print(await ask<Table>(where, "/sql", { statement, user, unsafe }), format, dialect.empty);
+        print(
+            await ask<Table>(where, "/sql", { statement, ...login, unsafe }),
+            format,
+            dialect.empty,
+        );
         unsafe ||= /^\s*set allow_unsafe_internals = on\s*$/i.test(statement);
     };
     if (given.length === 0 && process.stdin.isTTY) {
         const reader = createInterface({ input: process.stdin, output: process.stdout });
-        reader.setPrompt(`root@${where.host}:${where.port}/> `);
+        reader.setPrompt(`${login.user}@${where.host}:${where.port}/> `);
         reader.prompt();
         for await (const statement of reader) {
             if (/^(\\q|quit|exit)/.test(statement)) break;

@@ -1,7 +1,7 @@
 // `cockroach start` and `kwbase start`: one node. It waits until `init` is called, or until a node of its join list admits it. Then it
 // serves.
 
-import { createHash, randomUUID } from "node:crypto";
+import { createHash, randomUUID, X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -307,7 +307,11 @@ class Node {
         const metrics = async (): Promise<string> => {
             const lost = await this.requireCluster().underReplicated();
             const store = `{store="${this.identity()?.nodeId ?? 0}"}`;
-            return `# simulator\nranges_underreplicated${store} ${lost}.0\nranges_unavailable${store} 0.0\n`;
+            const tag = `${this.dialect.isModern ? "v" : ""}${this.dialect.version}`;
+            return (
+                `# simulator\nbuild_timestamp{tag="${tag}"} 0\n` +
+                `ranges_underreplicated${store} ${lost}.0\nranges_unavailable${store} 0.0\n`
+            );
         };
         return {
             "GET /health": async ({ query }: Call) => {
@@ -508,5 +512,9 @@ function readCertificates(directory: string, dialect: Dialect): Certificates {
         }
         return readFileSync(file, "utf8");
     };
-    return { ca: read("ca.crt"), cert: read("node.crt"), key: read("node.key") };
+    const cert = read("node.crt");
+    if (!/^CN=node$/m.test(new X509Certificate(cert).subject)) {
+        throw new CommandError('client/server node certificate lacks the principal "node"');
+    }
+    return { ca: read("ca.crt"), cert, key: read("node.key") };
 }

@@ -1,4 +1,4 @@
-// The SQL of the simulated CockroachDB and KaiwuDB: the statements of the engines' scripts, and those of tests (shared/rows.ts). All others
+// The SQL of the simulated CockroachDB and KaiwuDB: the statements of the engines' jobs, and those of tests (shared/rows.ts). All others
 // are refused.
 
 import { createHash } from "node:crypto";

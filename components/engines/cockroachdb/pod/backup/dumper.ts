@@ -9,7 +9,9 @@ import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { messageOf } from "../../../../pod/log";
 import type { Login } from "../../../../pod/backup/store";
 import { sleep, waitFor } from "../../../../pod/wait";
-import { script } from "../../../engine";
+import { copyCertificates } from "../certificates";
+import { literal } from "../literal";
+import { COCKROACH, PRIVATE_CERTIFICATES, SQL_PORT } from "../plans";
 
 /** A backup reads the state of so many seconds ago, as the vendor recommends. Then it conflicts with no running transaction. */
 const PAST_SECONDS = 10;
@@ -18,7 +20,6 @@ const WITH_GRANTS = "26.2";
 /** How long a cancelled restore may take to remove its data, in seconds. */
 const CANCEL_SECONDS = 1800;
 
-const text = (value: string): string => `'${value.replaceAll("'", "''")}'`;
 const name = (value: string): string => `"${value.replaceAll('"', '""')}"`;
 
 /** The URL of a folder of the store, with the parameters of pkg/cloud/amazon/s3_storage.go. */
@@ -41,11 +42,15 @@ export function urlOf({ url, endpoint, region, id, key, token }: Login): string 
     return `${url}?${pairs.join("&")}`;
 }
 
-async function connect({ runner, files }: Dump) {
+async function connect({ runner, cluster, files }: Dump) {
     const login = await files();
+    await copyCertificates(runner);
+    const client = [
+        ...[...COCKROACH, "sql", "--database=system", "--format=tsv"],
+        ...[`--certs-dir=${PRIVATE_CERTIFICATES}`, `--host=${cluster.writeHost}:${SQL_PORT}`],
+    ];
     /** Runs statements as root, and resolves to the lines of the output. An error may quote the URL, so its keys are removed. */
     const sql = async (input: string): Promise<string[]> => {
-        const client = script("client.sh", "--database=system", "--format=tsv");
         const output = await runner.run(client, { input }).catch((error: unknown) => {
             throw new Error(
                 messageOf(error).replaceAll(/(?<=AWS_\w*(KEY|KEY_ID|TOKEN)=)[^&\s']*/g, "..."),
@@ -60,9 +65,9 @@ async function connect({ runner, files }: Dump) {
         if (status !== "succeeded") throw new Error(`the status of CockroachDB's job is ${status}`);
     };
     if (login.authority) {
-        await sql(`SET CLUSTER SETTING cloudstorage.http.custom_ca = ${text(login.authority)};`);
+        await sql(`SET CLUSTER SETTING cloudstorage.http.custom_ca = ${literal(login.authority)};`);
     }
-    const place = text(urlOf(login));
+    const place = literal(urlOf(login));
     /** The databases in the backup. The statement fails if a file is missing. Names come in hexadecimal, which needs no quotes. */
     const databases = async (): Promise<string[]> => {
         const [, ...rows] = await sql(

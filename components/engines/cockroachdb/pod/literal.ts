@@ -1,0 +1,3 @@
+// Text as a value in SQL.
+
+export const literal = (value: string): string => `'${value.replaceAll("'", "''")}'`;
