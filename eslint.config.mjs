@@ -73,7 +73,7 @@ export default tseslint.config(
     },
     ...noImportsUpwards,
     {
-        // What mongosh runs, and what node loads before it knows TypeScript: plain scripts.
+        // What node loads before it knows TypeScript: plain scripts.
         files: ["**/*.js", "**/*.cjs"],
         ...tseslint.configs.disableTypeChecked,
         languageOptions: { parserOptions: { project: null }, sourceType: "script" },

@@ -139,7 +139,7 @@ export function clientOf(
     };
 }
 
-/** Name of the member that reports itself as the writable primary. The preferred member calls an election after each of its restarts. */
+/** Name of the member that reports itself as the writable primary. It waits for an election. */
 export async function leaderOf(namespace: Namespace): Promise<string> {
     const end = Date.now() + 30_000;
     while (Date.now() < end) {

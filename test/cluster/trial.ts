@@ -172,7 +172,7 @@ export function openTrial(subject: TrialSubject): Trial {
  */
 export const restartRefused = (away: string): RegExp =>
     new RegExp(
-        `REFUSED: .*${away} is (away|not PRIMARY)|${away}.* (is|are) down, and the restart of`,
+        `REFUSED: .*others are away: .*${away} \\(|${away}.* (is|are) down, and the restart of`,
     );
 
 /** Registers the test of {@link Trial.refusesOldDisks}. It removes the cluster, so it must be the last test of a file. */

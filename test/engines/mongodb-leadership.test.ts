@@ -10,7 +10,12 @@ import { NO_MICROMAMBA } from "../lacks.js";
 
 const test = testUnless(NO_MICROMAMBA);
 const { engine, container, image, config } = mongodb;
-const trial = openTrial({ cluster: "lead", images: [engine], container, config: { ...config, engine, image } });
+const trial = openTrial({
+    cluster: "lead",
+    images: [engine],
+    container,
+    config: { ...config, engine, image },
+});
 const { name, namespace } = trial;
 
 /** A failed election stops writes for longer (electionTimeoutMillis). */
@@ -19,7 +24,15 @@ const LONGEST_GAP = 10_000;
 const AFTERWARDS = 30_000;
 
 const asAdmin = (zone: string, code: string) =>
-    trial.inside(trial.member(zone), "bash", "/quorum/scripts/client.sh", "--admin", "--quiet", "--eval", code);
+    trial.inside(
+        trial.member(zone),
+        "bash",
+        "/quorum/scripts/client.sh",
+        "--admin",
+        "--quiet",
+        "--eval",
+        code,
+    );
 
 async function underWrites(work: () => Promise<unknown>): Promise<void> {
     const password = await namespace.secret(`${name}-credentials`, "app-password");
@@ -34,11 +47,13 @@ async function underWrites(work: () => Promise<unknown>): Promise<void> {
 
 test("an update lowers the priority that earlier releases gave the preferred primary, and moves leadership by one election", async () => {
     await trial.up();
-    const raise = "const config = rs.conf(); config.members[0].priority = 2; rs.reconfig(config); print(rs.status().term.toString())";
+    const raise =
+        "const config = rs.conf(); config.members[0].priority = 2; rs.reconfig(config); print(rs.status().term.toString())";
     const term = Number(await asAdmin("a", raise));
     await underWrites(() => trial.up({ primary: trial.member("c") }));
     expect(await leaderOf(namespace)).toBe(trial.member("c"));
-    const state = "[...rs.conf().members.map(({ priority }) => priority), rs.status().term].join(' ')";
+    const state =
+        "[...rs.conf().members.map(({ priority }) => priority), rs.status().term].join(' ')";
     expect(await asAdmin("c", state)).toBe(`1 1 1 ${term + 1}`);
 });
 

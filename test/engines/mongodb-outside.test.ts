@@ -11,12 +11,20 @@ import { NO_MICROMAMBA } from "../lacks.js";
 
 const test = testUnless(NO_MICROMAMBA);
 const { engine, container, image, config } = mongodb;
-const trial = openTrial({ cluster: "horizon", images: [engine], container, config: { ...config, engine, image } });
+const trial = openTrial({
+    cluster: "horizon",
+    images: [engine],
+    container,
+    config: { ...config, engine, image },
+});
 
 const DOMAIN = "db.example.com";
 /** The network of the nodes and of the machine on which the tests run. */
 const NODE_NETWORK = "172.30.7.0/24";
-const access = { members: { type: "LoadBalancer", sourceRanges: [NODE_NETWORK] }, nodeRanges: [NODE_NETWORK] };
+const access = {
+    members: { type: "LoadBalancer", sourceRanges: [NODE_NETWORK] },
+    nodeRanges: [NODE_NETWORK],
+};
 
 /** A driver that is given one member. It resolves no name but those in {@link DOMAIN}. */
 async function connect(): Promise<MongoClient> {
@@ -25,7 +33,9 @@ async function connect(): Promise<MongoClient> {
         binding: { ca: string; password: string };
     };
     const lookup: LookupFunction = (host, { all }, done) => {
-        const address = members.find(({ name }) => host === `${name}.${DOMAIN}`)?.external.split(":")[0];
+        const address = members
+            .find(({ name }) => host === `${name}.${DOMAIN}`)
+            ?.external.split(":")[0];
         if (address === undefined) done(new Error(`ENOTFOUND ${host}`), "");
         else done(null, all ? [{ address, family: 4 }] : address, 4);
     };
@@ -37,7 +47,10 @@ async function connect(): Promise<MongoClient> {
 
 /** All members, as the primary names them to this client. */
 async function membersOf(client: MongoClient): Promise<string[]> {
-    const hello = (await client.db().command({ hello: 1 })) as { hosts: string[]; passives?: string[] };
+    const hello = (await client.db().command({ hello: 1 })) as {
+        hosts: string[];
+        passives?: string[];
+    };
     return [...hello.hosts, ...(hello.passives ?? [])].sort();
 }
 

@@ -82,7 +82,6 @@ const outputs = async () =>
     (await trial.outputs()) as {
         members: { name: string; external?: string }[];
         binding: { ca: string };
-        endpoints: Record<string, string>;
     };
 
 test("a cluster of an older series is created", async () => {
@@ -108,20 +107,20 @@ testUnless(closed)(
         const before = await trial.everything();
         const { members } = await outputs();
         const asPorts = (network: string) => ({
-            access: { clients: { type: "NodePort", sourceRanges: [network] } },
+            access: { members: { type: "NodePort", sourceRanges: [network] } },
         });
         await trial.up(asPorts(NODE_NETWORK));
         expect(await answers(members[0]!.external!)).toBe(undefined);
-        const { externalWrite } = (await outputs()).endpoints;
+        const { external } = (await outputs()).members[1]!;
         const node = await namespace.kubectl(
             ...["get", "pod", `${trial.member("b")}-0`, "-o", "jsonpath={.status.hostIP}"],
         );
-        const port = externalWrite!.replace("<node>", node);
+        const port = external!.replace("<node>", node);
         expect(await answers(port)).toBe(trial.member("b"));
         await trial.up(asPorts("192.0.2.0/24"));
         expect(await answers(port)).toBe(undefined);
         await trial.up({ access: {} });
-        expect((await outputs()).endpoints).not.toHaveProperty("externalWrite");
+        expect((await outputs()).members[1]).not.toHaveProperty("external");
         expect(await trial.everything()).toEqual(before);
     },
 );
@@ -131,7 +130,7 @@ test("a second `rs.initiate` and two voting changes at once are refused", async 
         await mongosh(trial.member("a"), `rs.initiate({_id: "${trial.name}", members: []})`),
     ).toContain("already initialized");
     const two =
-        "const c = rs.conf(); for (const m of c.members.filter((each) => each.priority === 1)) " +
+        "const c = rs.conf(); for (const m of c.members.slice(1)) " +
         "{ m.votes = 0; m.priority = 0; } c.version++; rs.reconfig(c)";
     expect(await mongosh(trial.member("a"), two)).toMatch(/at most 1 voting member|more than one/i);
     expect(await votes()).toContain(
@@ -212,6 +211,8 @@ const whileCopying = async (work: () => Promise<void>): Promise<void> => {
     await mongosh(trial.member("b"), "db.adminCommand({fsync: 1, lock: true})");
     await work();
     await mongosh(trial.member("b"), "db.adminCommand({fsyncUnlock: 1})");
+    // A member that was far behind is not ready.
+    await namespace.ready(5);
 };
 const leaver = trial.member("a", 1);
 const allVote = [

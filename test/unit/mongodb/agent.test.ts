@@ -2,7 +2,10 @@
 import { readFileSync, statSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { trustedBy } from "../../../components/engines/mongodb/pod/agent/certificates.js";
-import { flawOfProcessor, oplogMegabytes } from "../../../components/engines/mongodb/pod/agent/start.js";
+import {
+    flawOfProcessor,
+    oplogMegabytes,
+} from "../../../components/engines/mongodb/pod/agent/start.js";
 import { MIB } from "../../../components/pod/agent/disk.js";
 import { stop } from "../../../components/pod/agent/main.js";
 import { A, B, C } from "../pod/scene.js";
@@ -11,7 +14,8 @@ import { MongoScene, PASSWORD, THREE } from "./scene.js";
 import { driverError, serverError } from "./transcript.js";
 
 const DATA = { "db/WiredTiger": "" };
-const withData = (scene = new MongoScene()) => scene.mount("disk", { ...DATA, "quorum-cluster": SET_ID });
+const withData = (scene = new MongoScene()) =>
+    scene.mount("disk", { ...DATA, "quorum-cluster": SET_ID });
 
 /** Whether the server may start within a minute. */
 async function starts(scene: MongoScene, name: string): Promise<boolean> {
@@ -23,10 +27,16 @@ async function starts(scene: MongoScene, name: string): Promise<boolean> {
 describe("mongod", () => {
     test("gets the files that are mounted at its start, and only its user may read them", async () => {
         const scene = withData();
-        const files = ["keyfile", "member.pem", "ca.crt"].map((name) => `${scene.folder("private")}/${name}`);
+        const files = ["keyfile", "member.pem", "ca.crt"].map(
+            (name) => `${scene.folder("private")}/${name}`,
+        );
         for (const key of ["old\n", "new\n"]) {
             await scene.mount("certificates", { "node.key": key }).agent(A).verbs.start();
-            expect(files.map((file) => readFileSync(file, "utf8"))).toEqual(["keyfile", `${key}certificate\n`, "ca\n"]);
+            expect(files.map((file) => readFileSync(file, "utf8"))).toEqual([
+                "keyfile",
+                `${key}certificate\n`,
+                "ca\n",
+            ]);
         }
         expect(files.map((file) => statSync(file).mode & 0o077)).toEqual([0, 0, 0]);
     });
@@ -37,11 +47,16 @@ describe("mongod", () => {
         verbs.run!();
         await scene.clock.sleep(21);
         expect(scene.set.asked("rotateCertificates")).toHaveLength(0);
-        scene.mount("certificates", { "ca.crt": "new ca\n", "node.crt": "new\n" }).set.once("rotateCertificates", driverError());
+        scene
+            .mount("certificates", { "ca.crt": "new ca\n", "node.crt": "new\n" })
+            .set.once("rotateCertificates", driverError());
         await scene.clock.sleep(5);
         expect(trustedBy(scene.pod, files)).toEqual(["new ca\n", "ca\ncertificate"]);
         await scene.clock.sleep(20);
-        expect([scene.set.asked("rotateCertificates").length, files.read("member.pem")]).toEqual([2, "key\nnew"]);
+        expect([scene.set.asked("rotateCertificates").length, files.read("member.pem")]).toEqual([
+            2,
+            "key\nnew",
+        ]);
         expect(trustedBy(scene.pod, files)).toEqual(["new ca\n", "new ca\nnew"]);
     });
     test("uses all memory nodes, if the container may do that", async () => {
@@ -56,7 +71,9 @@ describe("mongod", () => {
         [10_240, 1024],
         [102_400, 10_240],
         [2_000_000, 51_200],
-    ])("has on a disk of %i MiB an oplog of %i MiB", (disk, oplog) => expect(oplogMegabytes(disk * MIB)).toBe(oplog));
+    ])("has on a disk of %i MiB an oplog of %i MiB", (disk, oplog) =>
+        expect(oplogMegabytes(disk * MIB)).toBe(oplog),
+    );
     test.each([
         ["x86_64", "avx512f", "has no AVX"],
         ["x86_64", "avx", undefined],
@@ -80,7 +97,10 @@ describe("the member that forms the set", () => {
         await scene.clock.sleep(5);
         expect(scene.set.members).toMatchObject([{ _id: 0, host: hostOf(A), tags: { zone: "a" } }]);
         expect(scene.set.users).toEqual([{ createUser: "quorum", pwd: PASSWORD, roles: ["root"] }]);
-        expect([scene.api.record.clusterId, member.disk.read("quorum-cluster")]).toEqual([SET_ID, SET_ID]);
+        expect([scene.api.record.clusterId, member.disk.read("quorum-cluster")]).toEqual([
+            SET_ID,
+            SET_ID,
+        ]);
         expect(member.disk.has("quorum-forming")).toBe(true);
         scene.api.setRecord({ forming: "", members: [A] });
         await scene.clock.sleep(2);
@@ -172,13 +192,18 @@ describe("a member that lost its disk", () => {
         const scene = new MongoScene(eight);
         scene.set.owe(eight[7]!);
         await copies(scene, eight[7]);
-        expect([scene.set.steps, scene.set.members[7]!.tags]).toEqual([["11111110"], { zone: "a" }]);
+        expect([scene.set.steps, scene.set.members[7]!.tags]).toEqual([
+            ["11111110"],
+            { zone: "a" },
+        ]);
     });
     test("waits while the others have no primary: with its vote, a member that is behind could lead", async () => {
         const scene = lost();
         scene.set.primary = undefined;
         expect(await starts(scene, C)).toBe(false);
-        expect(scene.output.match(/waits until it has no vote: the others have no primary/g)).toHaveLength(1);
+        expect(
+            scene.output.match(/waits until it has no vote: the others have no primary/g),
+        ).toHaveLength(1);
     });
     test("waits while no majority knows that it has no vote", async () => {
         const scene = lost();
@@ -190,17 +215,21 @@ describe("a member that lost its disk", () => {
         scene.set.always("replSetReconfig", () => serverError(74));
         expect(await starts(scene, C)).toBe(false);
     });
-    test.each([A, undefined])("keeps its vote if the only other voter has all data and needs that vote; the primary is %s", async (primary) => {
-        const scene = lost([1, 0, 1]);
-        scene.set.primary = primary;
-        expect([await starts(scene, C), scene.set.votes]).toEqual([true, "101"]);
-    });
+    test.each([A, undefined])(
+        "keeps its vote if the only other voter has all data and needs that vote; the primary is %s",
+        async (primary) => {
+            const scene = lost([1, 0, 1]);
+            scene.set.primary = primary;
+            expect([await starts(scene, C), scene.set.votes]).toEqual([true, "101"]);
+        },
+    );
     test.each([
         ["is away", driverError()],
         ["has a newer configuration", { setName: "orders", setVersion: 2 }],
     ])("waits as one of two voters while a third member %s", async (_, answer) => {
         const scene = lost([1, 0, 1]);
-        scene.set.always("hello", (_, { member }) => (member === B ? answer : undefined)).primary = undefined;
+        scene.set.always("hello", (_, { member }) => (member === B ? answer : undefined)).primary =
+            undefined;
         expect(await starts(scene, C)).toBe(false);
     });
     test("has no vote to give up if it was never in the set", async () => {
@@ -243,29 +272,51 @@ describe("a member reports", () => {
     test("that it is primary, and accepts writes only with a majority of the voters", async () => {
         const scene = new MongoScene([...THREE, "orders-a-1"], {}, [1, 1, 1, 0]);
         const { verbs } = scene.agent(A);
-        expect(await verbs.observe()).toEqual({ role: "primary", acceptsWrites: true, counts: true, quorum: 2, version: "8.0.26" });
+        expect(await verbs.observe()).toEqual({
+            role: "primary",
+            acceptsWrites: true,
+            counts: true,
+            quorum: 2,
+            version: "8.0.26",
+        });
         Object.assign(scene.set.states, { [B]: "DOWN", [C]: "DOWN" });
         expect((await verbs.observe()).acceptsWrites).toBe(false);
     });
     test("that it does not count without a vote", async () => {
         const observed = await new MongoScene(THREE, {}, [1, 1, 0]).agent(C).verbs.observe();
-        expect(observed).toMatchObject({ role: "replica", unready: undefined, counts: false, quorum: 2 });
+        expect(observed).toMatchObject({
+            role: "replica",
+            unready: undefined,
+            counts: false,
+            quorum: 2,
+        });
     });
     test.each([
         [100, 0, undefined],
         [70, 30, undefined],
         [69, 31, "it is 31 s behind"],
-    ])("with the writes until second %i of 100 a lag of %i s, however old they are", async (t, lagSeconds, unready) => {
-        const scene = new MongoScene();
-        scene.set.optimes[C] = { t, i: 1 };
-        await scene.clock.sleep(3600);
-        expect(await scene.agent(C).verbs.observe()).toMatchObject({ lagSeconds, unready, counts: true });
-    });
+    ])(
+        "with the writes until second %i of 100 a lag of %i s, however old they are",
+        async (t, lagSeconds, unready) => {
+            const scene = new MongoScene();
+            scene.set.optimes[C] = { t, i: 1 };
+            await scene.clock.sleep(3600);
+            expect(await scene.agent(C).verbs.observe()).toMatchObject({
+                lagSeconds,
+                unready,
+                counts: true,
+            });
+        },
+    );
     test("no lag without a primary, and stays ready", async () => {
         const scene = new MongoScene();
         scene.set.optimes[C] = { t: 1, i: 1 };
         scene.set.primary = undefined;
-        expect(await scene.agent(C).verbs.observe()).toMatchObject({ lagSeconds: undefined, unready: undefined, counts: false });
+        expect(await scene.agent(C).verbs.observe()).toMatchObject({
+            lagSeconds: undefined,
+            unready: undefined,
+            counts: false,
+        });
     });
     test.each([
         ["OUTSIDE", "it is in no replica set"],
@@ -274,7 +325,11 @@ describe("a member reports", () => {
     ] as const)("that it is not ready as %s", async (state, unready) => {
         const scene = new MongoScene();
         scene.set.states[C] = state;
-        expect(await scene.agent(C).verbs.observe()).toMatchObject({ unready, counts: false, problems: [] });
+        expect(await scene.agent(C).verbs.observe()).toMatchObject({
+            unready,
+            counts: false,
+            problems: [],
+        });
     });
     test("that it cannot catch up, and what a person must do", async () => {
         const scene = new MongoScene();

@@ -25,8 +25,7 @@ const MAX_MEMBERS = 50;
 const MAX_VOTERS = 7;
 
 const invalid = (message: string) => serverError(93, message);
-const incompatible = (message: string) =>
-    serverError(103, message);
+const incompatible = (message: string) => serverError(103, message);
 
 /** Checks the members of one configuration. */
 function checkMembers(members: readonly ConfigMember[]): void {

@@ -22,7 +22,8 @@ async function open(...names: string[]) {
     const server = wireServer(authority.issue("member", ...names), (command) => {
         const [name = ""] = Object.keys(command);
         commands.push(name);
-        if (!/^(hello|ismaster)$/i.test(name)) return Promise.reject(new CommandFailure("refused", 18, "AuthenticationFailed"));
+        if (!/^(hello|ismaster)$/i.test(name))
+            return Promise.reject(new CommandFailure("refused", 18, "AuthenticationFailed"));
         return Promise.resolve({ isWritablePrimary: true, minWireVersion: 0, maxWireVersion: 25 });
     });
     server.on("connection", (socket: Socket) => sockets.push(socket));
@@ -38,26 +39,38 @@ async function open(...names: string[]) {
 
 const OWN = `IP:${MEMBER}.${DOMAIN}`;
 
-onLinux("a connection stays open, also after a refusal, and is opened again after the server has restarted", async () => {
-    const { send, sockets, listen, close } = await open(OWN);
-    await send(GUEST, { hello: 1 });
-    const { length } = sockets;
-    await expect(send(GUEST, { buildInfo: 1 })).rejects.toMatchObject({ name: "MongoServerError", code: 18 });
-    await send(GUEST, { hello: 1 });
-    expect(sockets).toHaveLength(length);
-    close();
-    await expect(send(GUEST, { hello: 1 })).rejects.toThrow();
-    await expect(send(GUEST, { hello: 1 })).rejects.toMatchObject({ name: "MongoNetworkError" });
-    await listen();
-    expect(await send(GUEST, { hello: 1 })).toMatchObject({ isWritablePrimary: true });
-});
+onLinux(
+    "a connection stays open, also after a refusal, and is opened again after the server has restarted",
+    async () => {
+        const { send, sockets, listen, close } = await open(OWN);
+        await send(GUEST, { hello: 1 });
+        const { length } = sockets;
+        await expect(send(GUEST, { buildInfo: 1 })).rejects.toMatchObject({
+            name: "MongoServerError",
+            code: 18,
+        });
+        await send(GUEST, { hello: 1 });
+        expect(sockets).toHaveLength(length);
+        close();
+        await expect(send(GUEST, { hello: 1 })).rejects.toThrow();
+        await expect(send(GUEST, { hello: 1 })).rejects.toMatchObject({
+            name: "MongoNetworkError",
+        });
+        await listen();
+        expect(await send(GUEST, { hello: 1 })).toMatchObject({ isWritablePrimary: true });
+    },
+);
 
 onLinux("a server gets no command without a certificate of the CA for its name", async () => {
     const { scene, send, commands } = await open("DNS:outside.example.com");
-    await expect(send({ member: MEMBER }, { hello: 1 })).rejects.toThrow("does not match certificate's altnames");
+    await expect(send({ member: MEMBER }, { hello: 1 })).rejects.toThrow(
+        "does not match certificate's altnames",
+    );
     const outside = { ...GUEST, certifiedAs: "outside.example.com" };
     const other = readFileSync(new Authority(scene.folder("other")).file("ca.crt"), "utf8");
-    await expect(sender(scene.pod, () => [other])(outside, { hello: 1 })).rejects.toThrow(/certificate/);
+    await expect(sender(scene.pod, () => [other])(outside, { hello: 1 })).rejects.toThrow(
+        /certificate/,
+    );
     expect(commands).toEqual([]);
     expect(await send(outside, { hello: 1 })).toMatchObject({ isWritablePrimary: true });
 });

@@ -223,26 +223,38 @@ const SERVICE = "orders.shop.svc.cluster.local:27017";
 test.each([
     [[], "", `app:app%40secret@${SERVICE}/app?replicaSet=orders&authSource=app`],
     [["--admin"], "", `quorum:admin%40secret@${SERVICE}/admin?replicaSet=orders&authSource=admin`],
-    [["--admin"], "orders-a-0", "quorum:admin%40secret@127.0.0.1:27017/admin?directConnection=true&authSource=admin"],
-])("client.sh %j in the pod of '%s' verifies the server, and reads the password from its file", async (args, QUORUM_MEMBER, place) => {
-    const programs = new Scene().folder("programs");
-    // An imitation of mongosh: it prints the code that it is given.
-    writeFileSync(path.join(programs, "mongosh"), '#!/bin/sh\necho "$4"', { mode: 0o755 });
-    const { stdout } = await execa("bash", [path.join(mongodb.folder, "scripts/client.sh"), ...args], {
-        env: {
-            PATH: `${programs}:${process.env["PATH"]!}`,
-            QUORUM_MEMBER,
-            QUORUM_CLUSTER: "orders",
-            QUORUM_NAMESPACE: "shop",
-            QUORUM_CLUSTER_DOMAIN: "cluster.local",
-            QUORUM_DATABASE: "app",
-        },
-    });
-    const readFileSync = (file: string) => `${/^\/quorum\/credentials\/(\w+)-password$/.exec(file)![1]!}@secret\n`;
-    const scope = { db: "", connect: String, require: () => ({ readFileSync }) };
-    runInNewContext(stdout, scope);
-    expect(scope.db).toBe(`mongodb://${place}&tls=true&tlsCAFile=/quorum/certificates/ca.crt`);
-});
+    [
+        ["--admin"],
+        "orders-a-0",
+        "quorum:admin%40secret@127.0.0.1:27017/admin?directConnection=true&authSource=admin",
+    ],
+])(
+    "client.sh %j in the pod of '%s' verifies the server, and reads the password from its file",
+    async (args, QUORUM_MEMBER, place) => {
+        const programs = new Scene().folder("programs");
+        // An imitation of mongosh: it prints the code that it is given.
+        writeFileSync(path.join(programs, "mongosh"), '#!/bin/sh\necho "$4"', { mode: 0o755 });
+        const { stdout } = await execa(
+            "bash",
+            [path.join(mongodb.folder, "scripts/client.sh"), ...args],
+            {
+                env: {
+                    PATH: `${programs}:${process.env["PATH"]!}`,
+                    QUORUM_MEMBER,
+                    QUORUM_CLUSTER: "orders",
+                    QUORUM_NAMESPACE: "shop",
+                    QUORUM_CLUSTER_DOMAIN: "cluster.local",
+                    QUORUM_DATABASE: "app",
+                },
+            },
+        );
+        const readFileSync = (file: string) =>
+            `${/^\/quorum\/credentials\/(\w+)-password$/.exec(file)![1]!}@secret\n`;
+        const scope = { db: "", connect: String, require: () => ({ readFileSync }) };
+        runInNewContext(stdout, scope);
+        expect(scope.db).toBe(`mongodb://${place}&tls=true&tlsCAFile=/quorum/certificates/ca.crt`);
+    },
+);
 
 test("a disk that the journal and the oplog would fill is refused", () => {
     expect(given(mongodb).problemsOf({ storage: { size: "1Gi" } })).toMatchObject([

@@ -77,13 +77,19 @@ export class ImitatedSet {
     }
 
     public configure(member: string, changes: Partial<ConfigMember>): this {
-        this.members = this.members.map((each) => (each.host === hostOf(member) ? { ...each, ...changes } : each));
+        this.members = this.members.map((each) =>
+            each.host === hostOf(member) ? { ...each, ...changes } : each,
+        );
         return this;
     }
 
     /** The member has given up its vote, as after the loss of its disk. */
     public owe(member: string, priority = "1"): this {
-        return this.configure(member, { votes: 0, priority: 0, tags: { zone: zoneOf(member), [OWED]: priority } });
+        return this.configure(member, {
+            votes: 0,
+            priority: 0,
+            tags: { zone: zoneOf(member), [OWED]: priority },
+        });
     }
 
     /** Answers the next command of this name so. */
@@ -120,13 +126,21 @@ export class ImitatedSet {
 
     private config(changes: Partial<SetConfig> = {}): SetConfig {
         const { version, members } = this;
-        return { _id: "orders", term: 1, version, members, settings: { replicaSetId: SET_ID }, ...changes };
+        return {
+            _id: "orders",
+            term: 1,
+            version,
+            members,
+            settings: { replicaSetId: SET_ID },
+            ...changes,
+        };
     }
 
     public readonly commands: Readonly<Record<string, Answer>> = {
         hello: (_, { member }) => {
             const state = this.stateOf(member);
-            if (state === "OUTSIDE") return { isWritablePrimary: false, secondary: false, isreplicaset: true };
+            if (state === "OUTSIDE")
+                return { isWritablePrimary: false, secondary: false, isreplicaset: true };
             const self = this.members.find(({ host }) => host === hostOf(member));
             return {
                 ...{ setName: "orders", setVersion: this.version, tags: self?.tags },
@@ -175,13 +189,18 @@ export class ImitatedSet {
                 .map(({ host }) => memberAt(host))
                 .filter((name) => this.stateOf(name) === "SECONDARY")
                 .find((name) => (this.frozen.get(name) ?? Infinity) >= this.lastHeartbeat);
-            if (successor === undefined) return serverError(262, "No electable secondaries caught up");
+            if (successor === undefined)
+                return serverError(262, "No electable secondaries caught up");
             if (this.frozen.has(successor)) this.failedElections.push(successor);
             this.primary = successor;
             return {};
         },
         replSetInitiate: ({ replSetInitiate }, { member }) => {
-            this.members = (replSetInitiate as SetConfig).members.map((each) => ({ ...each, votes: 1, priority: 1 }));
+            this.members = (replSetInitiate as SetConfig).members.map((each) => ({
+                ...each,
+                votes: 1,
+                priority: 1,
+            }));
             this.states[member] = "PRIMARY";
             return {};
         },
@@ -190,7 +209,9 @@ export class ImitatedSet {
             this.users.push(command);
             return {};
         },
-        usersInfo: ({ usersInfo }) => ({ users: this.users.filter(({ createUser }) => createUser === usersInfo) }),
+        usersInfo: ({ usersInfo }) => ({
+            users: this.users.filter(({ createUser }) => createUser === usersInfo),
+        }),
         buildInfo: () => ({ version: "8.0.26" }),
         getParameter: () => ({ featureCompatibilityVersion: { version: this.compatibility } }),
         setFeatureCompatibilityVersion: ({ setFeatureCompatibilityVersion }) => {

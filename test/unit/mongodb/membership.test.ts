@@ -22,35 +22,49 @@ describe("an empty record", () => {
         scene.set.states[C] = "DOWN";
         scene.clock.after(5, () => (scene.set.states[C] = "SECONDARY"));
         const { hasSucceeded, output } = await scene.membership();
-        expect(output).toContain(`the cluster ${SET_ID} exists already, but its record is empty: the record gets the members ${A} ${B}\n`);
+        expect(output).toContain(
+            `the cluster ${SET_ID} exists already, but its record is empty: the record gets the members ${A} ${B}\n`,
+        );
         expect(hasSucceeded).toBe(true);
         expect(scene.api.record).toMatchObject({ clusterId: SET_ID, members: THREE });
     });
     test("is not filled by a minority", async () => {
         const scene = new MongoScene(THREE, NO_CLUSTER);
         Object.assign(scene.set.states, { [B]: "DOWN", [C]: "DOWN" });
-        expect((await scene.membership()).output).toContain("REFUSED: a replica set runs that the cluster record does not know");
+        expect((await scene.membership()).output).toContain(
+            "REFUSED: a replica set runs that the cluster record does not know",
+        );
         expect(scene.api.record).toMatchObject({ clusterId: "", forming: "" });
     });
     test("is not filled by a set of another stack", async () => {
         const scene = new MongoScene(THREE, NO_CLUSTER);
         scene.set.once("replSetGetConfig", serverError(18, "Authentication failed."));
-        expect((await scene.membership()).output).toMatch(/REFUSED: .*orders-a-0 does not take this stack's password/);
+        expect((await scene.membership()).output).toMatch(
+            /REFUSED: .*orders-a-0 does not take this stack's password/,
+        );
         expect(scene.api.record.clusterId).toBe("");
     });
     test("of a cluster that was stopped is filled from the members' disks", async () => {
-        const scene = new MongoScene([], { ...NO_CLUSTER, wasFormed: true, found: { [B]: "x", [A]: "x" } });
+        const scene = new MongoScene([], {
+            ...NO_CLUSTER,
+            wasFormed: true,
+            found: { [B]: "x", [A]: "x" },
+        });
         await scene.membership();
         expect(scene.api.record).toMatchObject({ clusterId: "x", members: [A, B] });
     });
     test("of a cluster that was stopped forms no second one", async () => {
         const scene = new MongoScene([], { ...NO_CLUSTER, wasFormed: true });
-        expect((await scene.membership()).output).toContain("REFUSED: a cluster exists already, and most members have not reported");
+        expect((await scene.membership()).output).toContain(
+            "REFUSED: a cluster exists already, and most members have not reported",
+        );
         expect(scene.api.record).toMatchObject({ forming: "", isAdopting: true });
     });
     test("names the member that forms a cluster, if none runs", async () => {
         const scene = new MongoScene([], NO_CLUSTER);
-        expect((await scene.membership()).output).toContain(`REFUSED: ${A} did not form the cluster within 60 seconds`);
+        expect((await scene.membership()).output).toContain(
+            `REFUSED: ${A} did not form the cluster within 60 seconds`,
+        );
         expect(scene.api.record.forming).toBe(A);
     });
 });
@@ -60,17 +74,27 @@ test("members join the set that the first one has formed: without a vote, which 
     Object.assign(scene.set.states, { [B]: "OUTSIDE", [C]: "OUTSIDE" });
     expect((await scene.membership()).hasSucceeded).toBe(true);
     expect(scene.set.steps).toEqual(["10", "100", "110", "111"]);
-    expect(scene.set.members[2]).toEqual({ _id: 2, host: hostOf(C), votes: 1, priority: 1, tags: { zone: "c" } });
+    expect(scene.set.members[2]).toEqual({
+        _id: 2,
+        host: hostOf(C),
+        votes: 1,
+        priority: 1,
+        tags: { zone: "c" },
+    });
     expect(scene.api.record).toMatchObject({ forming: "", members: THREE, preferred: A });
 });
 
 test("the application's user is made once, and its password is in no message", async () => {
     const scene = new MongoScene();
     scene.set.once("createUser", serverError(8000, "the-password-of-app is refused"));
-    expect((await scene.membership()).output).toContain("REFUSED: user app cannot be made: [password] is refused");
+    expect((await scene.membership()).output).toContain(
+        "REFUSED: user app cannot be made: [password] is refused",
+    );
     await scene.membership();
     await scene.membership();
-    expect(scene.set.users).toEqual([{ createUser: "app", pwd: "the-password-of-app", roles: [{ role: "dbOwner", db: "app" }] }]);
+    expect(scene.set.users).toEqual([
+        { createUser: "app", pwd: "the-password-of-app", roles: [{ role: "dbOwner", db: "app" }] },
+    ]);
 });
 
 describe("the data of an earlier stack", () => {
@@ -85,7 +109,8 @@ describe("the data of an earlier stack", () => {
     });
     test("under other names is refused long before the job's time is up, although the agents restart their servers", async () => {
         const scene = new MongoScene();
-        const all = (state: "OUTSIDE" | "DOWN") => () => THREE.forEach((name) => (scene.set.states[name] = state));
+        const all = (state: "OUTSIDE" | "DOWN") => () =>
+            THREE.forEach((name) => (scene.set.states[name] = state));
         all("OUTSIDE")();
         scene.clock.after(60, all("DOWN"));
         scene.clock.after(70, all("OUTSIDE"));
@@ -98,7 +123,9 @@ describe("the data of an earlier stack", () => {
         const scene = new MongoScene();
         const { states } = scene.set;
         for (const name of THREE) states[name] = "OUTSIDE";
-        scene.clock.after(80, () => Object.assign(states, { [A]: "PRIMARY", [B]: "SECONDARY", [C]: "SECONDARY" }));
+        scene.clock.after(80, () =>
+            Object.assign(states, { [A]: "PRIMARY", [B]: "SECONDARY", [C]: "SECONDARY" }),
+        );
         expect((await scene.membership({ timeout: 1800 })).hasSucceeded).toBe(true);
     });
 });
@@ -106,7 +133,9 @@ describe("the data of an earlier stack", () => {
 describe("the job refuses at once to wait for a member", () => {
     test("whose disk has the data of another cluster", async () => {
         const scene = new MongoScene([A, B], { found: { [C]: "y" } });
-        expect((await scene.membership()).output).toContain(`REFUSED: ${C} holds data of cluster y, and this cluster is ${SET_ID}.`);
+        expect((await scene.membership()).output).toContain(
+            `REFUSED: ${C} holds data of cluster y, and this cluster is ${SET_ID}.`,
+        );
         expect(scene.clock.now()).toBe(0);
     });
     test("that was away for longer than the oplog reaches, and says how it comes back", async () => {
@@ -122,7 +151,9 @@ describe("the job refuses at once to wait for a member", () => {
 
 test("a waiting job says why no member answers", async () => {
     const scene = new MongoScene([A]);
-    scene.set.always("hello", () => driverError("MongoNetworkError", "self-signed certificate in certificate chain"));
+    scene.set.always("hello", () =>
+        driverError("MongoNetworkError", "self-signed certificate in certificate chain"),
+    );
     expect((await scene.membership({ members: [A] })).output).toContain(
         `still waiting: the members cannot be listed (no member is primary; ${A}: self-signed certificate in certificate chain)`,
     );
@@ -133,7 +164,9 @@ describe("a reconfiguration", () => {
         driverError("PoolClearedOnNetworkError"),
         driverError("MongoTopologyClosedError"),
         driverError("MongoNetworkTimeoutError"),
-        ...[6, 7, 50, 74, 89, 91, 109, 117, 134, 308, 9001, 11600, 13435].map((code) => serverError(code)),
+        ...[6, 7, 50, 74, 89, 91, 109, 117, 134, 308, 9001, 11600, 13435].map((code) =>
+            serverError(code),
+        ),
         serverError(103, "New replica set configuration version and term must be greater than old"),
     ])("is repeated after the temporary error $name $code", async (error) => {
         const scene = older();
@@ -144,7 +177,9 @@ describe("a reconfiguration", () => {
     test("is not repeated after a refusal of the server", async () => {
         const scene = older();
         scene.set.once("replSetReconfig", serverError(13, "not authorized"));
-        expect((await scene.membership()).output).toContain("REFUSED: the votes cannot be arranged: not authorized.");
+        expect((await scene.membership()).output).toContain(
+            "REFUSED: the votes cannot be arranged: not authorized.",
+        );
     });
     test("has a time limit on the server, and is done only when a majority has it", async () => {
         const scene = older();
@@ -165,8 +200,13 @@ describe("votes", () => {
     test("are not given to a member that has lost its disk since it joined, until it has copied the data", async () => {
         const scene = new MongoScene(THREE, {}, [1, 0, 0]);
         const { set } = scene;
-        set.always("replSetReconfig", () => void (set.steps.length === 1 && (set.states[C] = "STARTUP2")));
-        expect((await scene.membership()).output).toContain("REFUSED: not every planned member is PRIMARY or SECONDARY");
+        set.always(
+            "replSetReconfig",
+            () => void (set.steps.length === 1 && (set.states[C] = "STARTUP2")),
+        );
+        expect((await scene.membership()).output).toContain(
+            "REFUSED: not every planned member is PRIMARY or SECONDARY",
+        );
         expect(set.votes).toBe("110");
         set.states[C] = "SECONDARY";
         await scene.membership();
@@ -183,34 +223,56 @@ describe("votes", () => {
 });
 
 const { spec, facts } = given(mongodb);
-const planned = (replicas: number, primary?: string) => replicaSetOf(facts(spec({ replicas, primary })));
+const planned = (replicas: number, primary?: string) =>
+    replicaSetOf(facts(spec({ replicas, primary })));
 
 describe("leadership", () => {
     // With more than seven members not all of them vote, so the primary may have to give up its vote.
-    test.each([3, 7, 8, 9, 10])("and votes move between any two of %i members", async (replicas) => {
-        const members = planned(replicas).members.map(({ name }) => name);
-        const plans = new Map(members.map((name) => [name, planned(replicas, name)]));
-        const votesOf = (name: string) => plans.get(name)!.members.map(({ votes }) => votes);
-        const scene = new MongoScene(members, {}, votesOf(A));
-        const thereAndBack = members.flatMap((one, at) => [one, ...members.slice(at + 1).flatMap((other) => [other, one])]);
-        for (const to of thereAndBack) {
-            const { hasSucceeded } = await scene.membership({ members, primary: to, own: plans.get(to)! });
-            const { primary, votes, frozen, failedElections } = scene.set;
-            expect([hasSucceeded, primary, votes, frozen.size, failedElections]).toEqual([true, to, votesOf(to).join(""), 0, []]);
-            scene.lines.length = 0;
-        }
-    });
+    test.each([3, 7, 8, 9, 10])(
+        "and votes move between any two of %i members",
+        async (replicas) => {
+            const members = planned(replicas).members.map(({ name }) => name);
+            const plans = new Map(members.map((name) => [name, planned(replicas, name)]));
+            const votesOf = (name: string) => plans.get(name)!.members.map(({ votes }) => votes);
+            const scene = new MongoScene(members, {}, votesOf(A));
+            const thereAndBack = members.flatMap((one, at) => [
+                one,
+                ...members.slice(at + 1).flatMap((other) => [other, one]),
+            ]);
+            for (const to of thereAndBack) {
+                const { hasSucceeded } = await scene.membership({
+                    members,
+                    primary: to,
+                    own: plans.get(to)!,
+                });
+                const { primary, votes, frozen, failedElections } = scene.set;
+                expect([hasSucceeded, primary, votes, frozen.size, failedElections]).toEqual([
+                    true,
+                    to,
+                    votesOf(to).join(""),
+                    0,
+                    [],
+                ]);
+                scene.lines.length = 0;
+            }
+        },
+    );
     test("moves only after the priority of an earlier release is lowered, so the former primary does not take it back", async () => {
         const scene = older();
         const priorities: number[][] = [];
-        scene.set.always("replSetStepDown", () => void priorities.push(scene.set.members.map(({ priority }) => priority)));
+        scene.set.always(
+            "replSetStepDown",
+            () => void priorities.push(scene.set.members.map(({ priority }) => priority)),
+        );
         await scene.membership({ primary: C });
         expect([priorities, scene.set.primary]).toEqual([[[1, 1, 1]], C]);
     });
     test("does not move to a member that is behind", async () => {
         const scene = new MongoScene();
         scene.set.optimes[C] = { t: 80, i: 1 };
-        expect((await scene.membership({ primary: C })).output).toContain(`REFUSED: ${C} does not lead`);
+        expect((await scene.membership({ primary: C })).output).toContain(
+            `REFUSED: ${C} does not lead`,
+        );
         expect(scene.set.asked("replSetStepDown")).toEqual([]);
     });
     test("does not move to a member that stops meanwhile, and no member stays frozen", async () => {
@@ -224,24 +286,32 @@ describe("leadership", () => {
 
 describe("names outside of Kubernetes", () => {
     const DOMAIN = "db.example.com";
-    const namesIn = ({ set }: MongoScene) => set.members.map(({ horizons }) => horizons?.["outside"]);
+    const namesIn = ({ set }: MongoScene) =>
+        set.members.map(({ horizons }) => horizons?.["outside"]);
     test("are given only when every member has a certificate with its name", async () => {
         const scene = new MongoScene();
         let isLoaded = false;
         scene.set.always("hello", (_, { certifiedAs }) =>
             certifiedAs === `${C}.${DOMAIN}` && !isLoaded ? driverError() : undefined,
         );
-        expect((await scene.membership({}, DOMAIN)).output).toContain(`REFUSED: ${C} has no certificate for ${C}.${DOMAIN}`);
+        expect((await scene.membership({}, DOMAIN)).output).toContain(
+            `REFUSED: ${C} has no certificate for ${C}.${DOMAIN}`,
+        );
         expect(scene.set.steps).toEqual([]);
         isLoaded = true;
         await scene.membership({}, DOMAIN);
         expect(namesIn(scene)).toEqual(THREE.map((name) => `${name}.${DOMAIN}:27017`));
     });
-    test.each([DOMAIN, "other.example.com", undefined])("let a member join in an update to %s", async (domain) => {
-        const scene = new MongoScene([A, B]);
-        await scene.membership({ members: [A, B] }, DOMAIN);
-        scene.set.states[C] = "OUTSIDE";
-        expect((await scene.membership({}, domain)).hasSucceeded).toBe(true);
-        expect(namesIn(scene)).toEqual(THREE.map((name) => domain && `${name}.${domain}:27017`));
-    });
+    test.each([DOMAIN, "other.example.com", undefined])(
+        "let a member join in an update to %s",
+        async (domain) => {
+            const scene = new MongoScene([A, B]);
+            await scene.membership({ members: [A, B] }, DOMAIN);
+            scene.set.states[C] = "OUTSIDE";
+            expect((await scene.membership({}, domain)).hasSucceeded).toBe(true);
+            expect(namesIn(scene)).toEqual(
+                THREE.map((name) => domain && `${name}.${domain}:27017`),
+            );
+        },
+    );
 });

@@ -5,7 +5,10 @@ import { MongoScene, THREE } from "./scene.js";
 import { serverError } from "./transcript.js";
 
 const [D, E] = ["orders-a-1", "orders-b-1"];
-const [FOUR, FIVE] = [[...THREE, D], [...THREE, D, E]];
+const [FOUR, FIVE] = [
+    [...THREE, D],
+    [...THREE, D, E],
+];
 
 test("members give up one vote at a time, are removed together, and their pods are stopped before their claims are deleted", async () => {
     // The set has one member that the record does not list: a job added it to the set, and died.
@@ -22,7 +25,9 @@ test("members give up one vote at a time, are removed together, and their pods a
             `verified, the members are ${THREE.join(", ")}`,
         ].join("\n"),
     );
-    expect(scene.deleted).toEqual([D, E].flatMap((name) => [`pods/${name}-0`, `persistentvolumeclaims/${name}`]));
+    expect(scene.deleted).toEqual(
+        [D, E].flatMap((name) => [`pods/${name}-0`, `persistentvolumeclaims/${name}`]),
+    );
     expect(scene.api.record).toMatchObject({ members: THREE, leaving: [], retired: [D, E] });
 });
 
@@ -46,20 +51,26 @@ test("no claim is deleted while a member that stays is lost", async () => {
         if (request.method === "DELETE") scene.set.states[B] = "STARTUP2";
         return before(request);
     };
-    expect((await scene.membership({ deletesClaims: true })).output).toContain(`REFUSED: ${B} does not take part any more`);
+    expect((await scene.membership({ deletesClaims: true })).output).toContain(
+        `REFUSED: ${B} does not take part any more`,
+    );
     expect(scene.deleted).toEqual([`pods/${D}-0`]);
 });
 
 test("half of the members leave only if that is allowed, and the job refuses before any command", async () => {
     const scene = new MongoScene(FOUR);
-    expect((await scene.membership({ members: [A, B] })).output).toContain("REFUSED: 2 of the cluster's 4 members are not in the plan");
+    expect((await scene.membership({ members: [A, B] })).output).toContain(
+        "REFUSED: 2 of the cluster's 4 members are not in the plan",
+    );
     expect(scene.set.asked("hello")).toEqual([]);
 });
 
 test("a member that has become primary meanwhile does not leave", async () => {
     const scene = new MongoScene(FOUR);
     scene.api.before = () => void (scene.output.includes(`${A} leads`) && (scene.set.primary = D));
-    expect((await scene.membership()).output).toContain(`REFUSED: ${D} leads: it cannot leave. Nothing was removed.`);
+    expect((await scene.membership()).output).toContain(
+        `REFUSED: ${D} leads: it cannot leave. Nothing was removed.`,
+    );
     expect(scene.set.steps).toEqual([]);
 });
 
@@ -76,7 +87,9 @@ describe("a member that is planned again while it leaves", () => {
     ])("starts with an empty disk if it %s", async (_, record) => {
         const scene = new MongoScene([A, B], record);
         scene.clock.after(10, () => (scene.set.states[C] = "OUTSIDE"));
-        expect((await scene.membership()).output).toContain(`${C} was retired: it comes back with an empty disk`);
+        expect((await scene.membership()).output).toContain(
+            `${C} was retired: it comes back with an empty disk`,
+        );
         expect([scene.deleted, scene.set.votes]).toEqual([[`pods/${C}-0`], "111"]);
         expect(scene.api.record).toMatchObject({ members: THREE, leaving: [], retired: [] });
     });
@@ -85,14 +98,21 @@ describe("a member that is planned again while it leaves", () => {
 describe("a retirement that fails gives the vote back", () => {
     test("when a server refuses a later step", async () => {
         const scene = new MongoScene(FOUR);
-        scene.set.always("replSetGetStatus", () => (scene.set.votes === "1110" ? serverError(13, "not authorized") : undefined));
-        expect((await scene.membership()).output).toMatch(/orders-a-1 has its vote again\nREFUSED: .*not authorized/);
+        scene.set.always("replSetGetStatus", () =>
+            scene.set.votes === "1110" ? serverError(13, "not authorized") : undefined,
+        );
+        expect((await scene.membership()).output).toMatch(
+            /orders-a-1 has its vote again\nREFUSED: .*not authorized/,
+        );
         expect(scene.set.steps).toEqual(["1110", "1111"]);
     });
     test("when the next primary appears only after the job's time", async () => {
         const scene = new MongoScene(FOUR);
         const { set } = scene;
-        set.always("replSetGetStatus", () => void (set.votes === "1110" && (set.primary = undefined)));
+        set.always(
+            "replSetGetStatus",
+            () => void (set.votes === "1110" && (set.primary = undefined)),
+        );
         scene.clock.after(80, () => (set.primary = B));
         expect((await scene.membership()).hasSucceeded).toBe(false);
         expect(set.steps).toEqual(["1110", "1111"]);
@@ -103,8 +123,13 @@ describe("a retirement that fails gives the vote back", () => {
     ])("to each member when the others do not catch up: %s", async (behind, optime) => {
         const scene = new MongoScene(FIVE);
         scene.set.optimes[B] = optime;
-        expect((await scene.membership()).output).toContain(`REFUSED: the members that stay have not caught up (${B} ${behind})`);
-        expect([scene.set.steps, scene.deleted]).toEqual([["11101", "11100", "11110", "11111"], []]);
+        expect((await scene.membership()).output).toContain(
+            `REFUSED: the members that stay have not caught up (${B} ${behind})`,
+        );
+        expect([scene.set.steps, scene.deleted]).toEqual([
+            ["11101", "11100", "11110", "11111"],
+            [],
+        ]);
     });
 });
 

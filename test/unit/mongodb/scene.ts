@@ -25,11 +25,16 @@ export class MongoScene extends Scene {
     public readonly failing: string[];
 
     /** A formed cluster of these members. */
-    public constructor(members: readonly string[] = THREE, record: RecordValues = {}, votes?: number[]) {
+    public constructor(
+        members: readonly string[] = THREE,
+        record: RecordValues = {},
+        votes?: number[],
+    ) {
         const [commands, failing]: [string[], string[]] = [[], ["numactl"]];
         const run = ([program = "", ...args]: readonly string[]) => {
             commands.push([program, ...args].join(" "));
-            if (failing.includes(program)) return Promise.reject(new Error(`${program} has failed`));
+            if (failing.includes(program))
+                return Promise.reject(new Error(`${program} has failed`));
             if (["rm", "mkdir"].includes(program)) execaSync(program, args);
             return Promise.resolve("");
         };
@@ -37,8 +42,16 @@ export class MongoScene extends Scene {
         super({ clusterId: SET_ID, members, ...record }, { tools });
         [this.commands, this.failing] = [commands, failing];
         this.set = new ImitatedSet(this.clock, members, votes);
-        this.mount("credentials", { keyfile: "keyfile", "admin-password": PASSWORD, "app-password": "the-password-of-app" });
-        this.mount("certificates", { "ca.crt": "ca\n", "node.crt": "certificate\n", "node.key": "key\n" });
+        this.mount("credentials", {
+            keyfile: "keyfile",
+            "admin-password": PASSWORD,
+            "app-password": "the-password-of-app",
+        });
+        this.mount("certificates", {
+            "ca.crt": "ca\n",
+            "node.crt": "certificate\n",
+            "node.key": "key\n",
+        });
         this.api.before = ({ method, kind, name }) => {
             if (method === "DELETE" && kind === "pods") this.set.states[name.slice(0, -2)] = "DOWN";
             return undefined;
@@ -55,15 +68,28 @@ export class MongoScene extends Scene {
     }
 
     /** Runs the membership job. By default it plans three members, and all planned members vote. */
-    public membership(changes: Partial<MembershipPlan<PlannedSet>> = {}, outsideDomain?: string): Promise<Ending> {
-        const members = (changes.members ?? THREE).map((name) => ({ name, zone: zoneOf(name), votes: 1 as const }));
-        const job = this.job(membershipPlan<PlannedSet>({ members, outsideDomain }, { timeout: 60, ...changes }));
+    public membership(
+        changes: Partial<MembershipPlan<PlannedSet>> = {},
+        outsideDomain?: string,
+    ): Promise<Ending> {
+        const members = (changes.members ?? THREE).map((name) => ({
+            name,
+            zone: zoneOf(name),
+            votes: 1 as const,
+        }));
+        const job = this.job(
+            membershipPlan<PlannedSet>({ members, outsideDomain }, { timeout: 60, ...changes }),
+        );
         return this.ending(runMembership(job, membershipVerbs(job, this.replicaSet)));
     }
 
     /** Runs the check before a restart with 8.0. */
     public upgradeCheck(mayBeAway: readonly string[] = []): Promise<Ending> {
-        const job = this.job({ timeout: 300, mayBeAway, own: { series: "8.0", sources: ["8.0", "7.0"] } });
+        const job = this.job({
+            timeout: 300,
+            mayBeAway,
+            own: { series: "8.0", sources: ["8.0", "7.0"] },
+        });
         return this.ending(runUpgradeCheck(job, upgradeCheckVerbs(job, this.replicaSet)));
     }
 

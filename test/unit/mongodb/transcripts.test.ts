@@ -4,7 +4,12 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 import { continueForming } from "../../../components/engines/mongodb/pod/agent/forming.js";
-import { healthyIn, type Hello, type Status, takesPart } from "../../../components/engines/mongodb/pod/answers.js";
+import {
+    healthyIn,
+    type Hello,
+    type Status,
+    takesPart,
+} from "../../../components/engines/mongodb/pod/answers.js";
 import { TRANSCRIPTS } from "../../../sandbox/simulators/transcripts.js";
 import { A, B, C } from "../pod/scene.js";
 import { SET_ID } from "./imitation.js";
@@ -36,7 +41,10 @@ test.each([
     "reconfig--quorum-refused-login",
     "reconfig--quorum-unreachable",
 ])("%s is temporary: the job repeats the reconfiguration", async (name) => {
-    expect(await after("replSetReconfig", take(name, errorOf))).toMatchObject({ hasSucceeded: true, votes: "111" });
+    expect(await after("replSetReconfig", take(name, errorOf))).toMatchObject({
+        hasSucceeded: true,
+        votes: "111",
+    });
 });
 
 test.each([
@@ -52,17 +60,26 @@ test.each([
 
 test("client--wrong-password ends the job", async () => {
     const { output } = await after("replSetGetConfig", take("client--wrong-password", errorOf));
-    expect(output).toContain(`REFUSED: the members cannot be listed: ${A} does not take this stack's password`);
+    expect(output).toContain(
+        `REFUSED: the members cannot be listed: ${A} does not take this stack's password`,
+    );
 });
 
-test.each(["reconfig--foreign-set-id", "reconfig--foreign-set-name"])("%s keeps the member out, and the job says why", async (name) => {
-    const [scene, error] = [new MongoScene([A, B]), take(name, errorOf)];
-    scene.set.once("replSetReconfig", error).states[C] = "OUTSIDE";
-    expect((await scene.membership()).output).toContain(`REFUSED: ${C} cannot join the replica set${refusal(error)}`);
-});
+test.each(["reconfig--foreign-set-id", "reconfig--foreign-set-name"])(
+    "%s keeps the member out, and the job says why",
+    async (name) => {
+        const [scene, error] = [new MongoScene([A, B]), take(name, errorOf)];
+        scene.set.once("replSetReconfig", error).states[C] = "OUTSIDE";
+        expect((await scene.membership()).output).toContain(
+            `REFUSED: ${C} cannot join the replica set${refusal(error)}`,
+        );
+    },
+);
 
 function forming(command: string, error: Error) {
-    const scene = new MongoScene([], { clusterId: "", forming: A }).mount("disk", { "quorum-forming": "" });
+    const scene = new MongoScene([], { clusterId: "", forming: A }).mount("disk", {
+        "quorum-forming": "",
+    });
     scene.set.once(command, error).states[A] = "OUTSIDE";
     return { scene, step: () => continueForming(scene.agent(A)) };
 }
@@ -76,29 +93,40 @@ test.each([
     await step();
     expect(scene.api.record.clusterId).toBe(SET_ID);
 });
-test.each(["initiate--peers-down", "initiate--wrong-host"])("%s ends the attempt, which the agent repeats", async (name) => {
-    const error = take(name, errorOf);
-    await expect(forming("replSetInitiate", error).step()).rejects.toBe(error);
-});
+test.each(["initiate--peers-down", "initiate--wrong-host"])(
+    "%s ends the attempt, which the agent repeats",
+    async (name) => {
+        const error = take(name, errorOf);
+        await expect(forming("replSetInitiate", error).step()).rejects.toBe(error);
+    },
+);
 
-test.each(["step-down--lock-timeout", "step-down--nobody-caught-up"])("%s is reported, and the member stops all the same", async (name) => {
-    const [scene, error] = [new MongoScene(), take(name, errorOf)];
-    scene.set.once("replSetStepDown", error);
-    await scene.agent(A).verbs.stop!("restart");
-    expect(scene.output).toContain(`${A} does not step down: ${error.message.slice(0, 40)}`);
-});
+test.each(["step-down--lock-timeout", "step-down--nobody-caught-up"])(
+    "%s is reported, and the member stops all the same",
+    async (name) => {
+        const [scene, error] = [new MongoScene(), take(name, errorOf)];
+        scene.set.once("replSetStepDown", error);
+        await scene.agent(A).verbs.stop!("restart");
+        expect(scene.output).toContain(`${A} does not step down: ${error.message.slice(0, 40)}`);
+    },
+);
 
-test.each(["fcv--confirm-unknown", "fcv--without-confirm"])("%s ends the finalization", async (name) => {
-    const [scene, error] = [new MongoScene(), take(name, errorOf)];
-    scene.set.once("setFeatureCompatibilityVersion", error).compatibility = "7.0";
-    expect((await scene.membership({ finalize: "8.0" })).output).toContain(refusal(error));
-});
+test.each(["fcv--confirm-unknown", "fcv--without-confirm"])(
+    "%s ends the finalization",
+    async (name) => {
+        const [scene, error] = [new MongoScene(), take(name, errorOf)];
+        scene.set.once("setFeatureCompatibilityVersion", error).compatibility = "7.0";
+        expect((await scene.membership({ finalize: "8.0" })).output).toContain(refusal(error));
+    },
+);
 
 test("fcv--upgrade-runs is not finalized: the job asks for it again", async () => {
     const [scene, runs] = [new MongoScene(), take("fcv--upgrade-runs", documentOf)];
     // One answer before the job asks for the upgrade, and one after the first time.
     scene.set.once("getParameter", runs).once("getParameter", runs);
-    expect((await scene.membership({ finalize: "8.0" })).output).toContain("the feature compatibility version is 8.0 and was 7.0");
+    expect((await scene.membership({ finalize: "8.0" })).output).toContain(
+        "the feature compatibility version is 8.0 and was 7.0",
+    );
     expect(scene.set.asked("setFeatureCompatibilityVersion")).toHaveLength(2);
 });
 
@@ -115,14 +143,19 @@ async function found(hello: string, status?: unknown) {
     const scene = new MongoScene([A], { clusterId: "", members: [] });
     const config = take("rs-conf--three-members", documentOf);
     scene.set.always("hello", () => documentOf(hello));
-    scene.set.always("replSetGetConfig", () => ({ config })).always("replSetGetStatus", () => status);
+    scene.set
+        .always("replSetGetConfig", () => ({ config }))
+        .always("replSetGetStatus", () => status);
     await scene.membership({ members: [A] });
     const { clusterId, members, forming: formsOn } = scene.api.record;
     return [clusterId, members.join(), formsOn];
 }
 /** A status that was shortened by `.map((m) => ({name, state, health}))`. */
 const shortened = (name: string) => ({
-    members: (take(name, documentOf) as { state: string }[]).map((each) => ({ ...each, stateStr: each.state })),
+    members: (take(name, documentOf) as { state: string }[]).map((each) => ({
+        ...each,
+        stateStr: each.state,
+    })),
 });
 const SET = "67d13dcc1eee09bd3984d179";
 
@@ -134,14 +167,22 @@ test("hello--secondary is a set without a primary, beside which none is formed",
 });
 test("rs-conf--three-members and rs-status--three-healthy-8 are a set with its id", async () => {
     const status = take("rs-status--three-healthy-8", documentOf);
-    expect(await found("hello--primary", status)).toEqual([SET, "mongo1:27017,mongo2:27017,mongo3:27017", ""]);
+    expect(await found("hello--primary", status)).toEqual([
+        SET,
+        "mongo1:27017,mongo2:27017,mongo3:27017",
+        "",
+    ]);
 });
 test("rs-status-members--one-stopped still has a majority", async () => {
     const status = shortened("rs-status-members--one-stopped");
     expect(await found("hello--primary", status)).toEqual([SET, "mongo2:27017,mongo3:27017", ""]);
 });
 test("rs-status-members--minority-side has no majority, and fills no record", async () => {
-    expect(await found("hello--primary", shortened("rs-status-members--minority-side"))).toEqual(["", "", ""]);
+    expect(await found("hello--primary", shortened("rs-status-members--minority-side"))).toEqual([
+        "",
+        "",
+        "",
+    ]);
 });
 
 test.each([
@@ -150,10 +191,14 @@ test.each([
     ["rs-status-member--startup2", []],
     ["rs-status-members--two-never-reached", ["mongo1:27017"]],
 ])("in %s, only %j are not away", (name, healthy) => {
-    expect(healthyIn({ members: [take(name, documentOf)].flat() } as unknown as Status)).toEqual(healthy);
+    expect(healthyIn({ members: [take(name, documentOf)].flat() } as unknown as Status)).toEqual(
+        healthy,
+    );
 });
 
 test("every file was used", () => {
-    const idle = readdirSync(path.join(TRANSCRIPTS, "mongodb")).filter((file) => !used.has(file.replace(/\.txt$/, "")));
+    const idle = readdirSync(path.join(TRANSCRIPTS, "mongodb")).filter(
+        (file) => !used.has(file.replace(/\.txt$/, "")),
+    );
     expect(idle).toEqual([]);
 });

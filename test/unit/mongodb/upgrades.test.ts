@@ -30,26 +30,35 @@ describe("before members are restarted", () => {
     test("a secondary that is far behind is named", async () => {
         const scene = cluster();
         scene.set.optimes[B] = { t: 10, i: 1 };
-        expect((await scene.upgradeCheck()).output).toMatch(/REFUSED: .*orders-b-0 \(is 90 s behind the primary\)/);
+        expect((await scene.upgradeCheck()).output).toMatch(
+            /REFUSED: .*orders-b-0 \(is 90 s behind the primary\)/,
+        );
     });
     test("a member that cannot catch up is named, with its remedy", async () => {
         const scene = cluster();
         scene.set.tooStale.add(B);
         scene.set.states[B] = "RECOVERING";
-        expect((await scene.upgradeCheck()).output).toMatch(/REFUSED: .*orders-b-0 \(was away for longer than the oplog reaches.* rm -rf/);
+        expect((await scene.upgradeCheck()).output).toMatch(
+            /REFUSED: .*orders-b-0 \(was away for longer than the oplog reaches.* rm -rf/,
+        );
     });
     test.each([
         [[], 120, false],
         [[B], 120, false],
         [THREE, 30, true],
         [["*"], 30, true],
-    ])("without a primary, and with %j allowed to be away, the job waits for %i s and goes on: %s", async (allowed, seconds, goesOn) => {
-        const scene = cluster();
-        scene.set.primary = undefined;
-        const { hasSucceeded, output } = await scene.upgradeCheck(allowed);
-        expect([hasSucceeded, scene.clock.now()]).toEqual([goesOn, seconds]);
-        expect(output).toContain("no member is primary, so the feature compatibility version of the data is unknown");
-    });
+    ])(
+        "without a primary, and with %j allowed to be away, the job waits for %i s and goes on: %s",
+        async (allowed, seconds, goesOn) => {
+            const scene = cluster();
+            scene.set.primary = undefined;
+            const { hasSucceeded, output } = await scene.upgradeCheck(allowed);
+            expect([hasSucceeded, scene.clock.now()]).toEqual([goesOn, seconds]);
+            expect(output).toContain(
+                "no member is primary, so the feature compatibility version of the data is unknown",
+            );
+        },
+    );
     test.each([
         ["6.0", "An upgrade was never finalized"],
         ["8.3", "8.3 is finalized, and Quorum has no way back"],
@@ -63,7 +72,10 @@ describe("before members are restarted", () => {
 });
 
 describe("an upgrade", () => {
-    const finalized = async (prepare: (scene: MongoScene) => unknown, members: string[] = THREE) => {
+    const finalized = async (
+        prepare: (scene: MongoScene) => unknown,
+        members: string[] = THREE,
+    ) => {
         const scene = new MongoScene(members);
         scene.set.compatibility = "7.0";
         prepare(scene);
@@ -79,12 +91,16 @@ describe("an upgrade", () => {
         "is not finalized while a member is away, or knows no user yet: %s",
         async (error) => {
             const { output, version } = await finalized(({ set }) => set.once("buildInfo", error));
-            expect(output).toContain(`REFUSED: ${A} does not answer, so its release is unknown (${error.message}).`);
+            expect(output).toContain(
+                `REFUSED: ${A} does not answer, so its release is unknown (${error.message}).`,
+            );
             expect(version).toBe("7.0");
         },
     );
     test("is not finalized while a member runs the older series", async () => {
-        const { output, version } = await finalized(({ set }) => set.once("buildInfo", { version: "7.0.34" }));
+        const { output, version } = await finalized(({ set }) =>
+            set.once("buildInfo", { version: "7.0.34" }),
+        );
         expect(output).toContain(`REFUSED: ${A} runs 7.0, and quorum:finalizeUpgrade is 8.0`);
         expect(version).toBe("7.0");
     });
