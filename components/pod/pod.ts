@@ -3,9 +3,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { objectNames } from "../plan/names";
 import { Kubernetes, type Login, overHttps, ownServer, type Transport } from "./kubernetes";
-import { keepSecret, log, type Log, messageOf, Refused } from "./log";
+import { keepSecret, log, type Log } from "./log";
 import { PATHS, type Paths } from "./paths";
 import type { ClusterNames } from "./plans";
+import { commandIn, runProcess } from "./process";
 import { RecordClient } from "./record";
 import { Runner } from "./runner";
 import { type Clock, SYSTEM_CLOCK } from "./wait";
@@ -124,10 +125,6 @@ export function openPod(): Pod {
     });
 }
 
-/** The last line of a program that has failed. */
-export const lastWords = (error: unknown): string =>
-    error instanceof Refused ? `REFUSED: ${error.message}` : `FAILED: ${messageOf(error)}`;
-
 /** Runs the command that the command line names, and ends the process. */
 export function runCommand(
     commands: Readonly<Partial<Record<string, (pod: Pod, args: string[]) => Promise<void>>>>,
@@ -135,19 +132,5 @@ export function runCommand(
     const [name = "", ...args] = process.argv.slice(2);
     // The first process of a container ignores a signal for which it has no handler.
     for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => process.exit(143));
-    process.umask(0o077);
-    // If the work waits for something that never comes, Node.js ends by itself. That is no success.
-    process.exitCode = 1;
-    const work = async () => {
-        const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
-        if (!command) throw new Refused(`the commands are ${Object.keys(commands).join(", ")}`);
-        await command(openPod(), args);
-    };
-    work().then(
-        () => process.stdout.write("", () => process.exit(0)),
-        (error: unknown) => {
-            log(lastWords(error));
-            process.exit(1);
-        },
-    );
+    runProcess(async () => commandIn(commands, name)(openPod(), args));
 }

@@ -1,6 +1,7 @@
 // What the programs for a log (main.ts) and for dumps (dumps/main.ts) have in common: how a role is run, and the roles that both have.
 
 import { log, messageOf, Refused } from "../log";
+import { commandIn, runProcess } from "../process";
 import { currentStatus, taskOf } from "./pod";
 import type { Circumstances, Row, Status } from "./status";
 import type { Role, Task } from "./task";
@@ -17,15 +18,9 @@ export function runRole(roles: Roles): void {
     process.on("SIGTERM", () =>
         ["receive", "await-follower"].includes(role) ? (isStopping = true) : process.exit(143),
     );
-    process.umask(0o077);
-    // If the work waits for something that never comes, Node.js ends by itself. That is no success.
-    process.exitCode = 1;
-    roles[role]!(() => isStopping).then(
-        () => process.exit(0),
-        (error: unknown) => {
-            log(`${error instanceof Refused ? "REFUSED" : "FAILED"}: ${messageOf(error)}.`);
-            process.exit(1);
-        },
+    runProcess(
+        async () => commandIn(roles, role)(() => isStopping),
+        (error) => `${error instanceof Refused ? "REFUSED" : "FAILED"}: ${messageOf(error)}.`,
     );
 }
 

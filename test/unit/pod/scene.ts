@@ -13,7 +13,8 @@ import type {
     MembershipPlan,
     Update,
 } from "../../../components/pod/plans.js";
-import { lastWords, Pod, type Surroundings } from "../../../components/pod/pod.js";
+import { Pod, type Surroundings } from "../../../components/pod/pod.js";
+import { failureLine } from "../../../components/pod/process.js";
 import { type RecordValues, TestApi } from "./api.js";
 import { TestClock } from "./clock.js";
 
@@ -111,7 +112,7 @@ export class Scene {
         const hasSucceeded = await work.then(
             () => true,
             (error: unknown) => {
-                this.pod.log(lastWords(error));
+                this.pod.log(failureLine(error));
                 return false;
             },
         );
