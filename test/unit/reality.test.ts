@@ -214,7 +214,10 @@ describe("after an update that did not complete", () => {
         );
     });
     test("a first update that formed no cluster can be corrected, except for the cluster's names", () => {
-        const nothing = without(healthy, [["reached"], ["record", "cluster-id"]]) as Running;
+        const nothing = {
+            ...(without(healthy, [["reached"]]) as Running),
+            record: { ...RECORD, clusterId: "" },
+        };
         const wrong = { ...base, version: "9.7.9", database: "sohp", storage: { size: "90Gi" } };
         const correct = { from: wrong, completed: false, running: nothing };
         const corrected = said({ ...correct, to: base }).join();
@@ -427,7 +430,7 @@ test("an update stops if the Secret with the passwords is gone, and names the co
         checkPasswords({ ...healthy, ...over }, spec, inConfiguration());
     expect(check({ hasPasswords: false })).toThrow(
         "orders: Secret orders-credentials is gone, and no member can start again without it. This command restores it from a running member: " +
-            "kubectl --namespace orders exec orders-a-0-0 -- bash /quorum/scripts/show-passwords.sh mysql | kubectl --namespace orders create --filename -",
+            "kubectl --namespace orders exec orders-a-0-0 --container agent -- node /quorum/program/agent.js show-passwords mysql | kubectl --namespace orders create --filename -",
     );
     expect(check({ hasPasswords: true })).not.toThrow();
     // The login may not read Secrets.
