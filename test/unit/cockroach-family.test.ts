@@ -7,11 +7,7 @@ import type { Node } from "../../components/engines/cockroachdb/pod/jobs/nodes.j
 import type { AgentSettings } from "../../components/engines/cockroachdb/pod/plans.js";
 import { memberContainers } from "../../components/engines/containers.js";
 import type { Engine } from "../../components/engines/engine.js";
-import {
-    CACHES,
-    kaiwudb,
-    kaiwudbCaches,
-} from "../../components/engines/kaiwudb/kaiwudb.js";
+import { CACHES, kaiwudb, kaiwudbCaches } from "../../components/engines/kaiwudb/kaiwudb.js";
 import { KAIWUDB } from "../../components/engines/kaiwudb/pod/jobs/kaiwudb.js";
 import { MIB, parseQuantity } from "../../components/specification/quantity.js";
 import { Cluster } from "../../sandbox/simulators/cockroachdb/cluster.js";
@@ -51,14 +47,21 @@ test("a server starts on its disk, with its own address, its zone, the pinned jo
     );
 });
 
-test.each([cockroachdb, kaiwudb])("a server of $title has no token, and only its readiness depends on the agent", (engine) => {
-    const { api, startup, liveness, readiness } = memberOf(engine).server;
-    expect(api).toBeUndefined();
-    expect([startup, liveness, readiness].map((probe) => probe!.http!.port)).toEqual([8080, 8080, 8081]);
-});
+test.each([cockroachdb, kaiwudb])(
+    "a server of $title has no token, and only its readiness depends on the agent",
+    (engine) => {
+        const { api, startup, liveness, readiness } = memberOf(engine).server;
+        expect(api).toBeUndefined();
+        expect([startup, liveness, readiness].map((probe) => probe!.http!.port)).toEqual([
+            8080, 8080, 8081,
+        ]);
+    },
+);
 
 test("an update waits for KaiwuDB's replicas for as long as it takes to replace those of a dead node", () => {
-    const [, hours, minutes] = /^(\d+):(\d+):00$/m.exec(transcript("kaiwudb/sql-time-until-store-dead"))!;
+    const [, hours, minutes] = /^(\d+):(\d+):00$/m.exec(
+        transcript("kaiwudb/sql-time-until-store-dead"),
+    )!;
     expect(memberOf(kaiwudb).deadSeconds).toBe(3600 * Number(hours) + 60 * Number(minutes));
 });
 
