@@ -1,0 +1,98 @@
+// No password goes to a server that is not a member. The driver and TLS are real, and the servers are rogues on this machine.
+import { readFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { createServer } from "node:https";
+import { once } from "node:events";
+import { type AddressInfo, createServer as createPlainServer } from "node:net";
+import { TLSSocket } from "node:tls";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { networkOf } from "../../../../components/engines/postgresql/pod/network.js";
+import { type Login, openSession } from "../../../../components/engines/postgresql/pod/session.js";
+import { Authority } from "../../../../sandbox/test/authority.js";
+import { Scene } from "../../pod/scene.js";
+
+const plans = vi.hoisted(() => ({ REST_PORT: 0, SQL_PORT: 0 }));
+vi.mock("../../../../components/engines/postgresql/pod/plans.js", () => plans);
+
+const PASSWORD = "Sesame-0pen-Sesame";
+
+/** The cluster's CA, and the key and certificate of a server. They are of another CA unless `isOurs`. */
+function certificates(isOurs: boolean) {
+    const scene = new Scene();
+    const ours = new Authority(scene.folder("ours"));
+    const signer = isOurs ? ours : new Authority(scene.folder("theirs"));
+    const pair = readFileSync(signer.issue("server", "IP:127.0.0.1"), "utf8");
+    return { scene, pair, authority: readFileSync(ours.file("ca.crt"), "utf8") };
+}
+
+function message(type: string, body: string): Buffer {
+    const length = Buffer.alloc(4);
+    length.writeInt32BE(body.length + 4);
+    return Buffer.concat([Buffer.from(type), length, Buffer.from(body, "latin1")]);
+}
+
+/** A server's first answer to a login (https://www.postgresql.org/docs/18/protocol-message-formats.html). */
+const ANSWERS = {
+    "clear text": message("R", "\0\0\0\x03"),
+    MD5: message("R", "\0\0\0\x05salt"),
+    "SCRAM without channel binding": message("R", "\0\0\0\x0aSCRAM-SHA-256\0\0"),
+    "no password": Buffer.concat([message("R", "\0\0\0\0"), message("Z", "I")]),
+};
+
+test.each<[Login["to"], boolean, keyof typeof ANSWERS, string]>([
+    ["member", false, "clear text", "certificate"],
+    ["member", true, "clear text", "in a way that does not protect it"],
+    ["member", true, "MD5", "in a way that does not protect it"],
+    ["member", true, "SCRAM without channel binding", "in a way that does not protect it"],
+    ["member", true, "no password", "has not proved that it knows the password"],
+    ["pooler", false, "clear text", "in a way that does not protect it"],
+    ["pooler", false, "no password", "has not proved that it knows the password"],
+])(
+    "a login to a %s (with the cluster's certificate: %s) fails if it asks for %s",
+    async (to, isOurs, answer, refusal) => {
+        const { pair, authority } = certificates(isOurs);
+        const heard: string[] = [];
+        const server = createPlainServer((socket) =>
+            socket.once("data", () => {
+                socket.write("S");
+                const secured = new TLSSocket(socket, { isServer: true, key: pair, cert: pair });
+                secured
+                    .on("error", () => undefined)
+                    .once("data", () => secured.write(ANSWERS[answer]));
+                secured.on("data", (data: Buffer) => heard.push(data.toString()));
+            }),
+        );
+        await once(server.listen(0, "127.0.0.1"), "listening");
+        onTestFinished(() => void server.close());
+        const { port } = server.address() as AddressInfo;
+        const login = { host: "127.0.0.1", port, database: "app", user: "app", seconds: 5 };
+        await expect(openSession({ ...login, to, password: PASSWORD, authority })).rejects.toThrow(
+            refusal,
+        );
+        expect(heard.filter((text) => text.startsWith("p"))).toEqual([]);
+    },
+);
+
+test.each([true, false])(
+    "Patroni gets its password only for a change, and only with the cluster's certificate: %s",
+    async (isOurs) => {
+        const { scene, pair, authority } = certificates(isOurs);
+        scene.mount("certificates", { "ca.crt": authority, "node.crt": pair, "node.key": pair });
+        scene.mount("credentials", { "patroni-password": PASSWORD });
+        const heard: IncomingMessage[] = [];
+        const server = createServer({ key: pair, cert: pair }, (request, response) => {
+            heard.push(request);
+            response.end();
+        });
+        await once(server.listen(0, "127.0.0.1"), "listening");
+        onTestFinished(() => void server.close());
+        plans.REST_PORT = (server.address() as AddressInfo).port;
+        const { rest } = networkOf(scene.pod);
+        for (const method of ["GET", "POST"] as const) {
+            await rest({ method, host: "127.0.0.1", path: "/", seconds: 5 }).catch(() => undefined);
+        }
+        expect(heard.map(({ headers }) => headers.authorization)).toEqual(
+            isOurs ? [undefined, `Basic ${btoa(`quorum:${PASSWORD}`)}`] : [],
+        );
+    },
+);
