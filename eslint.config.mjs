@@ -15,25 +15,47 @@ const ORDER = [
     "(installed|request|register|database-cluster|index|plugin)",
 ];
 
-/** What a file of a folder may not import, at each depth that folders have. */
-const noImportsUpwards = ORDER.slice(0, -1).flatMap((folder, index) =>
-    [0, 1, 2, 3, 4].map((depth) => ({
+const DEPTHS = [0, 1, 2, 3, 4];
+const up = (levels) => "\\.\\./".repeat(levels);
+
+/** The imports that are refused in the files of a folder, at each depth. A later entry for the same files replaces an earlier one. */
+const refusing = (folder, patternsAt) =>
+    DEPTHS.map((depth) => ({
         files: [`components/${folder}/${"*/".repeat(depth)}*.ts`],
-        rules: {
-            "no-restricted-imports": [
-                "error",
-                {
-                    patterns: [
-                        {
-                            regex: `^${"\\.\\./".repeat(depth + 1)}(${ORDER.slice(index + 1).join("|")})(/|$)`,
-                            message: `Folder ${folder} uses only those before it: ${ORDER.slice(0, index).join(", ") || "none"}.`,
-                        },
-                    ],
-                },
-            ],
+        rules: { "no-restricted-imports": ["error", { patterns: patternsAt(depth) }] },
+    }));
+
+const noImportsUpwards = ORDER.slice(0, -1).flatMap((folder, index) =>
+    refusing(folder, (depth) => [
+        {
+            regex: `^${up(depth + 1)}(${ORDER.slice(index + 1).join("|")})(/|$)`,
+            message: `Folder ${folder} uses only those before it: ${ORDER.slice(0, index).join(", ") || "none"}.`,
         },
-    })),
+    ]),
 );
+
+/** The files outside of the folders pod/ that are bundled for pods. They import only types. */
+const FOR_PODS = "specification/series|plan/names|plan/commands";
+
+const NO_PULUMI = { regex: "^@pulumi/", message: "Pods have no Pulumi." };
+
+const podsKnowNoDefinitions = [
+    ...refusing("pod", (depth) => [
+        NO_PULUMI,
+        {
+            regex: `^${up(depth + 1)}(?!(${FOR_PODS})$)`,
+            message: `Folder pod knows no engine and no Pulumi. Of other folders it uses only ${FOR_PODS}.`,
+        },
+    ]),
+    ...refusing("engines/*/pod", (depth) => [
+        NO_PULUMI,
+        {
+            regex: `^${up(depth + 1)}(?!${up(1)}\\w+/pod/|${up(2)}(pod/|(${FOR_PODS})$))`,
+            message:
+                "An engine's folder pod does not use its definition. Move what both need into that folder.",
+        },
+    ]),
+];
 
 export default tseslint.config(
     { ignores: ["node_modules", "dist", "**/*.mjs"] },
@@ -72,6 +94,7 @@ export default tseslint.config(
         },
     },
     ...noImportsUpwards,
+    ...podsKnowNoDefinitions,
     {
         // What node loads before it knows TypeScript: plain scripts.
         files: ["**/*.js", "**/*.cjs"],

@@ -4,7 +4,7 @@ import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { SESSION_OPTIONS } from "../../components/engines/postgresql/session-options.js";
+import { SESSION_OPTIONS } from "../../components/engines/postgresql/pod/session-options.js";
 
 const COMPONENTS = path.resolve(import.meta.dirname, "../../components");
 

@@ -23,7 +23,7 @@ import { removalAccess } from "../shared";
 import { differencesQuery } from "./in-force";
 import { type MysqlAgentPlan, type MysqlJobPlan, RUN, SQL_PORT } from "./pod/plans";
 import { settingRefusal } from "./settings";
-import { PERMANENT, STORED } from "./stored";
+import { PERMANENT, STORED } from "./pod/stored";
 
 const SQL: Port = { name: "mysql", port: SQL_PORT, scope: "client" };
 

@@ -1,7 +1,7 @@
 // MySQL's private servers store and index what the original has, and accept what the original has accepted.
 import { afterAll, expect, test } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
-import { STORED } from "../../../components/engines/mysql/stored.js";
+import { STORED } from "../../../components/engines/mysql/pod/stored.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { accountsOf, Archived, startStore } from "../../servers/archives.js";
 import { succeeded } from "../../servers/container.js";

@@ -1,7 +1,7 @@
 // The one way in which agents and jobs open a session: with a member, with the pod's own server, and with PgBouncer's console.
 
 import pg from "pg";
-import { SESSION_OPTIONS } from "../session-options";
+import { SESSION_OPTIONS } from "./session-options";
 import { SQL_PORT } from "./plans";
 
 export const { escapeIdentifier: named } = pg;

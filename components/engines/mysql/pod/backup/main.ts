@@ -2,7 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { main } from "../../../../pod/backup/main";
-import { STORED } from "../../stored";
+import { STORED } from "../stored";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";

@@ -3,7 +3,7 @@
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { Mark } from "../../../../pod/backup/database";
 import type { Runner, RunOptions } from "../../../../pod/runner";
-import { SESSION_OPTIONS } from "../../session-options";
+import { SESSION_OPTIONS } from "../session-options";
 import { parseHistory, parseLsn, positionOf } from "./wal";
 
 /** The time limit of a query on a member, in seconds. */

@@ -15,7 +15,7 @@ import type { Process, Runner } from "../../../../pod/runner";
 import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
 import { formatTime, type Time } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
-import { SESSION_OPTIONS } from "../../session-options";
+import { SESSION_OPTIONS } from "../session-options";
 import { verifierOf } from "../accounts";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";

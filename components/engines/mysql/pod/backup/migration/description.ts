@@ -1,7 +1,7 @@
 // Everything about a database except its rows, in texts that are equal for a faithful copy from MySQL 8.0 to 9.7.
 
 import type { Description } from "../../../../../pod/backup/migration/link";
-import { FULLTEXT } from "../../../stored";
+import { FULLTEXT } from "../../stored";
 import { quoted } from "../servers";
 import * as accounts from "./accounts";
 import { floatDefaultsOf } from "./columns";

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { about } from "../../../../../pod/backup/migration/source";
-import { FULLTEXT } from "../../../stored";
+import { FULLTEXT } from "../../stored";
 import { quoted } from "../servers";
 import { qualified } from "./rows";
 import { type Session, tolerating } from "./session";
