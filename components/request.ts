@@ -13,7 +13,7 @@ import { NO_NAMESPACE } from "./plan/site";
 import { homeOf } from "./plan/topology";
 import { clientOf } from "./running/provider";
 import type { Running } from "./running/running";
-import { type Clients, lookThrough, type Sight } from "./running/sight";
+import { type Clients, inspect, type Inspection } from "./running/inspection";
 import { storedResources } from "./running/state";
 import {
     awaitDependencies,
@@ -58,29 +58,30 @@ export async function requestOf(asked: Asked) {
     const checked = acceptSpec(input, [], wording).spec;
     const { resources, urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
     const clients = clientsOf(kubernetes, checked);
-    const sight = await lookThrough(clients, checked, urns.join());
+    const inspection = await inspect(clients, checked, urns.join());
     // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
-    if (!pulumi.runtime.isDryRun() && (sight.isLater || unknown.length > 0)) {
+    if (!pulumi.runtime.isDryRun() && (inspection.isLater || unknown.length > 0)) {
         throw new Refusal(
             `${checked.name}: a resource that the database depends on has failed or was left out, so nothing was changed.`,
         );
     }
     // Rights come first, because the provider's read would fail without them.
-    const running = sight.running && isPending ? withoutForecast(sight.running) : sight.running;
+    const running =
+        inspection.running && isPending ? withoutForecast(inspection.running) : inspection.running;
     checkRights(running, checked, wording);
-    const identity = await identify(asked, checked, { ...sight, isPending });
-    const accepted = acceptPlaced(input, sight.running, wording);
+    const identity = await identify(asked, checked, { ...inspection, isPending });
+    const accepted = acceptPlaced(input, inspection.running, wording);
     const { spec, engine, plan } = accepted;
     claimNamespace(name, spec, running, wording);
     // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
     const state = await sharedInUpdate(storedResources, storedResources);
-    const namespaces = await checkProgramNamespace(accepted, sight, resources, state);
+    const namespaces = await checkProgramNamespace(accepted, inspection, resources, state);
     checkPasswords(running, spec, wording, hasChangedPasswords(state, spec, engine));
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
 
-    if (sight.isLater || isPending) {
-        const what = sight.isLater
+    if (inspection.isLater || isPending) {
+        const what = inspection.isLater
             ? "the running database"
             : "the namespace, the rights and the room for new members";
         await pulumi.log.info(
@@ -96,14 +97,16 @@ export async function requestOf(asked: Asked) {
         : [];
     const unknownTexts = [...unknown.map(({ placeholder }) => placeholder), ...hashes];
     const stack = `${pulumi.getProject()}/${pulumi.getStack()}`;
-    const { settings } = sight;
+    const { settings } = inspection;
     return {
         ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
         namespaces,
-        isLater: sight.isLater,
+        isLater: inspection.isLater,
         // Whoever creates a Kubernetes cluster may also create policies in it.
-        isPoliced: running ? hasPolicy(running) : sight.isLater || settings !== undefined,
-        look: async () => (await lookThrough(clients, spec)).running,
+        hasAdmissionPolicy: running
+            ? hasPolicy(running)
+            : inspection.isLater || settings !== undefined,
+        look: async () => (await inspect(clients, spec)).running,
         parts: {
             engine,
             facts,
@@ -196,12 +199,13 @@ const INLINE =
 async function identify(
     { name, wording, kubernetes, opts }: Asked,
     spec: CompleteSpec,
-    sight: Sight & { readonly isPending: boolean },
+    inspection: Inspection & { readonly isPending: boolean },
 ) {
-    const { running, failure = "", isLater, isPending } = sight;
+    const { running, failure = "", isLater, isPending } = inspection;
     const namespace = identifyingNamespace(spec);
     // The provider's own message for a wrong context advises to delete the state's resources.
-    const problems = sight.settings && !running ? kubeconfigProblems({}, sight.settings) : [];
+    const problems =
+        inspection.settings && !running ? kubeconfigProblems({}, inspection.settings) : [];
     if (problems.length > 0) throw new SpecError(problems, wording);
     const isMissing = running !== undefined && !spec.createNamespace && !running.namespace;
     if (isMissing && !isPending) return NO_NAMESPACE;
@@ -221,7 +225,7 @@ async function identify(
     const uid = knowsHooks() ? await valueIfKnown(first) : undefined;
     if (uid !== undefined && !running) {
         throw new Refusal(
-            `${spec.name}: the running database could not be read from Kubernetes (${failure}), so nothing was changed.${sight.settings ? " Run the update again when Kubernetes answers. A proxy must be the kubeconfig's proxy-url: Quorum does not read HTTPS_PROXY." : ` ${INLINE}`}`,
+            `${spec.name}: the running database could not be read from Kubernetes (${failure}), so nothing was changed.${inspection.settings ? " Run the update again when Kubernetes answers. A proxy must be the kubeconfig's proxy-url: Quorum does not read HTTPS_PROXY." : ` ${INLINE}`}`,
         );
     }
     if (uid !== undefined && uid !== running?.identity) {

@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import { partBytes } from "../pod/backup/store";
-import { FOLDERS, guestRole, type Reference, type Role, type Task } from "../pod/backup/task";
+import { FOLDERS, readerRole, type Reference, type Role, type Task } from "../pod/backup/task";
 import { asVariable, running } from "../engines/containers";
 import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
@@ -15,7 +15,7 @@ import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import {
     container,
-    LAST_WORDS,
+    LOGS_ON_ERROR,
     LOST_NODE,
     placement,
     podMetadata,
@@ -66,13 +66,13 @@ export function clientAccess(cluster: Reference): AccessRule[] {
 }
 
 /** Gives the pods' account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
-export function registerGuest(
+export function registerReaderRole(
     { cluster, component, account }: Pick<ArchivePods, "cluster" | "component" | "account">,
     namespace: string,
     rules: (role: string) => readonly AccessRule[],
 ): pulumi.Resource {
     const own = `${cluster.spec.name}-${component}`;
-    const name = guestRole({ namespace: cluster.spec.namespace, name: own });
+    const name = readerRole({ namespace: cluster.spec.namespace, name: own });
     const reader = cluster.spec.namespace;
     const { labels, ...rest } = cluster.metadata(name, component);
     // By this label the namespace's owner finds all rights of one reader (docs/secrets.md).
@@ -94,7 +94,7 @@ export const registerSecretAccess = (
     secret: Reference | undefined,
 ): pulumi.Resource[] =>
     secret
-        ? [registerGuest(pods, secret.namespace, () => [reading("secrets", [secret.name])])]
+        ? [registerReaderRole(pods, secret.namespace, () => [reading("secrets", [secret.name])])]
         : [];
 
 export interface ArchivePod {
@@ -126,7 +126,7 @@ export function archivePod(
         ...(usesStore
             ? [
                   {
-                      ...mounting(container(cluster, { ...LAY_RCLONE, image: spec.rcloneImage }), [
+                      ...mounting(container(cluster, { ...COPY_RCLONE, image: spec.rcloneImage }), [
                           rclone,
                       ]),
                       resources: resources(spec, SMALL, COPY_MEMORY),
@@ -155,7 +155,7 @@ export function archivePod(
             containers: [
                 {
                     ...main,
-                    ...LAST_WORDS,
+                    ...LOGS_ON_ERROR,
                     resources: resources(spec, PROGRAM_REQUESTS, `${Math.ceil(limit / MIB)}Mi`),
                     env: [...(main.env as []), ...environmentOf(pods)],
                 },
@@ -171,7 +171,7 @@ export function archivePod(
 }
 
 /** The official image of Node.js has no certificates of public CAs, so they come along. */
-const LAY_RCLONE: ContainerPlan = {
+const COPY_RCLONE: ContainerPlan = {
     name: "rclone",
     command: [
         "sh",

@@ -32,10 +32,10 @@ class Follower extends pulumi.ComponentResource {
             ...clientAccess(cluster.spec),
             status.access,
         ]);
-        const guest = { cluster, component: COMPONENT, account };
-        const access = registerSecretAccess(guest, origin.secret);
+        const reader = { cluster, component: COMPONENT, account };
+        const access = registerSecretAccess(reader, origin.secret);
         const pods = {
-            ...guest,
+            ...reader,
             cluster: cluster.after([
                 ...database,
                 status.resource,

@@ -17,7 +17,7 @@ import {
     type ArchivePod,
     clientAccess,
     type ArchivePods,
-    registerGuest,
+    registerReaderRole,
     registerSecretAccess,
 } from "./archive-pod";
 import type { AddOnArgs } from "./instances";
@@ -72,17 +72,17 @@ function registerPods(
         ...clientAccess(cluster.spec),
         ...status.map(({ access }) => access),
     ]);
-    const guest = { cluster, component: COMPONENT, account };
+    const reader = { cluster, component: COMPONENT, account };
     const access =
         origin.from === "cluster"
-            ? [registerCopyAccess(guest, origin.cluster)]
+            ? [registerCopyAccess(reader, origin.cluster)]
             : registerSecretAccess(
-                  guest,
+                  reader,
                   origin.from === "archive" ? origin.store.secret : origin.secret,
               );
     const needed = [...account.dependencies, ...access, ...status.map(({ resource }) => resource)];
     return {
-        ...guest,
+        ...reader,
         cluster: cluster.after(needed),
         task: { origin },
         record,
@@ -90,8 +90,11 @@ function registerPods(
 }
 
 /** Lets the job connect to the original. The job ends its own access when it has the copy. */
-const registerCopyAccess = (guest: Parameters<typeof registerGuest>[0], original: Reference) =>
-    registerGuest(guest, original.namespace, (role) => [
+const registerCopyAccess = (
+    reader: Parameters<typeof registerReaderRole>[0],
+    original: Reference,
+) =>
+    registerReaderRole(reader, original.namespace, (role) => [
         ...clientAccess(original),
         {
             apiGroup: "rbac.authorization.k8s.io",

@@ -4,7 +4,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { memberSelector, objectNames, oneMemberSelector } from "../plan/names";
-import { entranceOf, externalName, isOpen, outsideOf } from "../plan/outside";
+import { exposedService, externalName, isOpen, outsideOf } from "../plan/outside";
 import { MAIN_ROLE, type Member, type Role } from "../plan/topology";
 import { type ClientService, endpointName, type Port } from "../engines/engine";
 import type { Cluster } from "./cluster";
@@ -112,13 +112,13 @@ function registerClientService(
     const { clients } = spec.access;
     const name = `${spec.name}${plan.suffix}`;
     const address = clients.addresses[endpointName(plan)];
-    const entrance = entranceOf(spec, clients, { peerRanges: [] }, { address });
+    const exposed = exposedService(spec, clients, { peerRanges: [] }, { address });
     return new k8s.core.v1.Service(
         named(`${name}-clients`),
         {
-            metadata: { ...metadata(name, "client"), annotations: entrance.annotations },
+            metadata: { ...metadata(name, "client"), annotations: exposed.annotations },
             spec: {
-                ...entrance.spec,
+                ...exposed.spec,
                 ports: servicePorts(plan.ports),
                 ...(target.kind !== "leader" && {
                     selector: {
@@ -149,15 +149,15 @@ function registerExternalService(
         ...(address !== undefined && { address }),
         ...(hostname !== undefined && { hostname }),
     };
-    const entrance = entranceOf(spec, spec.access.members, surroundings, fixed);
+    const exposed = exposedService(spec, spec.access.members, surroundings, fixed);
     const ports = engine.ports(spec);
     const carriesPeers = spec.layout === "cluster-per-zone";
     return new k8s.core.v1.Service(
         named(name),
         {
-            metadata: { ...metadata(name), annotations: entrance.annotations },
+            metadata: { ...metadata(name), annotations: exposed.annotations },
             spec: {
-                ...entrance.spec,
+                ...exposed.spec,
                 ...(carriesPeers && { publishNotReadyAddresses: true }),
                 selector: oneMemberSelector(spec, member),
                 ports: servicePorts(

@@ -25,7 +25,7 @@ export interface BaseArgs {
     /** Whether this is a preview that cannot reach Kubernetes yet. */
     readonly isLater: boolean;
     /** Whether the cluster gets an admission policy. */
-    readonly isPoliced: boolean;
+    readonly hasAdmissionPolicy: boolean;
 }
 
 export function registerBase(cluster: Cluster, args: BaseArgs) {
@@ -35,7 +35,7 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
     });
     const access = new Access(cluster);
     const record = registerRecord(cluster.below(access), newestOf(cluster, args), args);
-    if (args.isPoliced) {
+    if (args.hasAdmissionPolicy) {
         registerPolicy(cluster);
     }
     const remotes = registerRemoteClusters(cluster, passwords.values, args);
@@ -63,13 +63,13 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
     };
 }
 
-function newestOf(cluster: Cluster, { input, isPoliced }: BaseArgs): Newest {
+function newestOf(cluster: Cluster, { input, hasAdmissionPolicy }: BaseArgs): Newest {
     const { facts, files, spec, surroundings } = cluster;
     return {
         plan: membershipHash(cluster),
         pods: files.roles,
         first: facts.first.name,
-        hasPolicy: isPoliced,
+        hasPolicy: hasAdmissionPolicy,
         // Until the first update has completed, only the record stores which zones were chosen.
         ...(input.zones === undefined && { zones: spec.zones, spread: spec.spread }),
         rotate: `${spec.credentials?.rotate ?? ""}`,

@@ -11,7 +11,7 @@ import type { Platform } from "./platform";
 import { Prerequisites } from "./prerequisites";
 import { replacementHook } from "./replacement";
 import { Retention } from "./retention";
-import { strangersHook } from "./strangers";
+import { foreignObjectsHook } from "./foreign-objects";
 
 const JOB = "kubernetes:batch/v1:Job";
 const SECRET = "kubernetes:core/v1:Secret";
@@ -92,7 +92,7 @@ export class Children {
             : pulumi.mergeOptions({ dependsOn }, { dependsOn: [...this.first] }).dependsOn;
     }
 
-    /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no strangers. */
+    /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no foreign objects. */
     private hooksOf({
         type,
         props,
@@ -105,7 +105,7 @@ export class Children {
             type.includes(":ValidatingAdmissionPolicy") ||
             (createNamespace && at(props, ["metadata", "namespace"]) === namespace);
         const needed: HookOf[] = [
-            ...(running && !isInside ? [strangersHook] : []),
+            ...(running && !isInside ? [foreignObjectsHook] : []),
             ...(running?.claims.length ? [replacementHook] : []),
         ];
         if (needed.length === 0 || !knowsHooks() || !type.startsWith("kubernetes:") || type === JOB)

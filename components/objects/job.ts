@@ -9,7 +9,7 @@ import type { Account } from "./account";
 import type { Cluster } from "./cluster";
 import {
     containersOf,
-    LAST_WORDS,
+    LOGS_ON_ERROR,
     LOST_NODE,
     placement,
     podMetadata,
@@ -63,7 +63,7 @@ export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.P
         each.name === containers[0]!.name
             ? {
                   ...each,
-                  ...LAST_WORDS,
+                  ...LOGS_ON_ERROR,
                   env: [...(each.env as []), ...variables(job.env)],
                   volumeMounts: [...(each.volumeMounts as []), ...(job.mounts ?? [])],
               }

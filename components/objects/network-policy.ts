@@ -4,7 +4,7 @@ import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { clusterSelector, memberSelector } from "../plan/names";
-import { DOORS, isOpen, policySeesNodes, type Surroundings } from "../plan/outside";
+import { EXPOSURES, isOpen, policySeesNodes, type Surroundings } from "../plan/outside";
 import type { Port } from "../engines/engine";
 import type { Cluster } from "./cluster";
 
@@ -74,13 +74,16 @@ export function clientsOf(
     const nodeRanges = policySeesNodes(platform)
         ? [...surroundings.nodeRanges, ...surroundings.peerRanges]
         : [];
-    const doors = DOORS.map((name) => access[name]).filter(isOpen);
-    const isBalanced = doors.some(({ type }) => type === "LoadBalancer");
-    const isUnbounded = doors.some(({ sourceRanges }) => sourceRanges.length === 0);
-    if (doors.length === 0 || isUnbounded || (isBalanced && nodeRanges.length === 0)) {
+    const exposures = EXPOSURES.map((name) => access[name]).filter(isOpen);
+    const isBalanced = exposures.some(({ type }) => type === "LoadBalancer");
+    const isUnbounded = exposures.some(({ sourceRanges }) => sourceRanges.length === 0);
+    if (exposures.length === 0 || isUnbounded || (isBalanced && nodeRanges.length === 0)) {
         return undefined;
     }
-    const ranges = new Set([...doors.flatMap(({ sourceRanges }) => sourceRanges), ...nodeRanges]);
+    const ranges = new Set([
+        ...exposures.flatMap(({ sourceRanges }) => sourceRanges),
+        ...nodeRanges,
+    ]);
     return [{ namespaceSelector: {} }, ...[...ranges].map(ipBlock)];
 }
 

@@ -295,7 +295,7 @@ export const REPLACED_WHEN_FAILED = { "pulumi.com/replaceUnready": "true" };
  * Field of a job's containers. Pulumi's error about a failed job contains only Kubernetes' termination message. With this field the
  * message is the end of the log, at most 80 lines and 2048 bytes.
  */
-export const LAST_WORDS = { terminationMessagePolicy: "FallbackToLogsOnError" };
+export const LOGS_ON_ERROR = { terminationMessagePolicy: "FallbackToLogsOnError" };
 
 /** The part of a pod's affinity that keeps it in these zones; empty without zones. */
 export function inZones(

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { allowance, allowedBy, notNeeded } from "../specification/allowances";
 import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
-import type { Sight } from "../running/sight";
+import type { Inspection } from "../running/inspection";
 import type { StoredResource } from "../running/state";
 import { isProtected, valueIfKnown } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
@@ -26,7 +26,7 @@ const shortened = (urn: string): string => urn.split("::").slice(2).join("::");
  */
 export async function checkProgramNamespace(
     { spec, wording }: AcceptedSpec,
-    { running, isLater }: Sight,
+    { running, isLater }: Inspection,
     dependencies: readonly pulumi.Resource[],
     state: readonly StoredResource[],
 ): Promise<string[]> {

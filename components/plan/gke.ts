@@ -148,12 +148,12 @@ export const nodesOf = ({ machines }: ClusterSpec, plan: Plan, zone: string): nu
 export function gkePlanOf(spec: ClusterSpec, plan: Plan): GkePlan {
     const gke = spec.gke!;
     const clusters = clustersOf(spec);
-    const { members: door } = spec.access;
-    const named = door.type === "LoadBalancer" ? plan.ofRole(MAIN_ROLE) : [];
+    const { members: exposure } = spec.access;
+    const named = exposure.type === "LoadBalancer" ? plan.ofRole(MAIN_ROLE) : [];
     const region = regionOf(spec.zones[0]!);
     const isOwn = gke.network === undefined;
     const ranges = isOwn ? rangesOf(spec, clusters) : clusters;
-    const kind = door.internal ? "internal" : "external";
+    const kind = exposure.internal ? "internal" : "external";
     return {
         project: gke.project!,
         region,
@@ -187,13 +187,13 @@ export function gkePlanOf(spec: ClusterSpec, plan: Plan): GkePlan {
         disks: plan.members.map((member) => diskPlanOf(spec, member)),
         named,
         addresses: named
-            .filter(({ name }) => door.addresses[name] === undefined)
+            .filter(({ name }) => exposure.addresses[name] === undefined)
             .map((member) => ({
                 member,
                 name: `${member.name}-${kind}`,
                 id: `projects/${gke.project!}/regions/${region}/addresses/${member.name}-${kind}`,
-                internal: door.internal,
-                outlivesStack: !door.internal || !isOwn,
+                internal: exposure.internal,
+                outlivesStack: !exposure.internal || !isOwn,
             })),
     };
 }

@@ -8,10 +8,10 @@ import type { JobFacts } from "./facts";
 import { MAIN_ROLE, type Member } from "./topology";
 
 /** The two keys of `access`: `members` opens each member separately, and `clients` the Services for clients. */
-export const DOORS = ["members", "clients"] as const;
-export type DoorName = (typeof DOORS)[number];
-export type Door = ClusterSpec["access"][DoorName];
-export const isOpen = ({ type }: Door): boolean => type !== "ClusterIP";
+export const EXPOSURES = ["members", "clients"] as const;
+export type ExposureName = (typeof EXPOSURES)[number];
+export type Exposure = ClusterSpec["access"][ExposureName];
+export const isOpen = ({ type }: Exposure): boolean => type !== "ClusterIP";
 
 /** What the platform knows about the members' surroundings: fixed addresses, and the networks of nodes and pods. */
 export interface Surroundings {
@@ -81,7 +81,7 @@ export const certifiedOutside = (
 /** The annotations that Quorum sets on load balancers, in addition to the configured ones. */
 export function ownAnnotations(
     { platform }: Pick<ClusterSpec, "platform">,
-    { type, internal }: Door,
+    { type, internal }: Exposure,
     hostname?: string,
 ): Readonly<Record<string, string>> {
     return type === "LoadBalancer"
@@ -100,8 +100,11 @@ export function ownAnnotations(
 const ASKS_FOR_INTERNAL = /internal|intranet|private/i;
 
 /** Whether a load balancer can be on the Internet, because nothing requests an internal one. */
-export function mayBeOnTheInternet(spec: Pick<ClusterSpec, "platform">, door: Door): boolean {
-    const annotations = { ...door.annotations, ...ownAnnotations(spec, door) };
+export function mayBeOnTheInternet(
+    spec: Pick<ClusterSpec, "platform">,
+    exposure: Exposure,
+): boolean {
+    const annotations = { ...exposure.annotations, ...ownAnnotations(spec, exposure) };
     const asks = Object.entries(annotations).some(
         ([key, value]) =>
             // A value that is not known yet does not count as a request.
@@ -109,11 +112,11 @@ export function mayBeOnTheInternet(spec: Pick<ClusterSpec, "platform">, door: Do
             !isPlaceholder(value) &&
             ASKS_FOR_INTERNAL.test(`${key}: ${value}`),
     );
-    return door.type === "LoadBalancer" && !(door.internal && asks);
+    return exposure.type === "LoadBalancer" && !(exposure.internal && asks);
 }
 
 /** The part of a Service that makes it accessible from outside. */
-export interface Entrance {
+export interface ExposedService {
     readonly annotations: Readonly<Record<string, pulumi.Input<string>>>;
     readonly spec: Pick<
         k8s.types.input.core.v1.ServiceSpec,
@@ -126,15 +129,17 @@ export interface Entrance {
  * Service, for three reasons. Members start one after another. A lost member must not stop an update that closes the access from
  * a network. And members that connect through these addresses need them before any member is ready.
  */
-export function entranceOf(
+export function exposedService(
     platform: Pick<ClusterSpec, "platform">,
-    door: Door,
+    exposure: Exposure,
     { peerRanges }: Pick<Surroundings, "peerRanges">,
     fixed: { readonly address?: pulumi.Input<string>; readonly hostname?: string } = {},
-): Entrance {
-    const { type, annotations } = door;
+): ExposedService {
+    const { type, annotations } = exposure;
     const sourceRanges =
-        door.sourceRanges.length > 0 ? [...new Set([...door.sourceRanges, ...peerRanges])] : [];
+        exposure.sourceRanges.length > 0
+            ? [...new Set([...exposure.sourceRanges, ...peerRanges])]
+            : [];
     if (type !== "LoadBalancer") {
         return {
             annotations: { ...annotations, "pulumi.com/skipAwait": "true" },
@@ -148,7 +153,7 @@ export function entranceOf(
     return {
         annotations: {
             ...annotations,
-            ...ownAnnotations(platform, door, hostname),
+            ...ownAnnotations(platform, exposure, hostname),
             // A cloud that does not support loadBalancerIP silently assigns another address.
             "pulumi.com/waitFor":
                 address === undefined

@@ -3,9 +3,9 @@
 import type { Problem } from "../specification/problems";
 import type { ClusterSpec, CompleteSpec } from "../specification/spec";
 import {
-    type Door,
-    type DoorName,
-    DOORS,
+    type Exposure,
+    type ExposureName,
+    EXPOSURES,
     isOpen,
     mayBeOnTheInternet,
     ownAnnotations,
@@ -25,25 +25,25 @@ export function accessProblems(spec: CompleteSpec, engine: Engine, plan: Plan): 
     const members = plan.ofRole(MAIN_ROLE).map(({ name }) => name);
     const services = engine.services.map(endpointName);
     return [
-        ...DOORS.flatMap((name) => doorProblems(name, spec)),
+        ...EXPOSURES.flatMap((name) => exposureProblems(name, spec)),
         ...namesProblems("members", spec, members, "a member; the members are"),
         ...namesProblems("clients", spec, services, "a Service of clients; there is"),
         ...sharedAddresses(spec),
     ];
 }
 
-function doorProblems(name: DoorName, spec: CompleteSpec): Problem[] {
-    const door = spec.access[name];
-    const refuse = (key: keyof Door, reason: string): Problem => ({
+function exposureProblems(name: ExposureName, spec: CompleteSpec): Problem[] {
+    const exposure = spec.access[name];
+    const refuse = (key: keyof Exposure, reason: string): Problem => ({
         path: `access.${name}.${key}`,
-        value: door[key],
+        value: exposure[key],
         reason,
     });
-    if (door.type !== "LoadBalancer") {
-        const idle = idleKeys(door).map((key) =>
+    if (exposure.type !== "LoadBalancer") {
+        const idle = idleKeys(exposure).map((key) =>
             refuse(
                 key,
-                `means nothing with type ${door.type}: set quorum:access.${name}.type, or remove the key (pulumi config rm ` +
+                `means nothing with type ${exposure.type}: set quorum:access.${name}.type, or remove the key (pulumi config rm ` +
                     `--path quorum:access.${name} removes all of them)`,
             ),
         );
@@ -53,7 +53,7 @@ function doorProblems(name: DoorName, spec: CompleteSpec): Problem[] {
     }
     const why = whySources(name, spec);
     return [
-        ...(why !== undefined && door.sourceRanges.length === 0
+        ...(why !== undefined && exposure.sourceRanges.length === 0
             ? [{ ...refuse("sourceRanges", why), value: undefined }]
             : []),
         ...collisions(name, spec),
@@ -61,7 +61,13 @@ function doorProblems(name: DoorName, spec: CompleteSpec): Problem[] {
 }
 
 /** Keys that have no effect with this type of Service. */
-function idleKeys({ type, addresses, internal, sourceRanges, annotations }: Door): (keyof Door)[] {
+function idleKeys({
+    type,
+    addresses,
+    internal,
+    sourceRanges,
+    annotations,
+}: Exposure): (keyof Exposure)[] {
     const isShut = type === "ClusterIP";
     return [
         ...(Object.keys(addresses).length > 0 ? (["addresses"] as const) : []),
@@ -72,46 +78,46 @@ function idleKeys({ type, addresses, internal, sourceRanges, annotations }: Door
 }
 
 /** Why `sourceRanges` are required; `undefined` if they are not. */
-function whySources(name: DoorName, spec: CompleteSpec): string | undefined {
-    const door = spec.access[name];
-    if (door.type === "NodePort") {
+function whySources(name: ExposureName, spec: CompleteSpec): string | undefined {
+    const exposure = spec.access[name];
+    if (exposure.type === "NodePort") {
         return (
             "a port of the nodes is open to everyone who can reach a node: name the networks whose clients are let in, " +
             WRITE_EVERYBODY
         );
     }
-    if (!mayBeOnTheInternet(spec, door)) {
+    if (!mayBeOnTheInternet(spec, exposure)) {
         return undefined;
     }
-    return door.internal
+    return exposure.internal
         ? "no annotation asks this cloud for internal load balancers, so they may be on the Internet: add one " +
               `(quorum:access.${name}.annotations), or name the networks whose clients are let in, ${WRITE_EVERYBODY}`
         : `load balancers that are not internal are on the Internet: name the networks whose clients are let in, ${WRITE_EVERYBODY}`;
 }
 
 /** Annotations that Quorum sets itself, because of other keys. */
-function collisions(name: DoorName, spec: CompleteSpec): Problem[] {
-    const door = spec.access[name];
-    const own = ownAnnotations(spec, door, name === "members" ? spec.names.domain : undefined);
-    return Object.keys(door.annotations)
+function collisions(name: ExposureName, spec: CompleteSpec): Problem[] {
+    const exposure = spec.access[name];
+    const own = ownAnnotations(spec, exposure, name === "members" ? spec.names.domain : undefined);
+    return Object.keys(exposure.annotations)
         .filter((key) => Object.hasOwn(own, key))
         .map((key) => ({
             path: `access.${name}.annotations.${key}`,
-            value: door.annotations[key],
+            value: exposure.annotations[key],
             reason: `is set by quorum:access.${name}.internal or quorum:names.domain: remove one of the two`,
         }));
 }
 
 function namesProblems(
-    door: DoorName,
+    exposure: ExposureName,
     { access }: CompleteSpec,
     known: readonly string[],
     what: string,
 ): Problem[] {
-    return Object.entries(access[door].addresses)
+    return Object.entries(access[exposure].addresses)
         .filter(([name]) => !known.includes(name))
         .map(([name, value]) => ({
-            path: `access.${door}.addresses.${name}`,
+            path: `access.${exposure}.addresses.${name}`,
             value,
             reason: `${name} is not ${what} ${known.join(", ")}`,
         }));
@@ -120,9 +126,9 @@ function namesProblems(
 /** The fixed addresses, by key without `access.`: `members.addresses.orders-a-0`. */
 function addressesOf({ access }: Pick<ClusterSpec, "access">): Readonly<Record<string, string>> {
     return Object.fromEntries(
-        DOORS.flatMap((door) =>
-            Object.entries(access[door].addresses).map(([name, address]) => [
-                `${door}.addresses.${name}`,
+        EXPOSURES.flatMap((exposure) =>
+            Object.entries(access[exposure].addresses).map(([name, address]) => [
+                `${exposure}.addresses.${name}`,
                 address,
             ]),
         ),
@@ -149,7 +155,7 @@ function sharedAddresses(spec: CompleteSpec): Problem[] {
 const lastOf = (key: string): string => key.split(".").at(-1)!;
 
 /** The clients that are let in, as the end of a sentence. */
-function allowedClients({ sourceRanges }: Door): string {
+function allowedClients({ sourceRanges }: Exposure): string {
     if (sourceRanges.includes(EVERYBODY)) {
         return `by EVERYBODY (${EVERYBODY})`;
     }
@@ -158,7 +164,7 @@ function allowedClients({ sourceRanges }: Door): string {
         : "by everybody in the internal load balancers' network (there are no sourceRanges)";
 }
 
-const WHOM: Readonly<Record<DoorName, string>> = {
+const WHOM: Readonly<Record<ExposureName, string>> = {
     members: "the members",
     clients: "the clients' Services",
 };
@@ -167,31 +173,31 @@ type Opened = Pick<ClusterSpec, "access" | "platform" | "gke">;
 
 /** One sentence for each access from outside. */
 export const openings = (spec: Opened): string[] =>
-    DOORS.filter((name) => isOpen(spec.access[name])).map((name) => opening(name, spec));
+    EXPOSURES.filter((name) => isOpen(spec.access[name])).map((name) => opening(name, spec));
 
 /** Describes who can connect, and where. */
-function opening(name: DoorName, spec: Opened): string {
-    const door = spec.access[name];
+function opening(name: ExposureName, spec: Opened): string {
+    const exposure = spec.access[name];
     return (
-        `${WHOM[name]} can be reached from outside of Kubernetes ${placeOf(spec, door)}, ` +
-        `${allowedClients(door)}.${policyRemark(spec, door)}`
+        `${WHOM[name]} can be reached from outside of Kubernetes ${placeOf(spec, exposure)}, ` +
+        `${allowedClients(exposure)}.${policyRemark(spec, exposure)}`
     );
 }
 
-function placeOf(spec: Opened, door: Door): string {
-    if (door.type === "NodePort") {
+function placeOf(spec: Opened, exposure: Exposure): string {
+    if (exposure.type === "NodePort") {
         return "at ports of the nodes";
     }
-    if (!mayBeOnTheInternet(spec, door)) {
+    if (!mayBeOnTheInternet(spec, exposure)) {
         return "at internal load balancers";
     }
-    return door.internal
+    return exposure.internal
         ? "at load balancers, which may be on the Internet"
         : "at load balancers ON THE INTERNET";
 }
 
 /** A remark for cases in which the network policy cannot restrict the access. */
-function policyRemark(spec: Opened, { type, sourceRanges }: Door): string {
+function policyRemark(spec: Opened, { type, sourceRanges }: Exposure): string {
     const { nodeRanges, peerRanges } = surroundingsOf(spec);
     if (!policySeesNodes(spec.platform)) {
         return type === "LoadBalancer" && sourceRanges.length > 0
@@ -205,7 +211,7 @@ function policyRemark(spec: Opened, { type, sourceRanges }: Door): string {
 
 /** Announces access that is opened, closed, or replaced by another type. */
 const typeRule =
-    (name: DoorName): Rule =>
+    (name: ExposureName): Rule =>
     (old, wanted) => {
         const [before, after] = [old.access[name], wanted.access[name]];
         const sentences = [
@@ -223,9 +229,9 @@ const typeRule =
 /** Announces a change while the access stays open. When the access opens or closes, {@link typeRule} announces everything. */
 const whileOpen =
     (
-        name: DoorName,
+        name: ExposureName,
         key: "internal" | "sourceRanges" | "annotations",
-        reason: (door: Door) => string,
+        reason: (exposure: Exposure) => string,
     ): Rule =>
     (old, wanted) =>
         found(
@@ -238,23 +244,23 @@ const whileOpen =
                 }),
         );
 
-const internalRule = (name: DoorName): Rule =>
-    whileOpen(name, "internal", (door) =>
-        door.internal
+const internalRule = (name: ExposureName): Rule =>
+    whileOpen(name, "internal", (exposure) =>
+        exposure.internal
             ? `${WHOM[name]} leave the Internet: clients there are cut off, and addresses that are not fixed change.`
-            : `${WHOM[name]} can be reached ON THE INTERNET from now on, ${allowedClients(door)}. The load balancers are ` +
+            : `${WHOM[name]} can be reached ON THE INTERNET from now on, ${allowedClients(exposure)}. The load balancers are ` +
               "recreated: connections end, and addresses that are not fixed change.",
     );
 
-const sourcesRule = (name: DoorName): Rule =>
+const sourcesRule = (name: ExposureName): Rule =>
     whileOpen(
         name,
         "sourceRanges",
-        (door) =>
-            `${WHOM[name]} can be reached ${allowedClients(door)} from now on; all others are cut off.`,
+        (exposure) =>
+            `${WHOM[name]} can be reached ${allowedClients(exposure)} from now on; all others are cut off.`,
     );
 
-const annotationsRule = (name: DoorName): Rule =>
+const annotationsRule = (name: ExposureName): Rule =>
     whileOpen(
         name,
         "annotations",
@@ -280,7 +286,7 @@ const certified = ({ definition: { certificates } }: Side): string =>
 const addressesRule: Rule = (old, wanted) => {
     const [before, after] = [addressesOf(old), addressesOf(wanted)];
     const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])];
-    const balanced = DOORS.filter((name) => wanted.access[name].type === "LoadBalancer");
+    const balanced = EXPOSURES.filter((name) => wanted.access[name].type === "LoadBalancer");
     const stays = (key: string) => balanced.some((name) => key.startsWith(name));
     return found(
         ...keys.map((key): Maybe => {
@@ -335,7 +341,7 @@ const domainRule: Rule = (old, wanted) => {
 
 const nodesRule = announced("access.nodeRanges", (_, wanted) => {
     const { nodeRanges } = surroundingsOf(wanted);
-    if (!DOORS.some((name) => isOpen(wanted.access[name]))) {
+    if (!EXPOSURES.some((name) => isOpen(wanted.access[name]))) {
         return undefined;
     }
     return nodeRanges.length === 0
@@ -353,7 +359,10 @@ const peersRule = announced("access.peerRanges", (_, wanted) =>
 
 /** The change rules of `access` and `names`. No pod depends on these keys, so no change restarts a member. */
 export const ACCESS_RULES: RulesOf<
-    `access.${DoorName}.${keyof Door}` | "access.nodeRanges" | "access.peerRanges" | "names.domain"
+    | `access.${ExposureName}.${keyof Exposure}`
+    | "access.nodeRanges"
+    | "access.peerRanges"
+    | "names.domain"
 > = {
     "access.members.type": ["announced; nothing is restarted", typeRule("members")],
     "access.members.internal": ["replaces the load balancers; announced", internalRule("members")],

@@ -157,7 +157,7 @@ export function remarksOn(
 ): Remark[] {
     const attempted = change.oldInputs === undefined ? undefined : compared(change.oldInputs);
     const wanted = asKnown(change.newInputs, attempted) as Compared;
-    const said = speaker(wanted, wording);
+    const said = remarksAbout(wanted, wording);
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
     if (attempted === undefined) {
         const reads = readFindings(undefined, wanted, running ? { running } : {});
@@ -219,7 +219,7 @@ function experimentsOf({ engine, platform }: Compared): string[] {
 }
 
 /** Begins each remark with the cluster's name, because one update can have several clusters. */
-const speaker =
+const remarksAbout =
     ({ name }: Pick<Compared, "name">, { say }: Wording) =>
     (severity: Remark["severity"], text: string, finding?: Finding): Remark => ({
         severity,
@@ -275,7 +275,7 @@ export function remarksOnDrift(
     wanted: Compared,
     { wording = inConfiguration(), running }: Pick<ChangeContext, "wording" | "running">,
 ): Remark[] {
-    const said = speaker(wanted, wording);
+    const said = remarksAbout(wanted, wording);
     return running ? driftOf(running, planned(wanted)).map((text) => said("warning", text)) : [];
 }
 
@@ -461,7 +461,7 @@ export class Guard {
         this.restarted.push(member);
         const pods = Object.fromEntries(this.restarted.map((name) => [name, "changed"]));
         const side = planned({ ...wanted, pods: { ...wanted.pods, ...pods } });
-        const said = speaker(wanted, wording);
+        const said = remarksAbout(wanted, wording);
         await this.judge(isPreview ? running : ((await look()) ?? running), (found) => {
             const refused = refusals(awayRule(side, side, { running: found }), wanted.allowChanges);
             return refused.length > 0

@@ -10,7 +10,10 @@ export type SpecWithOutputs = With<
     ClusterSpecInput,
     {
         storage: With<Part<"storage">, { className: Text }>;
-        access: With<Part<"access">, { members: Door<"members">; clients: Door<"clients"> }>;
+        access: With<
+            Part<"access">,
+            { members: Exposure<"members">; clients: Exposure<"clients"> }
+        >;
         pod: With<
             Part<"pod">,
             Record<"labels" | "annotations" | "serviceAccountAnnotations", Texts> & {
@@ -29,7 +32,7 @@ export type SpecWithOutputs = With<
     }
 >;
 type Part<K extends keyof ClusterSpecInput> = NonNullable<ClusterSpecInput[K]>;
-type Door<K extends "members" | "clients"> = With<
+type Exposure<K extends "members" | "clients"> = With<
     NonNullable<Part<"access">[K]>,
     { addresses: pulumi.Input<Record<string, Text>>; annotations: Texts }
 >;

@@ -9,7 +9,7 @@ import { resources, SMALL } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
 import { classForEver, type Storage } from "../objects/disk";
 import {
-    LAST_WORDS,
+    LOGS_ON_ERROR,
     placement,
     podMetadata,
     REPLACED_WHEN_FAILED,
@@ -75,7 +75,7 @@ function registerDirectory(
     const deadline = withPulls(spec, 300);
     const container = {
         name: "directory",
-        ...LAST_WORDS,
+        ...LOGS_ON_ERROR,
         image: spec.image,
         imagePullPolicy: spec.imagePullPolicy,
         // The mount creates the directory, and this command sets the owner.

@@ -2,7 +2,7 @@
 // the network policy; test/engines shows that the addresses answer.
 import { describe, expect, test } from "vitest";
 import { clientsOf } from "../../components/objects/network-policy.js";
-import { entranceOf, surroundingsOf } from "../../components/plan/outside.js";
+import { exposedService, surroundingsOf } from "../../components/plan/outside.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { openings } from "../../components/rules/access.js";
 import type { ClusterSpecInput } from "../../components/specification/spec.js";
@@ -211,7 +211,7 @@ describe("on Google Cloud", () => {
     test("load balancers are internal: Quorum sets Google's annotation itself", () => {
         const spec = onGoogle();
         expect(
-            entranceOf(spec, spec.access.members, surroundingsOf(spec)).annotations,
+            exposedService(spec, spec.access.members, surroundingsOf(spec)).annotations,
         ).toMatchObject({
             "networking.gke.io/load-balancer-type": "Internal",
         });

@@ -21,7 +21,7 @@ import {
     recordId,
     type DataKind,
     FOLDERS,
-    guestRole,
+    readerRole,
     type OriginTask,
     type Reference,
     type Task,
@@ -238,7 +238,7 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
 
 /** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */
 async function giveUpAccess(own: Reference, { namespace }: Reference): Promise<void> {
-    const name = guestRole({ namespace: own.namespace, name: `${own.name}-origin` });
+    const name = readerRole({ namespace: own.namespace, name: `${own.name}-origin` });
     // An earlier run may have deleted it, and with it the right to ask.
     await deleteObject("rolebindings", { namespace, name }).catch(() => undefined);
 }

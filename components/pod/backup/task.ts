@@ -119,7 +119,7 @@ export const followerStatus = ({ namespace, name }: Reference): Reference => ({
 });
 
 /** The name of the Role and the RoleBinding by which an account may read objects in another namespace. */
-export const guestRole = ({ namespace, name }: Reference): string => `${name}.${namespace}`;
+export const readerRole = ({ namespace, name }: Reference): string => `${name}.${namespace}`;
 
 /** The URL of a path below a store's prefix, as messages and outputs show it. */
 export const urlOf = (

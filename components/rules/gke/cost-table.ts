@@ -7,7 +7,7 @@ import {
     type CostReport,
     type CostSum,
     linesOfReport,
-    things,
+    counted,
 } from "./cost";
 import { isKnown, type KnownPrice } from "./prices";
 
@@ -23,15 +23,15 @@ const signed = (cents: number): string => `${cents < 0 ? "-" : "+"}${usd(Math.ab
 export function sumText({ cents, withoutPrice }: CostSum): string {
     return withoutPrice === 0
         ? `${usd(cents)} a month`
-        : `at least ${usd(cents)} a month, plus ${things(withoutPrice, "item")} without price`;
+        : `at least ${usd(cents)} a month, plus ${counted(withoutPrice, "item")} without price`;
 }
 
 /** The changes of an update for use in a sentence: `+28.50 a month; without price: 3 items come, 1 goes`. */
 export function differenceText({ changes, cents, withoutPrice }: CostDifference): string {
     const { come, go } = withoutPrice;
     const unknown = [
-        come > 0 && `${things(come, "item")} ${come === 1 ? "comes" : "come"}`,
-        go > 0 && `${things(go, "item")} ${go === 1 ? "goes" : "go"}`,
+        come > 0 && `${counted(come, "item")} ${come === 1 ? "comes" : "come"}`,
+        go > 0 && `${counted(go, "item")} ${go === 1 ? "goes" : "go"}`,
     ].filter(Boolean);
     if (changes.length === 0) {
         return "nothing";

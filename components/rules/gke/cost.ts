@@ -169,7 +169,7 @@ function partsOf(item: CostItem): Part[] {
             return [part(ADDRESSES[item.use], `addresses.${item.use}`)];
         case "nat": {
             const charged = Math.min(item.machines, MOST_NAT_MACHINES);
-            return [part(`NAT for ${things(item.machines, "machine")}`, "nat", charged)];
+            return [part(`NAT for ${counted(item.machines, "machine")}`, "nat", charged)];
         }
         case "loadBalancer":
             return [part("load balancer", "loadBalancer")];
@@ -345,5 +345,5 @@ function changeOf(line: CostLine, was?: CostLine, is?: CostLine): CostChange {
 }
 
 /** A number with its noun, in the singular or the plural. */
-export const things = (count: number, what: string): string =>
+export const counted = (count: number, what: string): string =>
     `${count} ${what}${count === 1 ? "" : "s"}`;

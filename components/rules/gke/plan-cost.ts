@@ -2,7 +2,7 @@
 
 import type { ClusterSpec } from "../../specification/spec";
 import { type GkePlan, gkePlanOf, type PoolPlan } from "../../plan/gke";
-import { type DoorName, DOORS } from "../../plan/outside";
+import { type ExposureName, EXPOSURES } from "../../plan/outside";
 import { MAIN_ROLE, type SizedSpec } from "../../plan/topology";
 import { engineOf } from "../../engines";
 import { type CostItem, costOf, type CostReport, differenceOf } from "./cost";
@@ -58,19 +58,21 @@ export function costItemsOf(spec: ClusterSpec, plan: GkePlan): CostItem[] {
  */
 function balancerItems(spec: ClusterSpec, region: string): CostItem[] {
     const { roles, services } = engineOf(spec.engine);
-    const counts: Readonly<Record<DoorName, number>> = {
+    const counts: Readonly<Record<ExposureName, number>> = {
         members: roles.find(({ name }) => name === MAIN_ROLE)!.count(spec),
         clients: services.length,
     };
-    return DOORS.filter((name) => spec.access[name].type === "LoadBalancer").flatMap((purpose) => {
-        const each = { region, count: counts[purpose], purpose };
-        return [
-            { ...each, kind: "loadBalancer" },
-            ...(spec.access[purpose].internal
-                ? []
-                : [{ ...each, kind: "address", use: "loadBalancer" } as const]),
-        ];
-    });
+    return EXPOSURES.filter((name) => spec.access[name].type === "LoadBalancer").flatMap(
+        (purpose) => {
+            const each = { region, count: counts[purpose], purpose };
+            return [
+                { ...each, kind: "loadBalancer" },
+                ...(spec.access[purpose].internal
+                    ? []
+                    : [{ ...each, kind: "address", use: "loadBalancer" } as const]),
+            ];
+        },
+    );
 }
 
 /** The monthly costs of a plan. */

@@ -16,7 +16,7 @@ import { addressesIn, isAligned, overlap } from "../../specification/ranges";
 import type { CompleteSpec } from "../../specification/spec";
 import { diskPlanOf, gibOf, memberNodesIn, rangesIn, regionOf } from "../../plan/gke";
 import { staggeredWindows, readWindow } from "../../plan/gke-maintenance";
-import { DOORS } from "../../plan/outside";
+import { EXPOSURES } from "../../plan/outside";
 import type { Plan } from "../../plan/topology";
 
 /** The problems of an unchecked input for this platform. */
@@ -281,11 +281,13 @@ const perZoneProblems = (spec: CompleteSpec): Problem[] =>
 const addressProblems = ({ access, gke }: CompleteSpec): Problem[] =>
     collected((refuse) => {
         const { network, ranges } = gke!;
-        for (const door of DOORS.filter((name) => network === undefined && access[name].internal)) {
-            for (const [name, address] of Object.entries(access[door].addresses)) {
+        for (const exposure of EXPOSURES.filter(
+            (name) => network === undefined && access[name].internal,
+        )) {
+            for (const [name, address] of Object.entries(access[exposure].addresses)) {
                 if (!overlap(`${address}/32`, ranges.nodes)) {
                     refuse(
-                        `access.${door}.addresses.${name}`,
+                        `access.${exposure}.addresses.${name}`,
                         address,
                         `is not in the subnetwork of the internal load balancers (quorum:gke.ranges.nodes ${ranges.nodes})`,
                     );

@@ -44,7 +44,7 @@ const annotations = z.record(
 );
 
 /** The keys that `access.members` and `access.clients` have in common. */
-const door = {
+const exposure = {
     /**
      * `ClusterIP`: no access from outside. `NodePort`: clients connect to a node that runs a member, at a port that Kubernetes
      * chooses. `LoadBalancer`: clients connect to an address of the cloud. After a change, clients outside must use the new
@@ -73,7 +73,7 @@ const door = {
 };
 
 const membersSchema = z.strictObject({
-    ...door,
+    ...exposure,
     /**
      * `LoadBalancer`: member -> its fixed IPv4 address. For all other members the cloud chooses an address, and may choose
      * another one whenever the Service is recreated.
@@ -84,7 +84,7 @@ const membersSchema = z.strictObject({
 });
 
 const clientsSchema = z.strictObject({
-    ...door,
+    ...exposure,
     /**
      * `LoadBalancer`: `write` or `read` -> the fixed IPv4 address of that Service. The two Services cannot share an address.
      *

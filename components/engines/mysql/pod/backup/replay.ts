@@ -46,7 +46,7 @@ async function startAndReplay(
     logs: Logs | undefined,
     isLenient: boolean,
 ) {
-    if (logs) layRelayLogs(logs);
+    if (logs) writeRelayLogs(logs);
     const relay = `--relay-log=${logs?.folder ?? context.folder}/relay`;
     // MySQL 8.4 refuses accounts with this plugin by default, and later releases do not have it.
     const plugin = "--loose-mysql-native-password=ON";
@@ -147,7 +147,7 @@ function noteNumbering(time: number): void {
 }
 
 /** The server removes its relay logs, and a second attempt needs them again. So they are links. */
-function layRelayLogs({ folder, files }: Logs): void {
+function writeRelayLogs({ folder, files }: Logs): void {
     const laid = files.map((name, at) => {
         const path = `${folder}/${relayName(at + 1)}`;
         rmSync(path, { force: true });

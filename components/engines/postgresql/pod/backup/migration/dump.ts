@@ -20,7 +20,7 @@ import {
     SUPERUSERS_OWN,
 } from "./entries";
 import { OWN_RELATIONS, type StoredTable } from "./relations";
-import { DEFINERS, GUARDING, LENDS_RIGHTS, Loan, UNGUARDING } from "./rights";
+import { DEFINERS, GUARDING, LENDS_RIGHTS, TemporaryGrants, UNGUARDING } from "./rights";
 import { FOLLOWER, isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
 import { type Address, AS_CLIENTS, codeOf, loginOptions, named, Session } from "./session";
@@ -64,14 +64,14 @@ export async function load(work: Load): Promise<void> {
     const ofExtensions = await old.column<number>("SELECT unnest(extconfig) FROM pg_extension");
     const restore = restorer(work, await extensionOwners(work));
     await Session.with(target, async (superuser) => {
-        const loan = new Loan(old, superuser, roles);
+        const grants = new TemporaryGrants(old, superuser, roles);
         const isExtension = (entry: Entry) => entry.catalog === EXTENSIONS;
         await adjustPublic(old, superuser);
-        await loan.begin(target.database);
+        await grants.begin(target.database);
         await restore(before.filter(isSchema));
-        await loan.grant("pre-data");
+        await grants.grant("pre-data");
         await restore(before.filter(isExtension));
-        await loan.grant("pre-data");
+        await grants.grant("pre-data");
         await superuser.run(GUARDING);
         await restore(onSchemas);
         await restore(
@@ -88,9 +88,9 @@ export async function load(work: Load): Promise<void> {
                 (entry) => isKind(entry, "SEQUENCE SET") || ofExtensions.includes(entry.oid),
             ),
         );
-        await loan.grant("post-data");
+        await grants.grant("post-data");
         await restore(after.filter((entry) => !isRefresh(entry)));
-        await loan.end();
+        await grants.end();
         await superuser.run(DEFINERS.opening);
         await restore(before.filter(isLate));
         await superuser.run(AS_CLIENTS);

@@ -54,7 +54,7 @@ const NEEDED = {
 };
 
 /** A superuser may have created an owner's objects. So each owner gets a temporary role, with the rights that these objects need. Before the rows are there, it gets only the schemas that it may use or has objects in. */
-export class Loan {
+export class TemporaryGrants {
     private readonly owners: readonly (readonly [owner: Role, role: string])[];
 
     public constructor(

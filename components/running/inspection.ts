@@ -6,7 +6,7 @@ import { type ClientSettings, hasKubeconfig } from "./client";
 import { lookAt, type Running } from "./running";
 import { knowsHooks, valueIfKnown } from "./update";
 
-export interface Sight {
+export interface Inspection {
     readonly running?: Running;
     /** Why there is no running state. */
     readonly failure?: string;
@@ -25,11 +25,11 @@ export interface Clients {
 }
 
 /** Looks at a database cluster. Databases with the same `moment` share the parts that concern all of them. */
-export async function lookThrough(
+export async function inspect(
     clients: Clients,
     spec: CompleteSpec,
     moment?: string,
-): Promise<Sight> {
+): Promise<Inspection> {
     const settings = await valueIfKnown(clients.home);
     // Under Pulumi's mocks, no real cluster is read.
     if (!settings || !knowsHooks() || !hasKubeconfig(settings)) {

@@ -40,7 +40,7 @@ function objectsOf({
 }
 
 /** The hook before the creation of the objects of one provider. It runs in a preview too. */
-export function strangersHook(guard: Guard, provider: pulumi.ProviderResource) {
+export function foreignObjectsHook(guard: Guard, provider: pulumi.ProviderResource) {
     const connection = new Connection(clientOf(provider));
     return guard.hook("strangers", async ({ newInputs }) => {
         const inputs = asKnown(await revealed(newInputs)) as Inputs;
