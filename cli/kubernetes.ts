@@ -92,7 +92,7 @@ interface Request {
 }
 
 /** The time limit of an answer, in seconds. */
-const ANSWER_SECONDS = 10;
+const ANSWER_SECONDS = 30;
 /** How long a login is used again, in seconds. By itself, the client may run a login program for each request. */
 const LOGIN_SECONDS = 30;
 

@@ -8,7 +8,7 @@ import { openChannels } from "../channels";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import { type Kubernetes, pathOf } from "../kubernetes";
-import { bestOf, reachable, readSituation, writerOf } from "../target";
+import { bestOf, type Described, reachable, readSituation, writerOf } from "../target";
 import type { Terminal } from "../terminal";
 import { printable } from "../untrusted";
 
@@ -31,8 +31,11 @@ export async function forwardPort(
     if (port === undefined)
         throw new Failure(`${printable(description.title)} has no web console.`);
     let previous = "";
+    let reading: Promise<Described> | undefined;
     const connect = async (client: Socket) => {
-        const situation = await readSituation(kubernetes, cluster);
+        // A pool opens many connections at once. They share one look at the members.
+        reading ??= readSituation(kubernetes, cluster).finally(() => (reading = undefined));
+        const situation = await reading;
         const { name } = options.console
             ? reachable(cluster, bestOf(situation), "runs")
             : reachable(cluster, writerOf(situation), "accepts writes");

@@ -87,7 +87,7 @@ export function survivesLoss(situation: Situation, writes: Answer): Status["surv
         counting: group.counting.filter(({ state }) => state !== "stopping"),
     }));
     if (writes.answer === "no") return no("it accepts no writes now");
-    const design = designedWeakness(situation, groups);
+    const design = situation.description && designedWeakness(situation, groups);
     if (design) return { ...no(`by design, ${design}`), isByDesign: true };
     const short = groups.find((each) => each.counting.length + each.silent.length <= each.quorum);
     if (short) return no(tally(short));

@@ -69,7 +69,8 @@ function missingObjects(situation: Situation): Problem[] {
     if (statefulSets.length === 0) return [];
     const mounted = volumesOf(situation)
         .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
-        .flatMap(({ configMap }) => (configMap?.optional ? [] : (configMap?.name ?? [])));
+        .flatMap(({ configMap }) => configMap?.name ?? [])
+        .filter((name) => name.startsWith(`${situation.name}-`));
     const ofMembers = statefulSets
         .filter(({ metadata }) => description!.members.some(({ name }) => name === metadata.name))
         .map(({ metadata }) => metadata.name);

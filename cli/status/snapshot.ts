@@ -31,13 +31,14 @@ export async function readSnapshot(kubernetes: Kubernetes, cluster: Cluster): Pr
     const ours = [{ namespace }, { labelSelector: selectorText(cluster) }] as const;
     const configMap = (name: string) => kubernetes.find("configmaps", { namespace, name });
     const pods = kubernetes.list("pods", ...ours);
+    const nodes = pods.then((found) => readNodes(kubernetes, found));
     const objects = await allOf({
         pods,
         statefulSets: kubernetes.list("statefulsets", ...ours),
         claims: kubernetes.list("persistentvolumeclaims", ...ours),
         jobs: kubernetes.list("jobs", ...ours),
         events: kubernetes.list("events", { namespace }, { fieldSelector: "type=Warning" }),
-        nodes: pods.then((found) => readNodes(kubernetes, found)),
+        nodes,
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
