@@ -20,7 +20,7 @@ help: ## Print this
 	@echo '  ENGINE=postgresql  the database; IMAGE=localhost/mysql:9.7-r1 its image; ADDON=backup, kine or pooler'
 	@echo '  PLATFORM=gke       on a stand-in for Google Cloud: the program also creates the cluster, machines and disks'
 	@echo 'make sql             open a client of the database'
-	@echo 'make status          show what runs'
+	@echo 'make status          show what runs, and the database'\''s status'
 	@echo 'make pulumi ARGS=... run the Pulumi CLI on the stack, for example ARGS="config set quorum:replicas 5"'
 	@echo 'make shell           open a shell in which pulumi and kubectl reach the sandbox, for further stacks'
 	@echo 'make zone-down ZONE=b, make zone-up ZONE=b   cut the power of a zone, and restore it'

@@ -57,6 +57,23 @@ const podsKnowNoDefinitions = [
     ]),
 ];
 
+const commandLoadsNoDefinitions = {
+    files: ["cli/**/*.ts"],
+    rules: {
+        "no-restricted-imports": [
+            "error",
+            {
+                patterns: [
+                    {
+                        regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/client$)",
+                        message: "The command quorum loads neither Pulumi nor an engine.",
+                    },
+                ],
+            },
+        ],
+    },
+};
+
 export default tseslint.config(
     { ignores: ["node_modules", "dist", "**/*.mjs"] },
     ...tseslint.configs.strictTypeChecked,
@@ -95,6 +112,7 @@ export default tseslint.config(
     },
     ...noImportsUpwards,
     ...podsKnowNoDefinitions,
+    commandLoadsNoDefinitions,
     {
         // What node loads before it knows TypeScript: plain scripts.
         files: ["**/*.js", "**/*.cjs"],

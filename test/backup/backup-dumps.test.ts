@@ -57,7 +57,7 @@ describe("MongoDB", () => {
         await original.command("verifyNow");
         const last = async () => (await original.status()).verification;
         await eventually("a verification", 300, async () => ((await last())?.at ?? 0) > start);
-        return original.command("backup");
+        return original.command("status");
     };
 
     beforeAll(async () => {
@@ -75,7 +75,7 @@ describe("MongoDB", () => {
         expect(result.output).toContain(
             "stores a dump by mongodump --oplog in s3://backups/dumped",
         );
-        expect(await original.command("backup")).toMatch(
+        expect(await original.command("status")).toMatch(
             /^Last dump +20.*iB\nLater writes +cannot be restored/m,
         );
     });
@@ -120,16 +120,9 @@ describe("MongoDB", () => {
         // A locked member applies no more writes.
         await onFirstSecondary("db.fsyncLock()");
         await asAdmin(original, "db.late.insertOne({})");
-        await original.command("backupNow");
-        let said = "";
-        await eventually("the job to choose a member", 120, async () => {
-            said = await namespace.kubectl(
-                "logs",
-                "--selector=quorum.dev/task=base",
-                "--container=archive",
-            );
-            return said.includes("dump the data of");
-        }).finally(() => onFirstSecondary("db.fsyncUnlock()"));
+        const said = await original
+            .command("backupNow")
+            .finally(() => onFirstSecondary("db.fsyncUnlock()"));
         expect(said).toContain("dump the data of dumped-c-0");
         await eventually(
             "that dump",

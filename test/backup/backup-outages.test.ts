@@ -104,13 +104,13 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const [failed, end] = [writers.failed, Date.now() + AWAY_SECONDS * 1000];
         await stopObjectStore();
         await eventually("an alarm", 60, async () =>
-            /ALARM: The log has not been archived .*refused/.test(await database.command("backup")),
+            /: The log has not been archived .*refused/.test(await database.command("status")),
         );
         await sleep(end - Date.now());
         await startObjectStore();
         await hasNoGap();
         expect(writers.failed).toEqual(failed);
-        expect(await database.command("backup")).not.toContain("ALARM");
+        expect(await database.command("status")).not.toMatch(/^Needs a person +yes/m);
     });
 
     test("members that cannot keep the log any longer drop it: the gap is reported within a minute, and a new base closes it", async () => {
@@ -160,7 +160,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             async () => (await database.status()).receiver!.lastGap !== undefined,
         );
         await database.archived(300);
-        expect(await database.command("backup")).toMatch(
+        expect(await database.command("status")).toMatch(
             /^Recovery window .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
         );
         if (isMysql) return;
@@ -199,10 +199,9 @@ describe.each(BACKED_UP)("$title", (subject) => {
             bytes[bytes.length >> 1]! ^= 1;
             writeFileSync(file, bytes);
         }
-        const job = (await database.command("verifyNow")).split(" ")[0]!;
-        await database.namespace.kubectl("wait", job, "--for=condition=Failed", "--timeout=3m");
-        expect(await database.command("backup")).toMatch(
-            /ALARM: The last verification failed: the archive is damaged: base\S+ does not match its checksum/,
+        expect(await database.command("verifyNow")).toContain("The verification has failed");
+        expect(await database.command("status")).toMatch(
+            /: The last verification failed: the archive is damaged: base\S+ does not match its checksum/,
         );
     });
 });

@@ -37,7 +37,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(original.objects().filter((name) => name.endsWith("/manifest.json"))).toHaveLength(
             1,
         );
-        expect(await original.command("backup")).toMatch(
+        expect(await original.command("status")).toMatch(
             /^Encryption +none by Quorum\n.*\nRecovery window +20.*\nLast base backup +20.*iB\n/m,
         );
         await original.ask(NUMBERED);
@@ -135,7 +135,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             subject.allIn(restored.namespace, 3),
         );
         // A member must not keep the limits of the private server that has restored its data.
-        expect(await restored.command("status")).not.toMatch(/pending restart/i);
+        expect(await restored.command("status")).not.toMatch(/^Needs a person +yes/m);
     });
 
     test("a verification restores a random time, and the status shows it", async () => {
@@ -146,7 +146,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
             async () => (await restored.status()).verification !== undefined,
         );
         expect((await restored.status()).verification!.failure).toBeUndefined();
-        expect(await restored.command("backup")).toMatch(
+        expect(await restored.command("status")).toMatch(
             /^Last verification +20.*restored to 20\S+ and checked in \d+ s$/m,
         );
     });
@@ -174,8 +174,8 @@ describe.each(BACKED_UP)("$title", (subject) => {
                 const { damage, lastBase } = (await restored.status()).receiver!;
                 return damage !== undefined && lastBase!.time > damage.since;
             });
-            expect(await restored.command("backup")).toMatch(
-                /^ALARM: The archive is damaged: log\S+ is missing\. A new base backup was taken/m,
+            expect(await restored.command("status")).toMatch(
+                /: The archive is damaged: log\S+ is missing\. A new base backup was taken/,
             );
         },
     );

@@ -1,11 +1,10 @@
 // What the tests of backups share: stacks with the add-on, their SQL, and the archive's status.
-import { execa } from "execa";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import pg from "pg";
 import { readStatus, type Status } from "../../components/pod/backup/status.js";
 import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../sandbox/index.js";
-import { binary } from "../../sandbox/tools.js";
+import { quorum } from "./command.js";
 import type { Subject } from "./subject.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { openConnection } from "./mysql-client.js";
@@ -190,14 +189,10 @@ export class Database {
         return (Date.now() - start) / 1000;
     }
 
-    /** Runs a command line of the outputs. */
+    /** Runs a command line of the outputs. Resolves to what it prints, also if it fails. */
     public async command(name: string): Promise<string> {
         const { commands } = (await this.stack.outputs()) as { commands: Record<string, string> };
-        const PATH = `${path.dirname(binary("kubernetes", "kubectl"))}:${process.env["PATH"]!}`;
-        const { stdout } = await execa("sh", ["-c", commands[name]!], {
-            env: { PATH, KUBECONFIG: kubeconfigPath() },
-        });
-        return stdout;
+        return (await quorum(commands[name]!.split(" ").slice(1))).all;
     }
 
     /** The objects of the archive, as paths on this machine. */

@@ -1,9 +1,11 @@
 // Runs the command `quorum` as people do: in a process of its own.
 import { execa } from "execa";
 import path from "node:path";
+import { health } from "../../automation/health.js";
 import { kubeconfigPath } from "../../sandbox/index.js";
+import { isReady, type Namespace } from "./kubernetes.js";
 
-export const QUORUM = path.resolve(import.meta.dirname, "../../cli/quorum.cjs");
+const QUORUM = path.resolve(import.meta.dirname, "../../cli/quorum.cjs");
 
 /** Runs it on the sandbox, without kubectl. It does not reject: the exit codes 1 and 2 are answers. */
 export const quorum = (
@@ -17,3 +19,19 @@ export const quorum = (
         reject: false,
         all: true,
     });
+
+/** The output of `quorum status` for the one cluster of a namespace. */
+export const status = async ({ name }: Namespace): Promise<string> =>
+    (await quorum(["status", "--namespace", name])).all;
+
+/** Whether so many members are ready, by their agents' reports and by their pods, and one of them accepts writes. */
+export async function allIn(namespace: Namespace, count: number): Promise<boolean> {
+    const { name } = namespace;
+    const { members, acceptsWrites } = await health(
+        { name, namespace: name },
+        { kubeconfig: kubeconfigPath() },
+    );
+    const pods = [...(await namespace.members()).values()];
+    const ready = [members.filter(({ state }) => state === "ready"), pods.filter(isReady)];
+    return acceptsWrites.answer === "yes" && ready.every(({ length }) => length === count);
+}

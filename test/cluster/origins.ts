@@ -49,7 +49,7 @@ function testMove({ release, subject, ...move }: Move): void {
         );
     };
     const explained = async (error: unknown) => {
-        throw new Error(`${String(error)}. The follower says: ${await moved.command("origin")}`);
+        throw new Error(`${String(error)}. The follower says: ${await moved.command("status")}`);
     };
     const newerRowsArrive = () => {
         const count = Object.values(writers!.acknowledged).flat().length;
@@ -90,9 +90,9 @@ function testMove({ release, subject, ...move }: Move): void {
         );
         await newerRowsArrive();
         await eventually("the first comparison", 600, async () =>
-            (await moved.command("origin")).includes("last comparison"),
+            (await moved.command("status")).includes("last comparison"),
         ).catch(explained);
-        expect(await moved.command("origin")).toMatch(
+        expect(await moved.command("status")).toMatch(
             /follows \S+, with a lag of .*found no difference/,
         );
     });

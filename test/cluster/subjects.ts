@@ -1,7 +1,7 @@
 // The tested engines: one subject for each way of replication, with its settings for the tests.
 import type { Subject } from "./subject.js";
+import { allIn } from "./command.js";
 import type { FaultSubject } from "./faults.js";
-import type { Namespace } from "./kubernetes.js";
 import { leaderOf } from "./mongodb-client.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
 import { mysqlClient, primaryOfRecord } from "./mysql-client.js";
@@ -10,10 +10,6 @@ import { postgresqlClient } from "./postgresql-client.js";
 import { simulatorSqlClient } from "./simulator-client.js";
 import { NO_MICROMAMBA } from "../lacks.js";
 import { yugabytedbClient } from "./yugabytedb-client.js";
-
-/** Output of the status script, run in a container of a member. */
-export const status = (namespace: Namespace, member: string, container: string): Promise<string> =>
-    namespace.inside(member, container, "bash", "/quorum/scripts/status.sh");
 
 const mysql = {
     process: "mysqld",
@@ -35,10 +31,7 @@ export const mysqlAsync: FaultSubject = {
     failsOver: false,
     scale: { out: 5, back: 3, again: 4 },
     leader: primaryOfRecord,
-    allIn: async (namespace, members) => {
-        const text = await status(namespace, await primaryOfRecord(namespace), "mysql");
-        return text.match(/ replica +ON /g)?.length === members - 1;
-    },
+    allIn,
 };
 
 export const mysqlGroup: FaultSubject = {
@@ -54,10 +47,7 @@ export const mysqlGroup: FaultSubject = {
     failsOver: true,
     scale: { out: 5, back: 3, again: 5 },
     leader: primaryOfRecord,
-    allIn: async (namespace, members) => {
-        const text = await status(namespace, await primaryOfRecord(namespace), "mysql");
-        return text.match(/ ONLINE /g)?.length === members;
-    },
+    allIn,
 };
 
 export const postgresql: FaultSubject = {
@@ -76,11 +66,7 @@ export const postgresql: FaultSubject = {
     process: "postgres",
     // Patroni's lock lasts 20 s. A replica notices its last renewal and its end up to 3 s late each, and needs some seconds to be promoted.
     failoverSeconds: 30,
-    /** The leader runs, and all others stream from it. */
-    allIn: async (namespace, members) => {
-        const text = await status(namespace, await primaryByLabel(namespace), "postgresql");
-        return text.match(/\| (running|streaming) /g)?.length === members;
-    },
+    allIn,
 };
 
 /** CockroachDB and KaiwuDB. */

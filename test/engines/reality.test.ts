@@ -3,6 +3,7 @@
 import { afterAll, describe, expect, test } from "vitest";
 import { kubeconfigPath } from "../../sandbox/index.js";
 import { changedByHand } from "../cluster/by-hand.js";
+import { status } from "../cluster/command.js";
 import { carriesKine, WITH_KINE } from "../cluster/kine.js";
 import { Stack, succeeded } from "../cluster/stack.js";
 import { openConnection, primaryOfRecord } from "../cluster/mysql-client.js";
@@ -31,8 +32,9 @@ test("every member of a new cluster runs with quorum:settings", async () => {
         );
         expect(value.trim()).toBe("+01:00");
     }
-    const status = await trial.inside(trial.member("a"), "bash", "/quorum/scripts/status.sh");
-    expect(status).toMatch(/TRANSACTIONS(\nreal-.* ONLINE .*){3}\n?$/);
+    await expect
+        .poll(() => status(trial.namespace), { timeout: 30_000 })
+        .toMatch(/^Needs a person +no$/m);
 });
 
 carriesKine(trial, {

@@ -3,10 +3,11 @@
 import { execa } from "execa";
 import { describe, expect, test } from "vitest";
 import { kubectl } from "../../sandbox/index.js";
+import { status } from "../cluster/command.js";
 import type { FaultSubject } from "../cluster/faults.js";
 import { openGoogleStack } from "../cluster/gke.js";
 import { eventually, processesOf } from "../cluster/kubernetes.js";
-import { mysqlGroup, postgresql, status } from "../cluster/subjects.js";
+import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { sleep, type Report } from "../cluster/workload.js";
 
 interface FullSubject extends FaultSubject {
@@ -60,7 +61,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         });
     };
     const leading = () => subject.leader(namespace);
-    const said = async () => status(namespace, await leading(), container);
+    const said = () => status(namespace);
 
     test("a stack creates a cluster with three members", async () => {
         await google.up();
@@ -83,7 +84,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
             failed: 0,
             lost: [],
         });
-        expect(await said()).toContain("its disk is full");
+        await expect.poll(said, { timeout: 30_000 }).toContain(`The disk of ${old} is full`);
         await shell(old, `rm ${disk}/filler*`);
         await namespace.ready(3);
         await eventually("every member to have joined", 120, () => subject.allIn(namespace, 3));

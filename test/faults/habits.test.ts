@@ -10,10 +10,11 @@ import fc from "fast-check";
 import { readFileSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
+import { status } from "../cluster/command.js";
 import { eventually, watchReadiness } from "../cluster/kubernetes.js";
 import type { Config } from "../cluster/stack.js";
 import { mysqlClient } from "../cluster/mysql-client.js";
-import { mysqlGroup, postgresql, status } from "../cluster/subjects.js";
+import { mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 import { compare, sleep, Workload, type EngineClient, type Hosts } from "../cluster/workload.js";
 
@@ -85,7 +86,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
             const leading = await leader();
             return [...(await namespace.members()).keys()].sort().find((name) => name !== leading)!;
         };
-        const said = async () => status(namespace, await leader(), container);
+        const said = () => status(namespace);
         const previewed = async (change: Config = {}) => (await trial.preview(change)).output;
         const connect = async () => {
             hosts = {
@@ -150,9 +151,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     await eventually(`${member} to be gone`, 120, async () => {
                         return !(await namespace.members()).has(member);
                     });
-                    expect(await said()).toContain(
-                        `describe pod ${member}-0; pulumi preview lists`,
-                    );
+                    expect(await said()).toContain(`StatefulSet ${member} is scaled to 0`);
                     expect((await trial.up()).output).toContain(
                         `StatefulSet ${member} was scaled to 0 by hand: pulumi up --refresh sets it back to 1.`,
                     );
@@ -181,7 +180,7 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                     const ends = await Promise.all(nodes.map(drain));
                     expect(ends.filter(({ exitCode }) => exitCode === 0)).toHaveLength(1);
                     expect(ends.map(({ all }) => all).join()).toContain("disruption budget");
-                    expect(await said()).toMatch(/describe pod \S+-0; pulumi preview lists/);
+                    expect(await said()).toMatch(/kubectl uncordon \w+/);
                 } finally {
                     await kubectl(["uncordon", ...nodes]);
                     expect(await watch.fewestReady()).toBeGreaterThanOrEqual(2);
@@ -247,13 +246,11 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                 await namespace.deletePod(await leader());
                 await sleep(2000);
                 await everybodyIn();
-                const { commands } = (await trial.outputs()) as { commands: { status: string } };
-                const { stdout } = await execa("bash", ["-c", commands.status], {
-                    env: { KUBECONFIG: kubeconfigPath() },
-                });
-                expect(stdout).toMatch(
-                    /edited by hand: .*app-password.* quorum:credentials\.rotate 1; pulumi up/,
-                );
+                await expect
+                    .poll(said, { timeout: 30_000 })
+                    .toMatch(
+                        /edited by hand: .*app-password.* quorum:credentials\.rotate 1; pulumi up/,
+                    );
                 // A refresh copies the edited values to the state of the stack. They must not reach the Secret for applications.
                 await trial.up({}, "--refresh");
             });

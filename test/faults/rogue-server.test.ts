@@ -112,12 +112,7 @@ function testRogue(subject: (typeof SUBJECTS)[number]): void {
         );
     });
 
-    test("the membership job, the agents and the printed commands connect to the rogue server, and send it nothing", async () => {
-        const { commands } = (await trial.outputs()) as { commands: { status: string } };
-        await execa("bash", ["-c", commands.status], {
-            reject: false,
-            env: { KUBECONFIG: kubeconfigPath() },
-        });
+    test("the membership job and the agents connect to the rogue server, and send it nothing", async () => {
         // The job waits for the member that is down, and tries to connect again and again.
         const { output } = await trial.attempt({ membershipTimeout: 60 });
         expect(output).toMatch(new RegExp(`REFUSED: .*${away}`));

@@ -51,7 +51,8 @@ interface Fault {
 const FAULTS: readonly Fault[] = [
     {
         title: "a member is scaled to 0",
-        cause: ({ namespace, replica }) => namespace.kubectl("scale", "statefulset", replica, "--replicas=0"),
+        cause: ({ namespace, replica }) =>
+            namespace.kubectl("scale", "statefulset", replica, "--replicas=0"),
         answers: ["yes", "no"],
         what: ({ replica }) => `StatefulSet ${replica} is scaled to 0`,
         exitCode: 1,
@@ -74,7 +75,12 @@ const FAULTS: readonly Fault[] = [
     {
         title: "an image cannot be pulled",
         cause: ({ namespace, replica, container }) =>
-            namespace.kubectl("set", "image", `statefulset/${replica}`, `${container}=localhost/none:1`),
+            namespace.kubectl(
+                "set",
+                "image",
+                `statefulset/${replica}`,
+                `${container}=localhost/none:1`,
+            ),
         answers: ["yes", "no"],
         what: ({ replica }) => `${replica} cannot pull the image localhost/none:1`,
         exitCode: 1,
@@ -104,7 +110,11 @@ const FAULTS: readonly Fault[] = [
         title: "the members' scripts are deleted",
         cause: async ({ namespace, name }) => {
             const all = await namespace.names("configmaps");
-            return namespace.kubectl("delete", "configmap", all.find((each) => each.startsWith(`${name}-scripts`))!);
+            return namespace.kubectl(
+                "delete",
+                "configmap",
+                all.find((each) => each.startsWith(`${name}-scripts`))!,
+            );
         },
         answers: ["yes", "yes"],
         what: ({ name }) => `ConfigMap ${name}-scripts`,
@@ -183,7 +193,9 @@ for (const subject of SUBJECTS) {
             const before = await objects();
             const { stdout, exitCode, durationMs } = await quorum(["status", name], viewer);
             console.log(`${stdout}\n(${Math.round(durationMs)} ms)`);
-            expect(stdout).toMatch(/^Accepts writes +yes.*\nSurvives a loss +yes.*\nNeeds a person +no\n/);
+            expect(stdout).toMatch(
+                /^Accepts writes +yes.*\nSurvives a loss +yes.*\nNeeds a person +no\n/,
+            );
             expect(stdout.match(/ (primary|replica) +ready .* \d+\.\d+/g)).toHaveLength(3);
             expect(exitCode).toBe(0);
             expect(durationMs).toBeLessThan(2000);
@@ -192,31 +204,47 @@ for (const subject of SUBJECTS) {
 
         test("sql passes input, arguments and the exit code, and knows the administrator", async () => {
             const piped = await quorum(["sql", name], { input: `${subject.who}\n` });
-            expect(piped, piped.all).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/\bapp\b/) as string });
-            const asAdmin = (text: string) => quorum(["sql", name, "--admin", "--", subject.flag, text]);
+            expect(piped, piped.all).toMatchObject({
+                exitCode: 0,
+                stdout: expect.stringMatching(/\bapp\b/) as string,
+            });
+            const asAdmin = (text: string) =>
+                quorum(["sql", name, "--admin", "--", subject.flag, text]);
             expect((await asAdmin(subject.who)).all).toContain(subject.admin);
             expect((await asAdmin("no such statement")).exitCode).toBe(1);
             expect((await quorum(["sql", name, "--admin"], viewer)).stderr).toContain("role edit");
         });
 
         test("list and logs show the cluster, and a report has no password", async () => {
-            expect((await quorum(["list"])).stdout).toMatch(new RegExp(`^${name} .* 3/3 +yes +healthy`, "m"));
-            expect((await quorum(["logs", `${name}-b-0`], viewer)).stdout).toContain(`${name}-b-0/agent `);
+            expect((await quorum(["list"])).stdout).toMatch(
+                new RegExp(`^${name} .* 3/3 +yes +healthy`, "m"),
+            );
+            expect((await quorum(["logs", `${name}-b-0`], viewer)).stdout).toContain(
+                `${name}-b-0/agent `,
+            );
             const { stdout } = await quorum(["report", name, "--output", "-"]);
             expect(stdout).toContain(`${name}-c-0/${container} `);
-            expect(stdout).not.toContain(await namespace.secret(`${name}-credentials`, "app-password"));
+            expect(stdout).not.toContain(
+                await namespace.secret(`${name}-credentials`, "app-password"),
+            );
         });
 
         test("restart replaces the primary last, and a forwarded port accepts writes before and after", async () => {
             const forwarding = quorum(["port-forward", name]);
             onTestFinished(() => void forwarding.kill());
-            const client = countingHere(subject.client(await namespace.secret(`${name}-credentials`, "app-password")));
+            const client = countingHere(
+                subject.client(await namespace.secret(`${name}-credentials`, "app-password")),
+            );
             await eventually("the port", 30, () => client.prepare("127.0.0.1").then(() => true));
             await client.write("127.0.0.1", 1);
             const primary = (await look()).members.find(({ role }) => role === "primary")!.name;
             const { all, exitCode } = await quorum(["restart", name]);
             expect(exitCode, all).toBe(0);
-            expect(all.match(/(?<=^Restarting )[\w-]+/gm)).toEqual([expect.any(String), expect.any(String), primary]);
+            expect(all.match(/(?<=^Restarting )[\w-]+/gm)).toEqual([
+                expect.any(String),
+                expect.any(String),
+                primary,
+            ]);
             await healthy();
             await client.write("127.0.0.1", 2);
             expect(await client.ids("127.0.0.1")).toEqual([1, 2]);
@@ -225,7 +253,13 @@ for (const subject of SUBJECTS) {
         test.each(FAULTS)("the status says what to do when $title", async (fault) => {
             await healthy();
             const replica = (await look()).members.findLast(({ role }) => role === "replica")!;
-            const scene = { namespace, name, container, replica: replica.name, node: replica.node! };
+            const scene = {
+                namespace,
+                name,
+                container,
+                replica: replica.name,
+                node: replica.node!,
+            };
             await fault.cause(scene);
             const lines = new RegExp(
                 `^Accepts writes +${fault.answers[0]}.*\nSurvives a loss +${fault.answers[1]}.*\nNeeds a person +yes: ${fault.what(scene)}`,
@@ -239,7 +273,9 @@ for (const subject of SUBJECTS) {
             });
             console.log(answers);
             // Further lines count only if they name the same fault of other members.
-            const remedies = answers.split("\n").filter((line, at) => at === 2 || line.includes("is scaled to 0"));
+            const remedies = answers
+                .split("\n")
+                .filter((line, at) => at === 2 || line.includes("is scaled to 0"));
             await carryOut(remedies.join("\n"), trial, scene.node);
             await healthy();
         });

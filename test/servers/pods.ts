@@ -8,7 +8,14 @@ import { bundleOf } from "../../components/engines/bundle.js";
 import { running } from "../../components/engines/containers.js";
 import { type Engine, type ProgramName, script } from "../../components/engines/engine.js";
 import { scriptsOf, sourceOf } from "../../components/engines/files.js";
-import { FOLDERS, type Role, type Task } from "../../components/pod/backup/task.js";
+import { describe, type Progress } from "../../components/pod/backup/migration/progress.js";
+import {
+    FOLDERS,
+    type Role,
+    type Task,
+    type ServerOrigin,
+} from "../../components/pod/backup/task.js";
+import { now } from "../../components/pod/backup/time.js";
 import { PATHS } from "../../components/pod/paths.js";
 import { annotationsOf } from "../../components/pod/record.js";
 import { objectNames } from "../../components/plan/names.js";
@@ -187,6 +194,15 @@ export class LocalCluster {
         });
         const ended = program.ended.finally(tools.kill);
         return { ...program, ended, kill: () => program.kill().then(() => ended) };
+    }
+
+    /** The progress of a migration, as `quorum status` words it. */
+    public migration(origin: ServerOrigin): string {
+        const { name, namespace } = this.spec;
+        const found = this.bench.api.objects.get(`${namespace}/configmaps/${name}-follower`);
+        const { follower } = found!["data"] as { follower?: string };
+        const progress = follower === undefined ? undefined : (JSON.parse(follower) as Progress);
+        return describe({ cluster: this.spec, origin }, progress, now());
     }
 
     /** Runs a pod of the program to its end. */

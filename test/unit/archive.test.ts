@@ -28,7 +28,7 @@ import {
 } from "../../components/pod/backup/catalogue.js";
 import { sealed, unsealed } from "../../components/pod/backup/checksums.js";
 import { chooseDump, type Load, mustChoose } from "../../components/pod/backup/dumps/origin.js";
-import { reportOf as reportOfDumps } from "../../components/pod/backup/dumps/status.js";
+import { alarmsOf as alarmsOfDumps } from "../../components/pod/backup/dumps/status.js";
 import { expiredPaths, keptBases } from "../../components/pod/backup/expiry.js";
 import { readPiece, writePiece } from "../../components/pod/backup/pieces.js";
 import {
@@ -442,7 +442,7 @@ describe("alarms", () => {
         ],
         [
             { receiver: { ...receiver, lastBase: { time: now - 3 * DAY, bytes: 1 } } },
-            /^The newest base backup is 3 days old: take one with .*cronjob\/orders-backup-base$/,
+            /^The newest base backup is 3 days old: take one with quorum backup orders --namespace shop$/,
         ],
         [
             { receiver, base: { archive: "a", failure: trouble } },
@@ -594,7 +594,7 @@ describe("dumps", () => {
     });
 
     test("an old dump raises an alarm, and the time since the last one does not", () => {
-        const report = (age: number) => {
+        const alarms = (age: number) => {
             const [now, time] = [DAY + age, DAY];
             const summary = { ranges: [{ from: time, to: time }], lastBase: { time, bytes: 1 } };
             const receiver = {
@@ -608,12 +608,14 @@ describe("dumps", () => {
             };
             const periods = { base: 24 * 3600, verification: 7 * 24 * 3600 };
             const cluster = { namespace: "shop", name: "orders" };
-            return reportOfDumps(
+            return alarmsOfDumps(
                 { receiver: { ...receiver, ...summary } },
                 { cluster, periods, now },
             );
         };
-        expect(report(23 * HOUR)).not.toContain("ALARM");
-        expect(report(3 * DAY)).toMatch(/^ALARM: The newest dump is 3 days old: take one with/m);
+        expect(alarms(23 * HOUR)).toEqual([]);
+        expect(alarms(3 * DAY)).toEqual([
+            expect.stringMatching(/^The newest dump is 3 days old: take one with/),
+        ]);
     });
 });

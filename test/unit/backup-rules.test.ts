@@ -194,7 +194,7 @@ describe("an upgrade", () => {
         expect(upgraded(23 * HOUR)).toEqual([]);
         expect(upgraded(DAY + HOUR)).toEqual([
             expect.stringMatching(
-                /^refused: the newest base backup is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.5$/,
+                /^refused: the newest base backup is 25 h old.*quorum backup orders --namespace \w+\. backup:9\.7\.5$/,
             ),
         ]);
         expect(upgraded()).toEqual([expect.stringMatching(/^refused: the archive has no base/)]);

@@ -1,6 +1,7 @@
 // The engines with the images of their vendors, and their settings for the tests.
 import { engineOf } from "../../components/engines/index.js";
 import { versionOfImage } from "../../components/engines/image-version.js";
+import type { Report } from "../../components/pod/report.js";
 import type { EngineName } from "../../components/specification/spec.js";
 import type { Subject } from "../cluster/subject.js";
 import type { Namespace } from "../cluster/kubernetes.js";
@@ -34,16 +35,19 @@ export function realSubject(engine: EngineName, image?: string): Subject {
         lack: undefined,
         image: image ?? definition.image(defaultVersion),
         config: { version: given ?? defaultVersion },
-        ...(engine === "mongodb" && { leader: leaderByStatus }),
+        ...(engine === "mongodb" && { leader: leaderByReports }),
     };
 }
 
-/** The leader, as the status of the first member that answers names it. */
-async function leaderByStatus(namespace: Namespace): Promise<string> {
-    for (const member of (await namespace.members()).keys()) {
-        const text = await tested.status(namespace, member, "mongodb").catch(() => "");
-        const leader = /^(\S+) +PRIMARY /m.exec(text)?.[1];
-        if (leader !== undefined) return leader;
-    }
-    return "nobody";
+/** The member whose agent has said last that it leads. */
+async function leaderByReports(namespace: Namespace): Promise<string> {
+    const { data = {} } = await namespace.get<{ data?: Record<string, string> }>(
+        "configmap",
+        `${NAME}-reports`,
+    );
+    const leading = Object.entries(data)
+        .map(([member, text]) => ({ member, ...(JSON.parse(text) as Report) }))
+        .filter(({ server }) => server?.role === "primary")
+        .sort((one, other) => one.at.localeCompare(other.at));
+    return leading.at(-1)?.member ?? "nobody";
 }

@@ -24,6 +24,8 @@ export const STATEMENTS = {
 const [BEFORE, AFTER, LOGGED] = ["Müller日本", "Ωμέγα", "Żółć"];
 /** Time limit of a failover and of archiving, in seconds. */
 const PATIENCE = 300;
+/** The exit code 1 is a warning, for example about a member that is still catching up. */
+const STATUS = "npm run status || [ $? = 1 ]";
 const UP = "npx pulumi up --yes";
 
 /** @throws Error at the first step that fails. What it has created stays, for its logs. */
@@ -56,14 +58,12 @@ export async function followReadme(
     });
     await type(UP);
     await expectRows([create, write(BEFORE)], BEFORE);
-    assert.match(await type("npm run status"), /orders-2/);
+    assert.match(await type(STATUS), /orders-2/);
 
-    const { portForward } = JSON.parse(await type("npx pulumi stack output commands")) as {
-        portForward: string;
-    };
-    // That command finds the primary's pod. The pod stays deleted until another member has accepted a write.
-    const pod = await type(`echo ${/port-forward (.*) \S+$/.exec(portForward)![1]!}`);
-    const scale = `kubectl --namespace orders scale statefulset ${pod.replace(/^pod\/(.*)-0$/, "$1")}`;
+    // The primary's pod stays deleted until another member has accepted a write.
+    const [, primary] = /^Accepts writes +yes: on (\S+)/m.exec(await type(STATUS))!;
+    const pod = `pod/${primary!}-0`;
+    const scale = `kubectl --namespace orders scale statefulset ${primary!}`;
     await type(
         `${scale} --replicas=0 && kubectl --namespace orders wait ${pod} --for=delete --timeout=10m`,
     );
@@ -83,15 +83,14 @@ export async function followReadme(
         "storage.onDelete": "delete",
     });
     await type(UP);
-    assert.match(await type("npm run backup"), /^Last (base backup|dump) +20/m);
+    assert.match(await type(STATUS), /^Last (base backup|dump) +20/m);
     // This row can only come from the archived log. A dump has none.
     const logged = engine === "mongodb" ? [] : [LOGGED];
     for (const name of logged) {
         await expectRows([write(name)], name);
         const written = Date.now();
         await eventually("the archive to have the last row", PATIENCE, async () => {
-            const [, until = ""] =
-                /^Restorable until +(\S+),/m.exec(await type("npm run backup")) ?? [];
+            const [, until = ""] = /^Restorable until +(\S+),/m.exec(await type(STATUS)) ?? [];
             return Date.parse(until) > written;
         });
     }

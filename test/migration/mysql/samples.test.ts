@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
+import { sleep } from "../../cluster/workload.js";
 import { startWriters, WRITTEN } from "../../servers/drivers.js";
 import { succeeded } from "../../servers/container.js";
 import { Bench } from "../../servers/pods.js";
@@ -91,8 +92,7 @@ test.runIf(IS_LONG)(
             "old",
             `INSERT INTO ballast WITH RECURSIVE t (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t WHERE n < 700) SELECT n, REPEAT('a', 100000) FROM t`,
         );
-        const status = async () =>
-            succeeded(await move.cluster.runPod("following", { origin: move.origin }));
+        const status = () => sleep(500).then(() => move.cluster.migration(move.origin));
         const remedy = /too large for the group: raise quorum:resources.memory/;
         await eventually("the report", 60, async () => remedy.test(await status()));
         // The report stays, for several rounds of the follower.

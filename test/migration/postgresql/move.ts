@@ -55,8 +55,8 @@ export class Move {
         return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
     }
 
-    public async status(): Promise<string> {
-        return succeeded(await this.cluster.runPod("following", { origin: this.origin }));
+    public status(): Promise<string> {
+        return Promise.resolve(this.cluster.migration(this.origin));
     }
 
     /** Runs statements in the database as the superuser, who needs the server's socket. */

@@ -4,7 +4,11 @@ import { describe, expect, test } from "vitest";
 import type { Status } from "../../../cli/status/status.js";
 import { A, after, ago, B, C, type Scene, type TestMember } from "./scene.js";
 
-const answers = ({ acceptsWrites, survivesLoss, verdict }: Status) => [acceptsWrites.answer, survivesLoss.answer, verdict];
+const answers = ({ acceptsWrites, survivesLoss, verdict }: Status) => [
+    acceptsWrites.answer,
+    survivesLoss.answer,
+    verdict,
+];
 
 const silence = (member: TestMember) => (member.report = { at: ago(31) });
 const remove = (member: TestMember) => (member.hasPod = false);
@@ -14,18 +18,50 @@ const all = (scene: Scene, change: Parameters<TestMember["observes"]>[0]) =>
 test.each<[string, (scene: Scene) => unknown, string[]]>([
     ["all members are ready", () => undefined, ["yes", "yes", "healthy"]],
     ["a replica is gone", (s) => remove(s.of(B)), ["yes", "no", "warning"]],
-    ["a replica does not count", (s) => s.of(B).observes({ counts: false }), ["yes", "no", "warning"]],
-    ["a replica is about to stop", (s) => (s.of(B).podMetadata = { deletionTimestamp: ago(-200) }), ["yes", "no", "warning"]],
-    ["the primary says yes without its quorum", (s) => [s.of(B), s.of(C)].map(remove), ["no", "no", "critical"]],
-    ["the primary is gone, and has left a fresh report", (s) => remove(s.of(A)), ["no", "no", "critical"]],
-    ["the Service leads to another member", (s) => (s.address = "10.0.0.2"), ["no", "no", "critical"]],
+    [
+        "a replica does not count",
+        (s) => s.of(B).observes({ counts: false }),
+        ["yes", "no", "warning"],
+    ],
+    [
+        "a replica is about to stop",
+        (s) => (s.of(B).podMetadata = { deletionTimestamp: ago(-200) }),
+        ["yes", "no", "warning"],
+    ],
+    [
+        "the primary says yes without its quorum",
+        (s) => [s.of(B), s.of(C)].map(remove),
+        ["no", "no", "critical"],
+    ],
+    [
+        "the primary is gone, and has left a fresh report",
+        (s) => remove(s.of(A)),
+        ["no", "no", "critical"],
+    ],
+    [
+        "the Service leads to another member",
+        (s) => (s.address = "10.0.0.2"),
+        ["no", "no", "critical"],
+    ],
     ["the Service is deleted", (s) => s.services.shift(), ["no", "no", "critical"]],
     ["the record is deleted", (s) => (s.record = undefined), ["no", "no", "critical"]],
-    ["the database is closed", (s) => (s.record!["quorum.dev/closing"] = "1"), ["no", "no", "critical"]],
+    [
+        "the database is closed",
+        (s) => (s.record!["quorum.dev/closing"] = "1"),
+        ["no", "no", "critical"],
+    ],
     ["a replica's agent is silent", (s) => silence(s.of(B)), ["yes", "unknown", "warning"]],
     ["the primary's agent is silent", (s) => silence(s.of(A)), ["unknown", "unknown", "unknown"]],
-    ["both replicas' agents are silent", (s) => [s.of(B), s.of(C)].map(silence), ["unknown", "unknown", "unknown"]],
-    ["the reports are deleted", (s) => (s.description = undefined), ["unknown", "unknown", "unknown"]],
+    [
+        "both replicas' agents are silent",
+        (s) => [s.of(B), s.of(C)].map(silence),
+        ["unknown", "unknown", "unknown"],
+    ],
+    [
+        "the reports are deleted",
+        (s) => (s.description = undefined),
+        ["unknown", "unknown", "unknown"],
+    ],
     [
         "the Service leads to all ready members, and the record has no address",
         (s) => Object.assign(s, { description: { followsRecord: false }, address: "" }),
@@ -39,32 +75,41 @@ test.each<[string, (scene: Scene) => unknown, string[]]>([
 ])("when %s", (_, change, expected) => expect(answers(after(change))).toEqual(expected));
 
 describe("a report says nothing", () => {
-    const stateAfter = (change: (member: TestMember) => unknown) => after((s) => change(s.of(B))).members[1]!.state;
+    const stateAfter = (change: (member: TestMember) => unknown) =>
+        after((s) => change(s.of(B))).members[1]!.state;
 
     test("if it is older than 30 s by the API server's clock, or from the future", () => {
-        expect([30, 31, -60].map((age) => stateAfter((m) => (m.report = { at: ago(age) })))).toEqual([
-            "ready",
-            "unknown",
-            "unknown",
-        ]);
+        expect(
+            [30, 31, -60].map((age) => stateAfter((m) => (m.report = { at: ago(age) }))),
+        ).toEqual(["ready", "unknown", "unknown"]);
     });
 
     test("if it is older than the server's container", () => {
-        expect(stateAfter((m) => m.stops({ state: { running: { startedAt: ago(2) } } }))).toBe("starting");
+        expect(stateAfter((m) => m.stops({ state: { running: { startedAt: ago(2) } } }))).toBe(
+            "starting",
+        );
     });
 
     test("if that container does not run", () => {
         expect(stateAfter((m) => m.stops({ state: { terminated: { exitCode: 1 } } }))).toBe("down");
     });
 
-    test.each(["{", "null", '{"at":"now"}', `{"at":"${ago(1)}","server":{"counts":"yes"},"problems":[]}`])(
-        "if it is malformed: %s",
-        (text) => expect(after((s) => (s.reports[B] = text)).members[1]!.state).toBe("unknown"),
+    test.each([
+        "{",
+        "null",
+        '{"at":"now"}',
+        `{"at":"${ago(1)}","server":{"counts":"yes"},"problems":[]}`,
+    ])("if it is malformed: %s", (text) =>
+        expect(after((s) => (s.reports[B] = text)).members[1]!.state).toBe("unknown"),
     );
 });
 
 test("silent agents never turn an answer into its opposite", () => {
-    const member = fc.record({ counts: fc.boolean(), isGone: fc.boolean(), isSilent: fc.boolean() });
+    const member = fc.record({
+        counts: fc.boolean(),
+        isGone: fc.boolean(),
+        isSilent: fc.boolean(),
+    });
     const names = [A, B, C, "orders-a-1", "orders-b-1"];
     fc.assert(
         fc.property(fc.array(member, { minLength: 5, maxLength: 5 }), (members) => {
@@ -88,12 +133,15 @@ test.each<[string, string[], Parameters<typeof all>[1]]>([
     ["it has one member", [A], { quorum: 1 }],
     ["only a person replaces a lost primary", [A, B, C], { quorum: 1, needsManualFailover: true }],
     ["writes need all 2 members", [A, B], { quorum: 2 }],
-])("a design without redundancy is said plainly, and is no warning: %s", (reason, names, change) => {
-    expect(after((s) => all(s, change), names)).toMatchObject({
-        verdict: "healthy",
-        survivesLoss: { answer: "no", reason: `by design, ${reason}`, isByDesign: true },
-    });
-});
+])(
+    "a design without redundancy is said plainly, and is no warning: %s",
+    (reason, names, change) => {
+        expect(after((s) => all(s, change), names)).toMatchObject({
+            verdict: "healthy",
+            survivesLoss: { answer: "no", reason: `by design, ${reason}`, isByDesign: true },
+        });
+    },
+);
 
 test("members on one node are named", () => {
     expect(after((s) => (s.of(B).node = "node-a")).survivesLoss).toEqual({
@@ -105,10 +153,24 @@ test("members on one node are named", () => {
 test("each role needs its own quorum", () => {
     const masters = ["a", "b", "c"].map((zone) => `orders-master-${zone}-0`);
     const without = (count: number) =>
-        after((s) => masters.slice(0, count).map((name) => remove(s.of(name))), [A, B, C, ...masters]);
-    expect([0, 1, 2].map((count) => without(count).verdict)).toEqual(["healthy", "warning", "critical"]);
+        after(
+            (s) => masters.slice(0, count).map((name) => remove(s.of(name))),
+            [A, B, C, ...masters],
+        );
+    expect([0, 1, 2].map((count) => without(count).verdict)).toEqual([
+        "healthy",
+        "warning",
+        "critical",
+    ]);
     expect(without(2).acceptsWrites.reason).toMatch(/^1 of 3 masters counts, and writes need 2/);
-    expect(without(0).members.map(({ role }) => role)).toEqual(["primary", "replica", "replica", "master", "master", "master"]);
+    expect(without(0).members.map(({ role }) => role)).toEqual([
+        "primary",
+        "replica",
+        "replica",
+        "master",
+        "master",
+        "master",
+    ]);
 });
 
 test("members in other Kubernetes clusters are judged by their reports alone", () => {

@@ -38,7 +38,10 @@ export class ApiServer {
     public readonly changes: string[] = [];
     public answer: (url: URL, method: string) => Answer = () => undefined;
     public onSocket: (socket: WebSocket, url: URL) => void = (socket) => socket.close();
-    public readonly kubeconfig = path.join(mkdtempSync(path.join(tmpdir(), "quorum-cli-")), "config");
+    public readonly kubeconfig = path.join(
+        mkdtempSync(path.join(tmpdir(), "quorum-cli-")),
+        "config",
+    );
 
     public static async start(): Promise<ApiServer> {
         const api = new ApiServer();
@@ -48,12 +51,19 @@ export class ApiServer {
             if (method !== "GET") api.changes.push(`${method} ${url.pathname}`);
             const answer = api.answer(url, method) ?? api.ofScene(url, method) ?? 404;
             const body = typeof answer === "number" ? { message: `status ${answer}` } : answer;
-            response.writeHead(typeof answer === "number" ? answer : 200, { date: new Date(NOW).toUTCString() });
+            response.writeHead(typeof answer === "number" ? answer : 200, {
+                date: new Date(NOW).toUTCString(),
+            });
             response.end(typeof body === "string" ? body : JSON.stringify(body));
         });
-        new WebSocketServer({ server }).on("connection", (socket, request) => api.onSocket(socket, urlOf(request)));
+        new WebSocketServer({ server }).on("connection", (socket, request) =>
+            api.onSocket(socket, urlOf(request)),
+        );
         await once(server.listen(0, "127.0.0.1"), "listening");
-        const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, "insecure-skip-tls-verify": true };
+        const cluster = {
+            server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+            "insecure-skip-tls-verify": true,
+        };
         const config = {
             clusters: [{ name: "test", cluster }],
             users: [{ name: "test", user: { token: "token" } }],
@@ -72,8 +82,14 @@ export class ApiServer {
     public async quorum(line: string, input = "") {
         const written = { stdout: "", stderr: "" };
         const into = (name: keyof typeof written) =>
-            new Writable({ write: (chunk: Buffer, _, done) => done(void (written[name] += chunk.toString())) });
-        const streams = { stdin: Readable.from([input]), stdout: into("stdout"), stderr: into("stderr") };
+            new Writable({
+                write: (chunk: Buffer, _, done) => done(void (written[name] += chunk.toString())),
+            });
+        const streams = {
+            stdin: Readable.from([input]),
+            stdout: into("stdout"),
+            stderr: into("stderr"),
+        };
         const print = (text: string) => void streams.stdout.write(`${text}\n`);
         const args = ["--kubeconfig", this.kubeconfig, ...line.split(" ")];
         const exitCode = await run(args, { print, paint: plain, isInteractive: false }, streams);
@@ -83,9 +99,13 @@ export class ApiServer {
     private ofScene({ pathname }: URL, method: string): Answer {
         if (method !== "GET") return {};
         const { snapshot } = this.scene;
-        const [, kind = "", name] = /v1\/(?:namespaces\/[^/]+\/)?(\w+)(?:\/(.+))?/.exec(pathname) ?? [];
+        const [, kind = "", name] =
+            /v1\/(?:namespaces\/[^/]+\/)?(\w+)(?:\/(.+))?/.exec(pathname) ?? [];
         const { record, reports, reached, backup, follower } = snapshot;
-        if (name) return [record, reports, reached, backup, follower].find((each) => each?.metadata.name === name);
+        if (name)
+            return [record, reports, reached, backup, follower].find(
+                (each) => each?.metadata.name === name,
+            );
         const items = {
             pods: snapshot.pods,
             statefulsets: snapshot.statefulSets,

@@ -13,25 +13,35 @@ import { A, B, C, metadata } from "./scene.js";
 const ORDERS = { name: "orders", namespace: "shop" };
 const QUIET = { print: () => undefined, paint: plain, isInteractive: false };
 
-const message = (channel: number, text: string | Buffer) => Buffer.concat([Buffer.of(channel), Buffer.from(text)]);
+const message = (channel: number, text: string | Buffer) =>
+    Buffer.concat([Buffer.of(channel), Buffer.from(text)]);
 const podIn = ({ pathname }: URL) => pathname.split("/")[6]!;
 
 function failOver({ scene }: ApiServer, to: string): void {
     for (const member of scene.members) {
-        member.observes({ role: member.name === to ? "primary" : "replica", acceptsWrites: member.name === to });
+        member.observes({
+            role: member.name === to ? "primary" : "replica",
+            acceptsWrites: member.name === to,
+        });
     }
     scene.address = scene.of(to).ip;
 }
 
 /** Every CronJob exists. Its job has ended with this condition, and its pod has logged one line. */
 function withJob(api: ApiServer, type: string): void {
-    const job = { metadata: metadata("job-1"), status: { conditions: [{ type, status: "True", message: "it broke" }] } };
+    const job = {
+        metadata: metadata("job-1"),
+        status: { conditions: [{ type, status: "True", message: "it broke" }] },
+    };
     const status = { phase: "Running", containerStatuses: [{ name: "work", containerID: "1" }] };
     api.answer = ({ pathname, search }, method) => {
-        if (pathname.includes("/cronjobs/")) return { metadata: metadata("cron"), spec: { jobTemplate: {} } };
+        if (pathname.includes("/cronjobs/"))
+            return { metadata: metadata("cron"), spec: { jobTemplate: {} } };
         if (method === "POST" || pathname.endsWith("/jobs/job-1")) return job;
         if (pathname.endsWith("/log")) return "2026-06-01T11:00:00.000000000Z it works\n";
-        return search.includes("job-name") ? { items: [{ metadata: metadata("job-1-pod"), status }] } : undefined;
+        return search.includes("job-name")
+            ? { items: [{ metadata: metadata("job-1-pod"), status }] }
+            : undefined;
     };
 }
 
@@ -39,7 +49,9 @@ describe("sql", () => {
     /** The client prints its pod, its command line and its input, and ends with 7 at the end of that input. */
     const withClient = (api: ApiServer) =>
         (api.onSocket = (socket, url) => {
-            socket.send(message(1, `${podIn(url)} ${url.searchParams.getAll("command").join(" ")}: `));
+            socket.send(
+                message(1, `${podIn(url)} ${url.searchParams.getAll("command").join(" ")}: `),
+            );
             socket.on("message", (data) => {
                 if (data[0] === 0) return socket.send(message(1, data.subarray(1)));
                 const causes = [{ reason: "ExitCode", message: "7" }];
@@ -57,23 +69,33 @@ describe("sql", () => {
             stdout: "job-1-pod bash /quorum/scripts/client.sh -n a&b: Müller",
             stderr: "",
         });
-        expect(api.changes).toEqual(["POST /apis/batch/v1/namespaces/shop/jobs", "DELETE /apis/batch/v1/namespaces/shop/jobs/job-1"]);
+        expect(api.changes).toEqual([
+            "POST /apis/batch/v1/namespaces/shop/jobs",
+            "DELETE /apis/batch/v1/namespaces/shop/jobs/job-1",
+        ]);
     });
 
     test("with --admin runs on the primary, or else on a ready member with a warning", async () => {
         const api = await ApiServer.start();
         withClient(api);
         failOver(api, C);
-        expect((await api.quorum("sql --admin")).stdout).toBe(`${C}-0 bash /quorum/scripts/client.sh --admin: `);
+        expect((await api.quorum("sql --admin")).stdout).toBe(
+            `${C}-0 bash /quorum/scripts/client.sh --admin: `,
+        );
         api.scene.of(C).hasPod = false;
         api.scene.of(A).observes({ unready: "it is behind" });
-        expect((await api.quorum("sql --admin")).stderr).toBe(`No member says that it accepts writes. This is ${B}.\n`);
+        expect((await api.quorum("sql --admin")).stderr).toBe(
+            `No member says that it accepts writes. This is ${B}.\n`,
+        );
         expect(api.changes).toEqual([]);
     });
 
     test("does not take a cut connection for a success", async () => {
         const { exitCode, stderr } = await (await ApiServer.start()).quorum("sql --admin");
-        expect([exitCode, stderr]).toEqual([3, expect.stringContaining("The connection to the pod was cut")]);
+        expect([exitCode, stderr]).toEqual([
+            3,
+            expect.stringContaining("The connection to the pod was cut"),
+        ]);
     });
 });
 
@@ -81,7 +103,9 @@ test("port-forward asks for the primary for each new connection", async () => {
     const api = await ApiServer.start();
     api.onSocket = (socket, url) => {
         for (const channel of [0, 1]) socket.send(message(channel, Buffer.of(0x38, 0x15)));
-        socket.on("message", (data) => socket.send(message(0, `${podIn(url)}${url.search} ${data.subarray(1).toString()}`)));
+        socket.on("message", (data) =>
+            socket.send(message(0, `${podIn(url)}${url.search} ${data.subarray(1).toString()}`)),
+        );
     };
     const server = await forwardPort(await Kubernetes.open(api), ORDERS, { port: 0 }, QUIET);
     onTestFinished(() => void server.close());
@@ -104,13 +128,19 @@ test("backup prints its job's log and result, and keeps only a failed job", asyn
     });
     expect(api.changes).toHaveLength(1);
     withJob(api, "Complete");
-    expect((await api.quorum("backup")).stdout).toMatch(/\nit works\nThe backup has succeeded\.\n$/);
+    expect((await api.quorum("backup")).stdout).toMatch(
+        /\nit works\nThe backup has succeeded\.\n$/,
+    );
     expect(api.changes.at(-1)).toMatch(/^DELETE .*job-1$/);
 });
 
 describe("restart", () => {
     /** A deleted pod stays for one wait, and `comeBack` runs in the next. Resolves to the members in the order of their restarts. */
-    async function restarted(api: ApiServer, member?: string, comeBack = (name: string): unknown => renew(api, name)) {
+    async function restarted(
+        api: ApiServer,
+        member?: string,
+        comeBack = (name: string): unknown => renew(api, name),
+    ) {
         const deleted = () => api.changes.map((change) => /pods\/(.*)-0$/.exec(change)![1]!);
         let [time, waits] = [0, 0];
         const clock: Clock = {
@@ -134,19 +164,25 @@ describe("restart", () => {
     test("waits for each member, and takes the primary last, also when that changes", async () => {
         expect(await restarted(await ApiServer.start())).toEqual([B, C, A]);
         const api = await ApiServer.start();
-        expect(await restarted(api, undefined, (name) => [renew(api, name), failOver(api, C)])).toEqual([B, A, C]);
+        expect(
+            await restarted(api, undefined, (name) => [renew(api, name), failOver(api, C)]),
+        ).toEqual([B, A, C]);
     });
 
     test("is refused while another member is down, but not for that member itself", async () => {
         const api = await ApiServer.start();
         api.scene.of(C).observes({ unready: "it hangs" });
-        expect((await api.quorum(`restart -- ${B}`)).stderr).toMatch(`${B} is not restarted: ${C} is not ready.`);
+        expect((await api.quorum(`restart -- ${B}`)).stderr).toMatch(
+            `${B} is not restarted: ${C} is not ready.`,
+        );
         expect(await restarted(api, C)).toEqual([C]);
     });
 
     test("is refused while an agent is silent, while an update runs, and for an unknown member", async () => {
         const api = await ApiServer.start();
-        expect((await api.quorum("restart orders-x")).stderr).toContain(`orders has no member orders-x. It has ${A}`);
+        expect((await api.quorum("restart orders-x")).stderr).toContain(
+            `orders has no member orders-x. It has ${A}`,
+        );
         api.scene.more.jobs = [{ metadata: metadata("job"), status: { active: 1 } }];
         expect((await api.quorum("restart")).stderr).toContain("a job of pulumi up runs");
         api.scene.of(C).report = undefined;
@@ -156,9 +192,9 @@ describe("restart", () => {
 
     test("ends at the first member that does not come back", async () => {
         const api = await ApiServer.start();
-        await expect(restarted(api, undefined, (name) => (api.scene.of(name).hasPod = false))).rejects.toThrow(
-            `After 10 s, ${B} is starting. No further member was restarted.`,
-        );
+        await expect(
+            restarted(api, undefined, (name) => (api.scene.of(name).hasPod = false)),
+        ).rejects.toThrow(`After 10 s, ${B} is starting. No further member was restarted.`);
         expect(api.changes).toHaveLength(1);
     });
 });

@@ -4,13 +4,31 @@ import { DAY, MINUTE } from "../../../components/pod/backup/time.js";
 import { A, after, ago, B, C, metadata, NOW, type Scene } from "./scene.js";
 
 const GIB = 2 ** 30;
-const [NOT_CREATED, STARTED] = [{ state: { waiting: { reason: "PodInitializing" } } }, { state: { running: { startedAt: ago(10) } } }];
+const [NOT_CREATED, STARTED] = [
+    { state: { waiting: { reason: "PodInitializing" } } },
+    { state: { running: { startedAt: ago(10) } } },
+];
 
-const warning = (uid: string, reason: string, message: string) => [{ involvedObject: { uid: `uid-${uid}` }, reason, message }];
-const node = (more: object) => [{ metadata: { name: "node-b" }, status: { conditions: [{ type: "Ready", status: "True" }] }, ...more }];
+const warning = (uid: string, reason: string, message: string) => [
+    { involvedObject: { uid: `uid-${uid}` }, reason, message },
+];
+const node = (more: object) => [
+    {
+        metadata: { name: "node-b" },
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+        ...more,
+    },
+];
 const job = (name: string, age: number, type: string, purpose = "membership") => ({
-    metadata: { ...metadata(name, { "app.kubernetes.io/component": purpose }), creationTimestamp: ago(age) },
-    status: { conditions: [{ type, status: "True", message: "Job has reached the specified backoff limit" }] },
+    metadata: {
+        ...metadata(name, { "app.kubernetes.io/component": purpose }),
+        creationTimestamp: ago(age),
+    },
+    status: {
+        conditions: [
+            { type, status: "True", message: "Job has reached the specified backoff limit" },
+        ],
+    },
 });
 const crashed = (restartCount: number, reason: string, seconds = 20) => ({
     restartCount,
@@ -31,44 +49,86 @@ function silentServer(scene: Scene, seconds: number): void {
 }
 
 function withBackup(scene: Scene, receiver: string): void {
-    scene.description = { backup: { hasDumps: false, periods: { base: 86_400, verification: 604_800 } } };
+    scene.description = {
+        backup: { hasDumps: false, periods: { base: 86_400, verification: 604_800 } },
+    };
     scene.more.backup = { metadata: metadata("orders-backup"), data: { receiver } };
 }
 
 function withFollower(scene: Scene, progress: object): void {
-    scene.description = { migration: { host: "old.example", database: "app", clusterDomain: "cluster.local" } };
+    scene.description = {
+        migration: { host: "old.example", database: "app", clusterDomain: "cluster.local" },
+    };
     const follower = JSON.stringify({ at: NOW * 1000, isFollowed: true, ...progress });
     scene.more.follower = { metadata: metadata("orders-follower"), data: { follower } };
 }
 
 const archive = (baseAge: number, now = NOW * 1000) =>
     JSON.stringify({
-        ...{ archive: "s3://b/orders/1", at: now, began: now - 4 * DAY, isAnchored: true, bases: 1, bytes: 1 },
+        ...{
+            archive: "s3://b/orders/1",
+            at: now,
+            began: now - 4 * DAY,
+            isAnchored: true,
+            bases: 1,
+            bytes: 1,
+        },
         ranges: [{ from: now - baseAge, to: now }],
         lastBase: { time: now - baseAge, bytes: 1 },
         checked: { at: now, until: now },
     });
 
 test.each<[string, (scene: Scene) => unknown, string]>([
-    [`StatefulSet ${B} is scaled to 0`, (s) => (s.of(B).replicas = 0), `kubectl --namespace shop scale statefulset ${B} --replicas=1`],
+    [
+        `StatefulSet ${B} is scaled to 0`,
+        (s) => (s.of(B).replicas = 0),
+        `kubectl --namespace shop scale statefulset ${B} --replicas=1`,
+    ],
     [`StatefulSet ${B} was deleted`, (s) => (s.of(B).replicas = undefined), "pulumi up --refresh"],
-    [`Claim ${B} was deleted`, (s) => (s.of(B).claim = undefined), "Recreate it: pulumi up --refresh"],
     [
         `Claim ${B} was deleted`,
-        (s) => [(s.of(B).claim = undefined), (s.description = { disks: { canGrow: false, isBoundAtOnce: true } })],
+        (s) => (s.of(B).claim = undefined),
+        "Recreate it: pulumi up --refresh",
+    ],
+    [
+        `Claim ${B} was deleted`,
+        (s) => [
+            (s.of(B).claim = undefined),
+            (s.description = { disks: { canGrow: false, isBoundAtOnce: true } }),
+        ],
         `kubectl patch pv shop-${B}`,
     ],
-    [`Claim ${B} has lost its volume`, (s) => (s.of(B).claim = { status: { phase: "Lost" } }), `delete pvc,pod --selector quorum.dev/member=${B}`],
+    [
+        `Claim ${B} has lost its volume`,
+        (s) => (s.of(B).claim = { status: { phase: "Lost" } }),
+        `delete pvc,pod --selector quorum.dev/member=${B}`,
+    ],
     [
         `No node takes ${B}: 0/6 nodes are available: 2 Insufficient memory`,
-        (s) => pending(s, 40, "0/6 nodes are available: 2 Insufficient memory. preemption: 0/6 nodes are available."),
+        (s) =>
+            pending(
+                s,
+                40,
+                "0/6 nodes are available: 2 Insufficient memory. preemption: 0/6 nodes are available.",
+            ),
         "lower quorum:resources",
     ],
-    [`No node takes ${B}: 1 node(s) were unschedulable`, (s) => pending(s, 40, "1 node(s) were unschedulable."), "kubectl uncordon"],
-    [`${B} cannot pull the image postgresql:1`, (s) => s.of(B).stops({ state: { waiting: { reason: "ImagePullBackOff" } } }), "quorum:image"],
+    [
+        `No node takes ${B}: 1 node(s) were unschedulable`,
+        (s) => pending(s, 40, "1 node(s) were unschedulable."),
+        "kubectl uncordon",
+    ],
+    [
+        `${B} cannot pull the image postgresql:1`,
+        (s) => s.of(B).stops({ state: { waiting: { reason: "ImagePullBackOff" } } }),
+        "quorum:image",
+    ],
     [
         `${B} cannot pull the image agent:1`,
-        (s) => [s.of(B).stops(NOT_CREATED), Object.assign(s.of(B).agent, { state: { waiting: { reason: "ErrImagePull" } } })],
+        (s) => [
+            s.of(B).stops(NOT_CREATED),
+            Object.assign(s.of(B).agent, { state: { waiting: { reason: "ErrImagePull" } } }),
+        ],
         "quorum:agentImage",
     ],
     [
@@ -76,25 +136,48 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         (s) => s.of(B).stops(crashed(4, "Error")),
         `quorum logs ${B} --namespace shop --previous`,
     ],
-    [`The server of ${B} ran out of memory 20 s ago`, (s) => s.of(B).stops(crashed(1, "OOMKilled")), "quorum:resources.memory"],
+    [
+        `The server of ${B} ran out of memory 20 s ago`,
+        (s) => s.of(B).stops(crashed(1, "OOMKilled")),
+        "quorum:resources.memory",
+    ],
     [
         `Secret orders-credentials is missing, so ${B} cannot start`,
         (s) => {
             s.of(B).stops(NOT_CREATED);
             Object.assign(s.of(B).agent, NOT_CREATED);
-            s.more.events = warning(`${B}-0`, "FailedMount", 'MountVolume.SetUp failed: secret "orders-credentials" not found');
+            s.more.events = warning(
+                `${B}-0`,
+                "FailedMount",
+                'MountVolume.SetUp failed: secret "orders-credentials" not found',
+            );
         },
         "Restart no member",
     ],
     [
         `Kubernetes refuses the pod of ${B}: exceeded quota`,
-        (s) => [(s.of(B).hasPod = false), (s.more.events = warning(B, "FailedCreate", "exceeded quota"))],
+        (s) => [
+            (s.of(B).hasPod = false),
+            (s.more.events = warning(B, "FailedCreate", "exceeded quota")),
+        ],
         "Change the quota",
     ],
-    [`Node node-b of ${B} is not ready`, (s) => (s.more.nodes = node({ status: {} })), "kubectl delete node node-b"],
+    [
+        `Node node-b of ${B} is not ready`,
+        (s) => (s.more.nodes = node({ status: {} })),
+        "kubectl delete node node-b",
+    ],
     // The role view cannot read nodes.
-    [`Node node-b of ${B} is not ready`, (s) => [s.of(B).has("Ready", "False"), (s.of(B).report = { at: ago(50) })], "Bring the node back"],
-    [`Node node-b is cordoned, so ${B} cannot start there again`, (s) => (s.more.nodes = node({ spec: { unschedulable: true } })), "kubectl uncordon node-b"],
+    [
+        `Node node-b of ${B} is not ready`,
+        (s) => [s.of(B).has("Ready", "False"), (s.of(B).report = { at: ago(50) })],
+        "Bring the node back",
+    ],
+    [
+        `Node node-b is cordoned, so ${B} cannot start there again`,
+        (s) => (s.more.nodes = node({ spec: { unschedulable: true } })),
+        "kubectl uncordon node-b",
+    ],
     [
         `The pod of ${B} should have ended 90 s ago: its node or its disk hangs`,
         (s) => (s.of(B).podMetadata = { deletionTimestamp: ago(90) }),
@@ -102,8 +185,16 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     ["Service orders was deleted", (s) => s.services.shift(), "pulumi up --refresh"],
     ["The cluster record was deleted", (s) => (s.record = undefined), "pulumi up"],
-    ["ConfigMap orders-scripts-1 was deleted, and no member can start without it", (s) => (s.configMaps = []), "pulumi up --refresh"],
-    ["A pulumi destroy has closed the database, and has not ended", (s) => (s.record!["quorum.dev/closing"] = "1"), "Repeat pulumi destroy"],
+    [
+        "ConfigMap orders-scripts-1 was deleted, and no member can start without it",
+        (s) => (s.configMaps = []),
+        "pulumi up --refresh",
+    ],
+    [
+        "A pulumi destroy has closed the database, and has not ended",
+        (s) => (s.record!["quorum.dev/closing"] = "1"),
+        "Repeat pulumi destroy",
+    ],
     [
         "The database was destroyed, and its data was kept",
         (s) => [(s.description = undefined), s.members.splice(0)],
@@ -122,12 +213,39 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         ],
         "Delete data",
     ],
-    [`${B} holds foreign data`, (s) => (s.of(B).report = { waiting: { reason: "holds foreign data", remedy: "Empty it" } }), "Empty it"],
-    [`${B} cannot start: no room`, (s) => (s.of(B).report = { waiting: { reason: "cannot start: no room" } }), `quorum logs ${B}`],
-    [`The server of ${B} does not answer: no answer within 8 s`, (s) => silentServer(s, 40), `quorum restart ${B}`],
-    [`The agent of ${B} does not report, so the state of its server is unknown`, (s) => (s.of(B).report = undefined), `quorum logs ${B}`],
-    ["A setting waits", (s) => s.members.map((m) => (m.report = { problems: [{ what: "A setting waits", remedy: "Restart" }] })), "Restart"],
-    [`${B}: A slot is lost`, (s) => (s.of(B).report = { problems: [{ what: "A slot is lost", remedy: "Copy it" }] }), "Copy it"],
+    [
+        `${B} holds foreign data`,
+        (s) => (s.of(B).report = { waiting: { reason: "holds foreign data", remedy: "Empty it" } }),
+        "Empty it",
+    ],
+    [
+        `${B} cannot start: no room`,
+        (s) => (s.of(B).report = { waiting: { reason: "cannot start: no room" } }),
+        `quorum logs ${B}`,
+    ],
+    [
+        `The server of ${B} does not answer: no answer within 8 s`,
+        (s) => silentServer(s, 40),
+        `quorum restart ${B}`,
+    ],
+    [
+        `The agent of ${B} does not report, so the state of its server is unknown`,
+        (s) => (s.of(B).report = undefined),
+        `quorum logs ${B}`,
+    ],
+    [
+        "A setting waits",
+        (s) =>
+            s.members.map(
+                (m) => (m.report = { problems: [{ what: "A setting waits", remedy: "Restart" }] }),
+            ),
+        "Restart",
+    ],
+    [
+        `${B}: A slot is lost`,
+        (s) => (s.of(B).report = { problems: [{ what: "A slot is lost", remedy: "Copy it" }] }),
+        "Copy it",
+    ],
     [
         "The membership job has failed: Job has reached the specified backoff limit",
         (s) => (s.more.jobs = [job("new", 10, "Failed"), job("old", 99, "Complete")]),
@@ -143,7 +261,11 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         (s) => withFollower(s, { failure: { since: NOW * 1000 - 5 * MINUTE, reason: "refused" } }),
         "the follower continues",
     ],
-    ["ConfigMap orders-backup has a status that this release of quorum cannot read", (s) => withBackup(s, "{"), "Use the release"],
+    [
+        "ConfigMap orders-backup has a status that this release of quorum cannot read",
+        (s) => withBackup(s, "{"),
+        "Use the release",
+    ],
 ])("%s", (what, change, remedy) => {
     const { problems, verdict } = after(change);
     expect(problems).toEqual([{ what, remedy: expect.stringContaining(remedy) as string }]);
@@ -152,24 +274,47 @@ test.each<[string, (scene: Scene) => unknown, string]>([
 
 test("an alarm of the backups needs a person", () => {
     expect(after((s) => withBackup(s, archive(3 * DAY))).problems).toEqual([
-        { what: "The newest base backup is 3 days old: take one with quorum backup orders --namespace shop" },
+        {
+            what: "The newest base backup is 3 days old: take one with quorum backup orders --namespace shop",
+        },
     ]);
 });
 
 test.each<[string, (scene: Scene) => unknown]>([
     ["a pod that is being replaced", (s) => (s.of(B).hasPod = false)],
-    ["a pod that has just begun to wait for a node", (s) => pending(s, 5, "unbound immediate PersistentVolumeClaims")],
-    ["a container that has just started", (s) => [s.of(B).stops(STARTED), (s.of(B).report = { at: ago(20) })]],
-    ["a server that has just started, and does not answer yet", (s) => [silentServer(s, 3600), s.of(B).stops(STARTED)]],
+    [
+        "a pod that has just begun to wait for a node",
+        (s) => pending(s, 5, "unbound immediate PersistentVolumeClaims"),
+    ],
+    [
+        "a container that has just started",
+        (s) => [s.of(B).stops(STARTED), (s.of(B).report = { at: ago(20) })],
+    ],
+    [
+        "a server that has just started, and does not answer yet",
+        (s) => [silentServer(s, 3600), s.of(B).stops(STARTED)],
+    ],
     ["one crash", (s) => s.of(B).stops(crashed(1, "Error"))],
-    ["a lack of memory two hours ago", (s) => (s.of(B).container["lastState"] = crashed(1, "OOMKilled", 7200).lastState)],
+    [
+        "a lack of memory two hours ago",
+        (s) => (s.of(B).container["lastState"] = crashed(1, "OOMKilled", 7200).lastState),
+    ],
     ["a copy", (s) => s.of(B).observes({ counts: false, unready: "it copies the data" })],
-    ["a wait without a remedy", (s) => (s.of(B).report = { waiting: { reason: "waits for the cluster to be formed" } })],
+    [
+        "a wait without a remedy",
+        (s) => (s.of(B).report = { waiting: { reason: "waits for the cluster to be formed" } }),
+    ],
     [
         "a planned member that is not created yet",
-        (s) => [Object.assign(s.of(C), { replicas: undefined, hasPod: false, report: undefined }), (s.record!["quorum.dev/members"] = A)],
+        (s) => [
+            Object.assign(s.of(C), { replicas: undefined, hasPod: false, report: undefined }),
+            (s.record!["quorum.dev/members"] = A),
+        ],
     ],
-    ["a failed job before one that has succeeded", (s) => (s.more.jobs = [job("new", 10, "Complete"), job("old", 99, "Failed")])],
+    [
+        "a failed job before one that has succeeded",
+        (s) => (s.more.jobs = [job("new", 10, "Complete"), job("old", 99, "Failed")]),
+    ],
     ["a failed client", (s) => (s.more.jobs = [job("client", 10, "Failed", "client")])],
     ["a sound archive", (s) => withBackup(s, archive(DAY))],
     ["a migration that follows", (s) => withFollower(s, { lag: "2 s" })],

@@ -43,26 +43,35 @@ describe("status", () => {
 describe("the cluster", () => {
     test("must be named if there are several", async () => {
         const api = await ApiServer.start();
-        const other = { ...metadata("x", { "app.kubernetes.io/instance": "billing" }), namespace: "bank" };
+        const other = {
+            ...metadata("x", { "app.kubernetes.io/instance": "billing" }),
+            namespace: "bank",
+        };
         const items = [{ metadata: metadata("y") }, { metadata: other }];
         api.answer = ({ pathname }) => (pathname === "/api/v1/configmaps" ? { items } : undefined);
         expect((await api.quorum("status")).stderr).toBe(
             "There are several clusters. Name one:\n  orders --namespace shop\n  billing --namespace bank\n",
         );
-        expect((await api.quorum("status order")).stderr).toMatch(/^There is no cluster order in the context test\. There are:\n/);
+        expect((await api.quorum("status order")).stderr).toMatch(
+            /^There is no cluster order in the context test\. There are:\n/,
+        );
         expect((await api.quorum("status orders")).exitCode).toBe(0);
     });
 
     test("is found in the namespace with its name by a login that may read only that", async () => {
         const api = await ApiServer.start();
-        api.answer = ({ pathname }) => (/namespaces\/(orders|shop)\//.test(pathname) ? undefined : 403);
+        api.answer = ({ pathname }) =>
+            /namespaces\/(orders|shop)\//.test(pathname) ? undefined : 403;
         expect((await api.quorum("status orders")).exitCode).toBe(0);
         expect((await api.quorum("status")).stderr).toContain("Name one with --namespace");
     });
 });
 
 test.each([
-    ["status --context other", 'the kubeconfig has no context "other". Check --kubeconfig and --context'],
+    [
+        "status --context other",
+        'the kubeconfig has no context "other". Check --kubeconfig and --context',
+    ],
     ["status --kubeconfig /none", "There is no file /none"],
     ["stauts", "Did you mean status?"],
     ["sql --command x", "Arguments for the engine's client go after --."],
@@ -92,7 +101,9 @@ test("logs are merged by time and made printable, also if one cannot be read", a
         [`${C}-0/log agent`]: 500,
     };
     api.answer = ({ pathname, searchParams }) =>
-        pathname.endsWith("/log") ? (logs[`${pathname.split("/pods/")[1]!} ${searchParams.get("container")!}`] ?? "") : undefined;
+        pathname.endsWith("/log")
+            ? (logs[`${pathname.split("/pods/")[1]!} ${searchParams.get("container")!}`] ?? "")
+            : undefined;
     expect((await api.quorum("logs")).stdout.split("\n")).toEqual([
         ` ${C}/agent Kubernetes refuses: status 500.`,
         `2026-06-01T11:00:01.000 ${A}/postgresql one`,
@@ -105,9 +116,17 @@ test("logs are merged by time and made printable, also if one cannot be read", a
 test("a report has objects and logs, but no password and no value of a setting", async () => {
     const api = await ApiServer.start();
     const settings = { archive_command: "copy --to hunter2-bucket", short: "hunter2" };
-    api.scene.more.reached = { metadata: metadata("orders-reached"), data: { "specification.json": JSON.stringify({ settings }) } };
+    api.scene.more.reached = {
+        metadata: metadata("orders-reached"),
+        data: { "specification.json": JSON.stringify({ settings }) },
+    };
     const env = [{ name: "QUORUM_PLAN", value: "hunter2" }];
-    api.scene.more.jobs = [{ metadata: metadata("orders-membership-1"), spec: { template: { spec: { containers: [{ env }] } } } }];
+    api.scene.more.jobs = [
+        {
+            metadata: metadata("orders-membership-1"),
+            spec: { template: { spec: { containers: [{ env }] } } },
+        },
+    ];
     const log = [
         "the client has sent hunter2-of-the-secret",
         `parameter changed to "${settings.archive_command}"`,
@@ -135,7 +154,9 @@ describe("the bundle", () => {
     const folder = path.resolve(import.meta.dirname, "../../../cli");
 
     test("has neither Pulumi nor an engine", async () => {
-        const { bundle } = createRequire(import.meta.url)(`${folder}/bundle.cjs`) as { bundle: () => Promise<{ files: string[] }> };
+        const { bundle } = createRequire(import.meta.url)(`${folder}/bundle.cjs`) as {
+            bundle: () => Promise<{ files: string[] }>;
+        };
         const { files } = await bundle();
         expect(files).toContain("cli/status/judge.ts");
         expect(files.filter((file) => /@pulumi|components\/engines/.test(file))).toEqual([]);
@@ -144,7 +165,11 @@ describe("the bundle", () => {
     test("runs with only a kubeconfig, and has no colour in a pipe", async () => {
         const { kubeconfig } = await ApiServer.start();
         const options = { env: { KUBECONFIG: kubeconfig }, extendEnv: false, cwd: "/" };
-        const { stdout } = await execa(process.execPath, [`${folder}/quorum.cjs`, "status"], options);
+        const { stdout } = await execa(
+            process.execPath,
+            [`${folder}/quorum.cjs`, "status"],
+            options,
+        );
         expect(stdout).toMatch(/^Accepts writes {3}yes: on orders-a-0\n/);
     });
 });

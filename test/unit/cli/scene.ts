@@ -16,7 +16,11 @@ export const metadata = (name: string, labels: object = {}) => ({
     namespace: "shop",
     uid: `uid-${name}`,
     creationTimestamp: ago(7200),
-    labels: { "app.kubernetes.io/instance": "orders", "app.kubernetes.io/part-of": "quorum", ...labels },
+    labels: {
+        "app.kubernetes.io/instance": "orders",
+        "app.kubernetes.io/part-of": "quorum",
+        ...labels,
+    },
 });
 
 const condition = (type: string, status: string, seconds = 3600, more: object = {}) => ({
@@ -55,7 +59,14 @@ export class TestMember {
         public readonly role = "member",
     ) {
         this.node = `node-${name.split("-").at(-2)!}`;
-        this.server = { role: "replica", acceptsWrites: false, counts: true, quorum: 2, version: "18.6", lagSeconds: 0 };
+        this.server = {
+            role: "replica",
+            acceptsWrites: false,
+            counts: true,
+            quorum: 2,
+            version: "18.6",
+            lagSeconds: 0,
+        };
     }
 
     public observes(change: Partial<Observation>): void {
@@ -75,13 +86,21 @@ export class TestMember {
     }
 
     public get labels() {
-        return { "quorum.dev/member": this.name, "quorum.dev/role": this.role, "quorum.dev/zone": this.name.split("-").at(-2)! };
+        return {
+            "quorum.dev/member": this.name,
+            "quorum.dev/role": this.role,
+            "quorum.dev/zone": this.name.split("-").at(-2)!,
+        };
     }
 
     public get pod() {
         const annotations = { "kubectl.kubernetes.io/default-container": "postgresql" };
         return {
-            metadata: { ...metadata(`${this.name}-0`, this.labels), annotations, ...this.podMetadata },
+            metadata: {
+                ...metadata(`${this.name}-0`, this.labels),
+                annotations,
+                ...this.podMetadata,
+            },
             spec: { nodeName: this.node },
             status: {
                 podIP: this.ip,
@@ -95,7 +114,13 @@ export class TestMember {
 
     public get written(): string {
         const disk = { free: 8 * GIB, size: 10 * GIB, isFull: false };
-        return JSON.stringify({ at: ago(3), server: this.server, disk, problems: [], ...this.report });
+        return JSON.stringify({
+            at: ago(3),
+            server: this.server,
+            disk,
+            problems: [],
+            ...this.report,
+        });
     }
 }
 
@@ -114,7 +139,9 @@ export class Scene {
 
     public constructor(names: readonly string[] = [A, B, C]) {
         const roleOf = (name: string) => (name.includes("master") ? "master" : "member");
-        this.members = names.map((name, at) => new TestMember(name, `10.0.0.${at + 1}`, roleOf(name)));
+        this.members = names.map(
+            (name, at) => new TestMember(name, `10.0.0.${at + 1}`, roleOf(name)),
+        );
         this.members[0]!.observes({ role: "primary", acceptsWrites: true, lagSeconds: undefined });
         this.record = { "quorum.dev/cluster-id": "1", "quorum.dev/members": names.join() };
         this.services = ["orders", ...names];
@@ -131,7 +158,9 @@ export class Scene {
     public get snapshot(): Snapshot {
         const local = this.members.filter(({ isRemote }) => !isRemote);
         const token = { projected: { sources: [{ configMap: { name: "kube-root-ca.crt" } }] } };
-        const template = { spec: { volumes: [{ configMap: { name: "orders-scripts-1" } }, token] } };
+        const template = {
+            spec: { volumes: [{ configMap: { name: "orders-scripts-1" } }, token] },
+        };
         return {
             name: "orders",
             namespace: "shop",
@@ -139,8 +168,13 @@ export class Scene {
             pods: local.filter(({ hasPod }) => hasPod).map(({ pod }) => pod),
             statefulSets: local
                 .filter(({ replicas }) => replicas !== undefined)
-                .map(({ name, labels, replicas }) => ({ metadata: metadata(name, labels), spec: { replicas, template } })),
-            claims: local.filter(({ claim }) => claim).map(({ name, claim }) => ({ metadata: metadata(name), ...claim })),
+                .map(({ name, labels, replicas }) => ({
+                    metadata: metadata(name, labels),
+                    spec: { replicas, template },
+                })),
+            claims: local
+                .filter(({ claim }) => claim)
+                .map(({ name, claim }) => ({ metadata: metadata(name), ...claim })),
             ...{ jobs: [], events: [], nodes: [] },
             services: this.services.map((name) => metadata(name)),
             configMaps: this.configMaps.map((name) => metadata(name)),
@@ -158,11 +192,18 @@ export class Scene {
         const description: Description = {
             ...{ title: "PostgreSQL", container: "postgresql", port: 5432, followsRecord: true },
             services: ["orders"],
-            members: this.members.map(({ name, role, labels, isRemote }) => ({ name, role, zone: labels["quorum.dev/zone"], isRemote })),
+            members: this.members.map(({ name, role, labels, isRemote }) => ({
+                name,
+                role,
+                zone: labels["quorum.dev/zone"],
+                isRemote,
+            })),
             disks: { canGrow: true, isBoundAtOnce: false },
             ...this.description,
         };
-        const written = this.members.filter(({ report }) => report).map(({ name, written }) => [name, written] as const);
+        const written = this.members
+            .filter(({ report }) => report)
+            .map(({ name, written }) => [name, written] as const);
         const annotations = { [DESCRIPTION_ANNOTATION]: JSON.stringify(description) };
         return {
             metadata: { ...metadata("orders-reports"), annotations },

@@ -7,7 +7,9 @@ import { A, after, ago, B, C } from "./scene.js";
 
 const troubled = after((scene) => {
     Object.assign(scene.of(C), { replicas: 0, hasPod: false });
-    scene.of(A).report = { certificates: { member: ago(-300 * 86_400), authority: ago(-3000 * 86_400) } };
+    scene.of(A).report = {
+        certificates: { member: ago(-300 * 86_400), authority: ago(-3000 * 86_400) },
+    };
     scene.of(B).report = { disk: { free: 2 ** 29, size: 10 * 2 ** 30, isFull: false } };
     scene.of(B).container["restartCount"] = 1;
 });
