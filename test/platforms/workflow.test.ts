@@ -50,14 +50,14 @@ afterAll(async () => {
 
 test("the comparison finds each kind of difference", async () => {
     const facts = {
-        ...vendorFacts("node"),
+        ...vendorFacts("mysql"),
         environment: { PATH: "/bin" },
-        versions: { node: "4.4" },
+        versions: { bash: "4.4" },
         programs: ["emacs"],
-        lacks: ["tar"],
+        lacks: ["mysqld"],
     };
-    expect((await compareImage("node", await openTerminal(), facts)).join("\n")).toMatch(
-        /PATH is \/usr.*node is \d.*emacs is missing.*tar is there/s,
+    expect((await compareImage("mysql", await openTerminal(), facts)).join("\n")).toMatch(
+        /PATH is \/usr.*bash is 5.*emacs is missing.*mysqld is there/s,
     );
 });
 

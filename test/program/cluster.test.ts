@@ -381,12 +381,9 @@ describe("every pod", () => {
                 });
                 expect(valueAt(container, "resources.requests.memory")).toBeTruthy();
                 expect(valueAt(container, "resources.limits.memory")).toBeTruthy();
-                const images: Partial<Record<string, string>> = {
-                    tools: "buildpack-deps:bookworm-curl",
-                    agent: "node:24.22.2-bookworm-slim",
-                };
+                const isProgram = (valueAt(container, "command") as string[])[0] === "node";
                 expect(valueAt(container, "image")).toBe(
-                    images[valueAt(container, "name") as string] ?? "mysql:9.7.4",
+                    isProgram ? "node:24.22.2-bookworm-slim" : "mysql:9.7.4",
                 );
             }
         }
@@ -532,49 +529,16 @@ ${REACHED}`,
         ]);
     });
 
-    test("to another tools image checks and restarts the members, and runs no other job", async () => {
-        const plan = planBetween(first, await up({ toolsImage: "tools:2" }, first));
-        expect(formatPlan(plan)).toBe(
-            `~  update quorum:index:DatabaseCluster database
-       update pods.orders-a-0
-       update pods.orders-b-0
-       update pods.orders-c-0
-       update toolsImage
-~  update kubernetes:discovery.k8s.io/v1:EndpointSlice database-write
-       update metadata.annotations["quorum.dev/pods"]
-~  update kubernetes:batch/v1:CronJob database-certificates
-       update spec.jobTemplate.spec.template.spec.initContainers[0].image
-+- replace kubernetes:batch/v1:Job database-membership-upgrade
-       update spec.template.spec.containers[0].env[11].value (replaces)
-       update spec.template.spec.initContainers[0].image (replaces)
-${["b", "c", "a"]
-    .map(
-        (zone) => `~  update kubernetes:apps/v1:StatefulSet database-${zone}-0
-       update metadata.annotations["quorum.dev/pod"]
-       update spec.template.spec.initContainers[0].image
-`,
-    )
-    .join("")}~  update kubernetes:batch/v1:CronJob database-client
-       update spec.jobTemplate.spec.template.spec.initContainers[0].image
-${REACHED}`,
+    test("to another image of Node.js runs the jobs again, and restarts the members", async () => {
+        const plan = planBetween(first, await up({ agentImage: "node:22" }, first));
+        expect(namesOf(plan, "replace").sort()).toEqual([
+            "database-certificates-job",
+            "database-membership",
+            "database-membership-upgrade",
+        ]);
+        expect(namesOf(plan, "update")).toEqual(
+            expect.arrayContaining(["database-a-0", "database-b-0", "database-c-0"]),
         );
-    });
-
-    test("of a stack that is older than the tools image recreates the job with that image", async () => {
-        const job = named(first, JOB, "database-membership");
-        const pod = valueAt(job.inputs, "spec.template.spec") as PropertyMap;
-        const { initContainers } = pod;
-        delete pod["initContainers"];
-        const next = await up({}, first);
-        const plan = planBetween(first, next);
-        pod["initContainers"] = initContainers!;
-        expect(namesOf(plan, "replace")).toEqual(["database-membership"]);
-        expect(
-            valueAt(
-                named(next, JOB, "database-membership").inputs,
-                "spec.template.spec.initContainers[0].image",
-            ),
-        ).toBe("buildpack-deps:bookworm-curl");
     });
 
     test("that grows the disks updates the claims and nothing else", async () => {
