@@ -1,7 +1,7 @@
 // A model of servers with asynchronous replication, for the agent's real decisions. world.ts lists its assumptions. The membership job
-// follows scripts/async/verbs.sh: it moves leadership, and replaces a primary that has lost its disk.
+// follows jobs/async.ts: it moves leadership, and replaces a primary that has lost its disk.
 import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
-import type { Server } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Server } from "../../../../components/engines/mysql/pod/state.js";
 import type { Step } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
 import type { Model, Move } from "./explore.js";
 import { CHANNEL } from "./given.js";

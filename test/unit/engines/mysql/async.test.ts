@@ -4,16 +4,10 @@ import {
     decideAsync,
     localTarget,
 } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
-import type { ClusterRecord } from "../../../../components/engines/mysql/pod/agent/decide/record.js";
-import type {
-    Memory,
-    Seen,
-    Server,
-} from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
-import {
-    MARK,
-    parseTransactions,
-} from "../../../../components/engines/mysql/pod/transactions.js";
+import type { ClusterRecord } from "../../../../components/pod/record.js";
+import type { Memory, Seen } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Server } from "../../../../components/engines/mysql/pod/state.js";
+import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { CHANNEL, done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } from "./given.js";
 
 const REPLICA: Server = { ...SERVER, channel: CHANNEL, logBytes: 100 };
@@ -58,7 +52,7 @@ describe("the primary", () => {
     test("stays closed during a switchover, with an empty disk, and while the database is removed", () => {
         expect(done(decide({ own: SERVER, record: { ...LEADS, switchover: "b" } }))).toEqual([]);
         expect(done(decide({ own: EMPTY, record: LEADS }))).toEqual([]);
-        const record = { primary: "a", address: "", isClosing: true };
+        const record = { primary: "a", address: "", closing: "3" };
         expect(done(decide({ own: SERVER, record }))).toEqual([]);
         expect(done(decide({ own: PRIMARY, record }))).toEqual(["close for writes"]);
     });
@@ -138,7 +132,7 @@ describe("a replica", () => {
     });
 
     test("of a closed database does not replicate once it has the mark", () => {
-        const record = { isClosing: true };
+        const record = { closing: "3" };
         expect(done(decide({ record, own: SERVER }))).toEqual(["follow b"]);
         expect(done(decide({ record, own: { ...SERVER, ...having(`${MARK}:7`) } }))).toEqual([]);
     });
@@ -159,7 +153,7 @@ describe("a newcomer", () => {
             SEEDED,
             "follow b",
             `catch up [['${ID}',[[1,9]]]]`,
-            "write the record {'members':['b','c','a'],'returning':[]}",
+            "write the record {'members':['b','c','a'],'returning':{}}",
         ]);
     });
 

@@ -1,9 +1,8 @@
 // MySQL's memory, settings and configuration files.
-import { execa } from "execa";
-import { readFileSync } from "node:fs";
-import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { memoryPlan, mysql } from "../../../../components/engines/mysql/mysql.js";
+import { binaryLogBytes } from "../../../../components/engines/mysql/pod/agent/start.js";
+import type { MysqlAgentPlan } from "../../../../components/engines/mysql/pod/plans.js";
 import { MIB, parseQuantity } from "../../../../components/specification/quantity.js";
 import { remarksOn } from "../../../../components/rules/guard.js";
 import { given } from "../../given.js";
@@ -66,6 +65,11 @@ test("a client whose machine is lost holds its locks for two minutes, and not fo
     expect(idle! + interval! * probes!).toBe(120);
 });
 
+test("a member can see that the whole database is being removed", () => {
+    const known = facts(specOf());
+    expect(mysql.memberAccess!(known, known.first)).toMatchObject([{ resource: "cronjobs" }]);
+});
+
 describe("disk", () => {
     test("holds all temporary files, so that they take no memory", () => {
         const text = configurationOf();
@@ -81,6 +85,16 @@ describe("settings", () => {
         const files = mysql.configuration(known);
         const last = files["my.cnf"]!.trim().split("/").at(-1)!;
         expect(files[last]).toBe('[mysqld]\nmax_connections = "400"\n');
+    });
+
+    // These are the names that the shell scripts of earlier releases have computed. A new job meets servers that they have started.
+    test.each([
+        [undefined, "my-01ba4719c80b6fe9.cnf"],
+        [{ max_connections: "400" }, "my-105f9b243e6e698f.cnf"],
+    ])("%j have the option file %s", (settings, name) => {
+        const known = facts(specOf({ settings }));
+        const { agent } = mysql.member(known, known.first);
+        expect((agent as MysqlAgentPlan).settings.optionFile).toBe(name);
     });
 
     const refused = (name: string, value: string, allowChanges: string[] = []) =>
@@ -174,20 +188,12 @@ describe("settings", () => {
 });
 
 describe("binary logs", () => {
-    const SERVE = path.resolve(
-        import.meta.dirname,
-        "../../../../components/engines/mysql/scripts/serve.sh",
-    );
-
     test.each([
         ["1Gi", 16],
         ["10Gi", 102],
         ["1Ti", 256],
-    ])("have files of a hundredth of a disk of %s: %i MiB", async (size, expected) => {
-        const definition = /^binlog_bytes[^]*?^}/m.exec(readFileSync(SERVE, "utf8"))![0];
-        const script = `${definition}; space() { echo "1 ${parseQuantity(size)}"; }; binlog_bytes`;
-        const { stdout } = await execa("bash", ["-c", script]);
-        expect(Number(stdout)).toBe(expected * MIB);
+    ])("have files of a hundredth of a disk of %s: %i MiB", (size, expected) => {
+        expect(binaryLogBytes({ size: parseQuantity(size) })).toBe(expected * MIB);
     });
 
     test("do not change the configuration when a disk grows, so no member restarts", () => {

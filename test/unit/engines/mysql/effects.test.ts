@@ -1,50 +1,23 @@
 // The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/engines shows that real servers accept
 // the statements.
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
-import { agentProgram } from "../../../../components/engines/mysql/agent-program.js";
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
 import {
     boundBinaryLogs,
     certificateLoader,
 } from "../../../../components/engines/mysql/pod/agent/chores.js";
-import { type Sql, withOther } from "../../../../components/engines/mysql/pod/connection.js";
-import {
-    MARK,
-    parseTransactions,
-} from "../../../../components/engines/mysql/pod/transactions.js";
+import { markerOf, setMarker } from "../../../../components/engines/mysql/pod/agent/disk.js";
 import { tendEvents } from "../../../../components/engines/mysql/pod/agent/events.js";
-import { markerOf, setMarker } from "../../../../components/engines/mysql/pod/agent/files.js";
-import { messageOf } from "../../../../components/engines/mysql/pod/agent/log.js";
-import { perform, type ServerStep } from "../../../../components/engines/mysql/pod/agent/perform.js";
-import type { Pod } from "../../../../components/engines/mysql/pod/agent/pod.js";
+import {
+    perform,
+    type ServerStep,
+} from "../../../../components/engines/mysql/pod/agent/perform.js";
+import { NETWORK, SESSION, type Sql } from "../../../../components/engines/mysql/pod/connection.js";
+import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
 import { PROTOCOLS, RogueServer } from "../../../cluster/rogue-server.js";
 import { GIB, ID } from "./given.js";
-
-const folder = mkdtempSync(path.join(tmpdir(), "quorum-agent-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-
-const POD: Pod = {
-    ...{
-        member: "a",
-        namespace: "my",
-        ip: "10.0.0.1",
-        isGroup: true,
-        record: "my-write",
-        domain: "my.svc",
-    },
-    ...{ interval: 1, maxLag: 30, probePort: 0, apiServer: "" },
-    folders: {
-        disk: folder,
-        run: folder,
-        credentials: folder,
-        certificates: folder,
-        account: folder,
-        recordAccess: folder,
-    },
-};
+import { MysqlScene } from "./scene.js";
 
 /** Runs `work` with answers by a part of the statement. Resolves to the statements that are no queries. */
 async function changesOf(answers: Record<string, object[]>, work: (sql: Sql) => Promise<unknown>) {
@@ -60,24 +33,30 @@ async function changesOf(answers: Record<string, object[]>, work: (sql: Sql) => 
 const quiet = () => undefined;
 
 describe("steps", () => {
-    const statementsOf = async (step: ServerStep, executed = `${ID}:1-9`, pod = POD) => {
-        const answers = { gtid_executed: [{ executed, purged: "" }] };
-        const passwords = { replication: "it's", clone: "secret" };
-        return (await changesOf(answers, (sql) => perform(step, sql, pod, passwords))).join("; ");
+    const statementsOf = async (
+        step: ServerStep,
+        executed = `${ID}:1-9`,
+        kind: "group" | "async" = "group",
+    ) => {
+        const answers = { gtid_executed: [{ executed, purged: "", version: "" }] };
+        const own = new MysqlScene(kind)
+            .mount("credentials", { "replication-password": "it's" })
+            .ownServer();
+        return (await changesOf(answers, (sql) => perform(step, sql, own))).join("; ");
     };
 
     test.each<[ServerStep, RegExp]>([
         [
             { do: "join the group", name: ID, seeds: ["a", "b"] },
-            /bootstrap_group=OFF;.*_stack='MYSQL';.*ssl_ca='\S+ca.crt';.*verify_server_cert=ON;.*seeds='a.my.svc:3306,b.my.svc:3306';.*PASSWORD='it\\'s'.*; START/,
+            /bootstrap_group=OFF;.*_stack='MYSQL';.*ssl_ca='\S+ca.crt';.*verify_server_cert=ON;.*seeds='a.shop.svc.cluster.local:3306,b.shop.svc.cluster.local:3306';.*PASSWORD='it\\'s'.*; START/,
         ],
         [
             { do: "follow", primary: "b" },
-            /SOURCE_HOST='b.my.svc'.*SOURCE_SSL_CA='\S+ca.crt', SOURCE_SSL_VERIFY_SERVER_CERT=1/,
+            /SOURCE_HOST='b.shop.svc.cluster.local'.*SOURCE_SSL_CA='\S+ca.crt', SOURCE_SSL_VERIFY_SERVER_CERT=1/,
         ],
         [
             { do: "copy", donor: "b" },
-            /clone_ssl_ca='\S+ca.crt'; CLONE INSTANCE FROM clone@'b.my.svc'.* REQUIRE SSL/,
+            /clone_ssl_ca='\S+ca.crt'; CLONE INSTANCE FROM clone@'b.shop.svc.cluster.local'.* REQUIRE SSL/,
         ],
     ])(
         "the server verifies the other one before it sends a password: %j",
@@ -89,11 +68,10 @@ describe("steps", () => {
     test("a closed database is marked as opened before it accepts writes", async () => {
         const marked = `SET gtid_next='${MARK}:8'; BEGIN; COMMIT;`;
         const start = { do: "start the group", name: ID } as const;
-        const pod = { ...POD, isGroup: false };
         expect(await statementsOf(start, `${MARK}:6-7`)).toMatch(
             new RegExp(`^${marked}.*START GROUP`),
         );
-        expect(await statementsOf({ do: "open for writes" }, `${MARK}:7`, pod)).toMatch(
+        expect(await statementsOf({ do: "open for writes" }, `${MARK}:7`, "async")).toMatch(
             new RegExp(`^${marked}.*read_only=OFF$`),
         );
         expect(await statementsOf(start, `${MARK}:6-8`)).not.toContain("gtid_next");
@@ -104,49 +82,36 @@ describe("steps", () => {
     });
 });
 
-test("the log has the reason of a failure, and not the statement", () => {
-    expect(messageOf(new Error("You have an error near 'PASSWORD='hunter2'\n' at line 1"))).toBe(
-        "You have an error",
-    );
-});
-
+// Agents and jobs have no other way to a member than this one (scene.ts checks that they give it the members' CA).
 test("a server of another CA gets no password", async () => {
     const rogue = new RogueServer("127.0.0.1");
     await rogue.listen("127.0.0.1", 13_307, PROTOCOLS.mysql);
-    copyFileSync(
-        new Authority(mkdtempSync(path.join(folder, "ca-"))).file("ca.crt"),
-        path.join(folder, "ca.crt"),
-    );
-    writeFileSync(path.join(folder, "admin-password"), "Sesame-0pen");
-    const asked = withOther({ ...POD, domain: "0.0.1" }, "127", (sql) => sql("SELECT 1"), 13_307);
-    await expect(asked).rejects.toThrow(/certificate/);
+    const file = new Authority(new MysqlScene("group").folder("ca")).file("ca.crt");
+    const to = { host: "127.0.0.1", port: 13_307, authority: readFileSync(file, "utf8") };
+    const opened = NETWORK.open(to, { user: "quorum", password: "Sesame-0pen" }, SESSION, 5);
+    await expect(opened).rejects.toThrow(/certificate/);
     rogue.close();
     expect(rogue.attempts).toBe(1);
     expect(rogue.heard.join()).not.toMatch(/Sesame|quorum/);
 });
 
-test("the marker on the disk has the form that initialise.sh and earlier releases write", async () => {
-    expect(await markerOf(POD)).toEqual({ is: "none" });
-    const script = new URL(
-        "../../../../components/engines/mysql/scripts/initialise.sh",
-        import.meta.url,
-    );
-    const source = readFileSync(script, "utf8");
-    const [, text] = /printf '(.*)' >"\$SEEDED"/.exec(source)!;
-    const [, file] = /SEEDED=\/var\/lib\/mysql\/(\S+)/.exec(source)!;
-    writeFileSync(path.join(folder, file!), text!);
-    expect(await markerOf(POD)).toEqual({ is: "copying", previous: "-" });
-    await setMarker(POD, { is: "seeded", for: ID });
-    expect(readFileSync(path.join(folder, file!), "utf8")).toBe(ID);
-    await setMarker(POD, { is: "none" });
-    expect(await markerOf(POD)).toEqual({ is: "none" });
+test("the marker on the disk has the form that earlier releases write", async () => {
+    const scene = new MysqlScene("group");
+    const disk = scene.folder("disk");
+    expect(await markerOf(disk)).toEqual({ is: "none" });
+    scene.mount("disk", { "seeded-for": "copying -" });
+    expect(await markerOf(disk)).toEqual({ is: "copying", previous: "-" });
+    await setMarker(disk, { is: "seeded", for: ID });
+    expect(readFileSync(`${disk}/seeded-for`, "utf8")).toBe(ID);
+    await setMarker(disk, { is: "none" });
+    expect(await markerOf(disk)).toEqual({ is: "none" });
 });
 
 test("a certificate is loaded once", async () => {
-    const load = certificateLoader(POD);
+    const scene = new MysqlScene("group");
+    const load = certificateLoader(scene.ownServer().member);
     const loads = async (certificate: string) => {
-        writeFileSync(path.join(folder, "node.crt"), certificate);
-        writeFileSync(path.join(folder, "ca.crt"), "");
+        scene.mount("certificates", { "node.crt": certificate });
         return (await changesOf({}, (sql) => load(sql, quiet))).length;
     };
     expect([await loads("one"), await loads("one"), await loads("two")]).toEqual([1, 0, 1]);
@@ -214,10 +179,4 @@ describe("binary logs that take more than a fifth of the disk", () => {
             await changesOf(answers, (sql) => boundBinaryLogs(sql, space, others, quiet)),
         ).toEqual(purged.map((number) => `PURGE BINARY LOGS TO 'binlog.${number}'`));
     });
-});
-
-test("the program leaves room for the scripts in a ConfigMap of 1 MiB, and names no path of this machine", () => {
-    const program = agentProgram();
-    expect(Buffer.byteLength(program)).toBeLessThan(700 * 1024);
-    expect(program).not.toContain(path.resolve(import.meta.dirname, "../../.."));
 });

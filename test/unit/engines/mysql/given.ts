@@ -1,10 +1,7 @@
 // What an agent sees in a healthy cluster of three members. A test changes the parts that matter to it.
-import type { ClusterRecord } from "../../../../components/engines/mysql/pod/agent/decide/record.js";
-import type {
-    Channel,
-    Seen,
-    Server,
-} from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import { type ClusterRecord, EMPTY_RECORD } from "../../../../components/pod/record.js";
+import type { Seen } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Channel, Server } from "../../../../components/engines/mysql/pod/state.js";
 import {
     NEEDS_SURVEY,
     type Outcome,
@@ -15,9 +12,9 @@ export const ID = "0d2f4fc6-0000-0000-0000-000000000000";
 export const GIB = 2 ** 30;
 
 export const RECORD: ClusterRecord = {
-    ...{ version: "7", cluster: ID, primary: "b", address: "address of b" },
-    ...{ members: ["a", "b", "c"], planned: ["a", "b", "c"], leaving: [], retired: [] },
-    ...{ returning: [], full: [], bootstrap: "", switchover: "", turn: "", isClosing: false },
+    ...EMPTY_RECORD,
+    ...{ version: "7", clusterId: ID, primary: "b", address: "address of b" },
+    ...{ members: ["a", "b", "c"], planned: ["a", "b", "c"] },
 };
 
 export const SEEN: Seen = {
@@ -35,6 +32,7 @@ export function having(...texts: string[]): Pick<Server, "executed" | "held"> {
 export const SERVER: Server = {
     ...{ state: "OFFLINE", view: [], isReadOnly: true, cluster: ID, ...having(`${ID}:1-9`) },
     ...{ purged: new Map(), channel: undefined, secondsBehind: 0, failure: undefined },
+    version: "9.7.4",
     copy: { state: "none", began: "-" },
 };
 

@@ -2,7 +2,7 @@
 // ("Group Membership", "Network Partitioning"): a majority of the view commits, expels and elects, and a member that leaves in order makes
 // the view smaller. A transaction is acknowledged when only the primary has it on its disk.
 import type { decideInGroup } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
-import type { GroupState, Place } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { GroupState, Place } from "../../../../components/engines/mysql/pod/state.js";
 import type { Step } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
 import type { Model, Move } from "./explore.js";
 import {

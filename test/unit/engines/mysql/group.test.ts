@@ -4,21 +4,14 @@ import {
     decideInGroup,
     type GroupSeen,
 } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
-import type { ClusterRecord } from "../../../../components/engines/mysql/pod/agent/decide/record.js";
-import type {
-    GroupState,
-    Memory,
-    Place,
-    Server,
-} from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { ClusterRecord } from "../../../../components/pod/record.js";
+import type { Memory } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { GroupState, Place, Server } from "../../../../components/engines/mysql/pod/state.js";
 import {
     type Decision,
     NEEDS_SURVEY,
 } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
-import {
-    MARK,
-    parseTransactions,
-} from "../../../../components/engines/mysql/pod/transactions.js";
+import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } from "./given.js";
 
 const placeOf = (isPrimary: boolean, ...states: GroupState[]): Place => ({
@@ -70,7 +63,7 @@ test("a member of a whole group does nothing, and asks no other member", () => {
 });
 
 test("a member waits until the cluster is formed", () => {
-    expect(told(decide({ record: { cluster: "" } }))).toEqual([
+    expect(told(decide({ record: { clusterId: "" } }))).toEqual([
         '"waits for the cluster to be formed"',
     ]);
 });
@@ -106,7 +99,7 @@ describe("a member that is out of its group", () => {
         [{ leaving: ["a"] }, "was retired"],
         [{ retired: ["a"] }, "was retired"],
         [{ planned: ["b", "c"] }, "is not in the plan"],
-        [{ isClosing: true }, "the database is closed"],
+        [{ closing: "3" }, "the database is closed"],
     ])("stays closed with the record %j", (record, why) => {
         expect(told(decide({ record: { ...NEWCOMER, ...record } }))).toEqual([
             expect.stringContaining(why),
@@ -115,7 +108,7 @@ describe("a member that is out of its group", () => {
 
     test("ends the state ERROR while the database is closed", () => {
         const place = { state: "ERROR", view: [], isPrimary: false, isReadOnly: true } as const;
-        expect(done(decide({ place, record: { isClosing: true } }))).toEqual(["leave the group"]);
+        expect(done(decide({ place, record: { closing: "3" } }))).toEqual(["leave the group"]);
     });
 
     test("stays closed with the data of another cluster", () => {
@@ -198,13 +191,13 @@ describe("a primary", () => {
 
     test("closes its server while the database is removed, and opens it after an interrupted removal", () => {
         const record = { primary: "a", address: "" };
-        expect(done(decide({ place: PRIMARY, record: { ...record, isClosing: true } }))).toEqual([
+        expect(done(decide({ place: PRIMARY, record: { ...record, closing: "3" } }))).toEqual([
             "close for writes",
         ]);
         expect(done(decide({ place: PRIMARY, record }))).toEqual(["open for writes", WRITES]);
     });
 
-    test.each([{ retired: ["a"] }, { returning: ["a=7"] }])(
+    test.each([{ retired: ["a"] }, { returning: { a: "7" } }])(
         "ends its group if the others have gone on without it (%j)",
         (lists) => {
             expect(
@@ -326,7 +319,7 @@ describe("seeding", () => {
     });
 
     test("a retired member that comes back needs a copy that was made for this return", () => {
-        const record = { ...NEWCOMER, returning: ["a=7"] };
+        const record = { ...NEWCOMER, returning: { a: "7" } };
         expect(done(decide({ record, marker: { is: "seeded", for: ID } }))).toEqual([
             DISCARD,
             "copy c",
@@ -337,11 +330,11 @@ describe("seeding", () => {
     });
 
     test("an online newcomer enters the record, and forgets its return and its seed", () => {
-        const record = { ...NEWCOMER, returning: ["d=3", "a=7"] };
+        const record = { ...NEWCOMER, returning: { d: "3", a: "7" } };
         expect(
             done(decide({ place: SECONDARY, record, marker: { is: "seeded", for: `${ID}7` } })),
         ).toEqual([
-            "write the record {'members':['b','c','a'],'returning':['d=3']}",
+            "write the record {'members':['b','c','a'],'returning':{'d':'3'}}",
             "mark the disk {'is':'none'}",
         ]);
     });

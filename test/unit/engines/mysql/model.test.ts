@@ -3,6 +3,7 @@
 // faults end. QUORUM_MODEL_DEPTH and QUORUM_MODEL_WALKS make the search longer.
 import { build } from "esbuild";
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import path from "node:path";
 import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
@@ -33,7 +34,13 @@ async function compiled(defect?: Defect) {
         'export { decideInGroup } from "./group"; export { decideAsync } from "./async";';
     const { outputFiles } = await build({
         stdin: { contents, resolveDir: DECIDE },
-        ...{ bundle: true, write: false, globalName: "decisions" },
+        ...{
+            bundle: true,
+            platform: "node",
+            format: "iife",
+            write: false,
+            globalName: "decisions",
+        },
         plugins: [
             {
                 name: "defect",
@@ -47,7 +54,10 @@ async function compiled(defect?: Defect) {
             },
         ],
     });
-    return runInThisContext(`(() => { ${outputFiles[0]!.text}; return decisions; })()`) as {
+    const load = runInThisContext(
+        `(require) => { ${outputFiles[0]!.text}; return decisions; }`,
+    ) as (require: unknown) => unknown;
+    return load(createRequire(import.meta.url)) as {
         decideInGroup: typeof decideInGroup;
         decideAsync: typeof decideAsync;
     };

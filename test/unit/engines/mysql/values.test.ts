@@ -1,4 +1,4 @@
-// The agent's values: sets of transactions, the record, and the answers to probes.
+// The agent's values: sets of transactions, and the answers to probes.
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -8,8 +8,7 @@ import {
     type Silence,
     unreadiness,
 } from "../../../../components/engines/mysql/pod/agent/decide/health.js";
-import { patchOf, recordOf } from "../../../../components/engines/mysql/pod/agent/decide/record.js";
-import type { Server } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Server } from "../../../../components/engines/mysql/pod/state.js";
 import {
     formatTransactions,
     includes,
@@ -51,35 +50,6 @@ describe("sets of transactions", () => {
     });
 });
 
-describe("the record", () => {
-    test("has no cluster while that is being formed", () => {
-        const annotations = { "quorum.dev/cluster-id": ID, "quorum.dev/members": "a,b" };
-        const read = (more: object) =>
-            recordOf({
-                metadata: { resourceVersion: "7", annotations: { ...annotations, ...more } },
-                endpoints: null,
-            });
-        expect(read({})).toMatchObject({
-            cluster: ID,
-            members: ["a", "b"],
-            leaving: [],
-            address: "",
-        });
-        expect(read({ "quorum.dev/forming": "a" }).cluster).toBe("");
-    });
-
-    test("is written with its version, and empty values are removed", () => {
-        expect(patchOf("7", { members: ["a", "b"], returning: [], address: "" })).toEqual({
-            metadata: {
-                resourceVersion: "7",
-                annotations: { "quorum.dev/members": "a,b", "quorum.dev/returning": null },
-            },
-            endpoints: [],
-        });
-        expect(patchOf("7", { turn: "" })).not.toHaveProperty("endpoints");
-    });
-});
-
 const ONLINE: Server = { ...SERVER, state: "ONLINE" };
 const replica = (channel: Partial<typeof CHANNEL>) => ({
     isGroup: false,
@@ -92,7 +62,7 @@ test.each<[string, Partial<Checkup>, string | undefined]>([
     ["an empty member", { own: EMPTY }, "not part of the cluster yet"],
     [
         "the data of an earlier stack",
-        { own: SERVER, record: { ...RECORD, cluster: "" } },
+        { own: SERVER, record: { ...RECORD, clusterId: "" } },
         undefined,
     ],
     ["a member that is out", { own: SERVER }, "not online in the group: OFFLINE"],
@@ -116,7 +86,7 @@ test.each<[string, Partial<Checkup>, string | undefined]>([
         "no connection to the primary",
     ],
 ])("the readiness of %s", (_, checkup, why) => {
-    expect(unreadiness({ ...SEEN, isGroup: true, maxLag: 30, own: ONLINE, ...checkup })).toBe(why);
+    expect(unreadiness({ ...SEEN, isGroup: true, own: ONLINE, ...checkup })).toBe(why);
 });
 
 test.each<[string, (check: number) => string | undefined, number | undefined]>([

@@ -8,13 +8,13 @@
 // - A disk is lost only while another member has every acknowledged transaction.
 // Removal, retirement, full disks and passwords are not in the models. group.test.ts and async.test.ts have their rules.
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterRecord } from "../../../../components/engines/mysql/pod/agent/decide/record.js";
+import type { ClusterRecord } from "../../../../components/pod/record.js";
 import type {
     Marker,
     Memory,
     Seen,
-    Server,
 } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Server } from "../../../../components/engines/mysql/pod/state.js";
 import {
     type Decision,
     NEEDS_SURVEY,
