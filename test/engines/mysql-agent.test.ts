@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../components/engines/mysql/pod/agent/chores.js";
 import type { Sql } from "../../components/engines/mysql/pod/connection.js";
 import { serverOf } from "../../components/engines/mysql/pod/queries.js";
-import { eventually, processesOf, signalPod } from "../cluster/kubernetes.js";
+import { eventually, processesOf, restartsOf, signalPod } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlAsync, mysqlGroup } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
@@ -25,7 +25,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
                 ...[
                     "bash",
                     "/quorum/scripts/client.sh",
-                    "--root",
+                    "--admin",
                     "--batch",
                     "--skip-column-names",
                 ],
@@ -34,6 +34,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         ).trim();
     const podOf = async (member: string) => (await namespace.members()).get(member)!;
     const logOf = (member: string) => namespace.kubectl("logs", `${member}-0`, "-c", "agent");
+    const restarts = async (member: string) => restartsOf(await podOf(member));
     const allIn = async () => {
         await eventually("every member to have joined", 240, () => subject.allIn(namespace, 3));
         await namespace.ready(3);
@@ -99,7 +100,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         const before = await query("SHOW BINARY LOGS");
         await bound(undefined);
         expect(await query("SHOW BINARY LOGS")).toHaveLength(before.length);
-        const { executed } = await serverOf(query, { maxLag: 30 });
+        const { executed } = await serverOf(query);
         // The server keeps a file that a replica still reads.
         await eventually("one file to be left", 20, async () => {
             await bound(executed);
@@ -120,15 +121,14 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
             return servers.length === 1 && servers[0] !== killed;
         });
         await allIn();
-        const { containerStatuses } = (await podOf(b)).status;
-        expect(containerStatuses!.map(({ restartCount }) => restartCount)).toEqual([0, 0]);
+        expect(await restarts(b)).toEqual({ mysql: 0, agent: 0 });
     });
 
     test("requests for new copies of all members lose no row, and keep-data takes one back", async () => {
         const agent = (member: string, ...command: string[]) =>
             namespace.inside(member, "agent", ...command);
         const ask = (member: string, ...words: string[]) =>
-            agent(member, "node", "/quorum/scripts/agent.js", ...words);
+            agent(member, "node", "/quorum/program/agent.js", ...words);
         const filesOf = async (member: string) =>
             (await agent(member, "ls", "/var/lib/mysql")).split("\n");
         /** Restarts all members at once, as an outage does. */
@@ -148,7 +148,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         const primary = await subject.leader(namespace);
         const others = [a, b, c].filter((member) => member !== primary);
         await sql(primary, "CREATE TABLE app.kept (n INT PRIMARY KEY); INSERT app.kept VALUES (7)");
-        await expect(ask(primary)).rejects.toThrow(/REFUSED: an agent seems to run in this pod/);
+        await expect(ask(primary, "run")).rejects.toThrow(/an agent seems to run in this pod/);
 
         // The request of a member that was elected after the command.
         await agent(primary, "touch", "/var/lib/mysql/copy-anew");
@@ -162,7 +162,12 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         await signalPod(await podOf(primary), "node|MainThread", "STOP");
         await agent(primary, "touch", "/var/lib/mysql/copy-anew");
         await outage();
-        for (const member of [a, b, c]) expect(await filesOf(member)).toContain("data.old");
+        for (const member of [a, b, c]) {
+            await eventually(`${member} to set its data aside`, 60, async () => {
+                const files = await filesOf(member);
+                return files.includes("data.old") && !files.includes("copy-anew");
+            });
+        }
         expect(await ask(primary, "keep-data")).toContain("gets its previous data back");
         await namespace.deletePod(primary);
         await allIn();
@@ -173,13 +178,6 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
     });
 
     test("a server that hangs is restarted by its agent, and an agent that hangs by the kubelet", async () => {
-        const restarts = async (member: string) =>
-            Object.fromEntries(
-                (await podOf(member)).status.containerStatuses!.map((each) => [
-                    each.name,
-                    each.restartCount,
-                ]),
-            );
         const [server] = await processesOf(await podOf(a), "mysqld");
         await signalPod(await podOf(c), "mysqld", "STOP");
         // Node.js names its process in one of these ways, depending on its release.
@@ -197,9 +195,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
         expect(await processesOf(await podOf(a), "mysqld")).toEqual([server]);
     });
 
-    test("an agent that has missed its signal ends after its server", async () => {
-        const agent = async () =>
-            (await podOf(c)).status.containerStatuses!.find(({ name }) => name === "agent")!;
+    test("an agent goes on while its server's container restarts", async () => {
         // The kubelet restarts a container at once the first time, and after a pause from then on.
         for (let round = 0; round < 2; round++) {
             const before = await processesOf(await podOf(c), "mysqld");
@@ -209,6 +205,6 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
             );
             await allIn();
         }
-        expect((await agent()).restartCount).toBeGreaterThan(0);
+        expect(await restarts(c)).toEqual({ mysql: 2, agent: 0 });
     });
 });

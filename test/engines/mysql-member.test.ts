@@ -1,14 +1,20 @@
-// A MySQL member as its own scripts start it: its settings, and the attacks of the application's user on the agent and the status. There is
-// no agent process and no replication: the tests open the server for writes, and call the agent's chore.
+// A MySQL member as its agent starts it: its settings, and the attacks of the application's user on the agent's work. The agent is killed
+// after the start, and there is no replication: the tests open the server for writes, and call the agent's chore and its inspection.
 import { type Connection, createConnection } from "mysql2/promise";
+import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { memberContainers } from "../../components/engines/containers.js";
 import { script } from "../../components/engines/engine.js";
-import { tendEvents } from "../../components/engines/mysql/pod/agent/events.js";
-import { SESSION, type Sql } from "../../components/engines/mysql/pod/connection.js";
 import { mysql } from "../../components/engines/mysql/mysql.js";
+import { tendEvents } from "../../components/engines/mysql/pod/agent/events.js";
+import { inspect } from "../../components/engines/mysql/pod/agent/problems.js";
+import { NETWORK, SESSION, type Sql, using } from "../../components/engines/mysql/pod/connection.js";
+import type { MysqlJobPlan } from "../../components/engines/mysql/pod/plans.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { Bench, LocalCluster } from "../servers/pods.js";
 import { Scripts } from "../servers/scripts.js";
+import { MysqlScene } from "../unit/engines/mysql/scene.js";
+import { membershipPlan } from "../unit/pod/scene.js";
 
 /** The server shows most of these values in another form. */
 const SETTINGS = {
@@ -28,24 +34,37 @@ const cluster = clusterWith(SETTINGS);
 const scripts = new Scripts(cluster);
 /** The scripts of a later update with other settings. Its jobs ask the same member, because the first address of a name counts. */
 const updated = (settings: object) => new Scripts(clusterWith(settings));
-const status = async (of = scripts) => (await of.run({ command: script("status.sh") })).output;
 
-/** Starts a member with empty data, and resolves to its socket. */
-async function startMember(of: Scripts, { address, disk }: LocalCluster) {
-    const { init, containers } = mysql.member(of.facts, of.facts.first);
+const sockets = new Map<LocalCluster, string>();
+
+/** Starts a member with empty data, and resolves to a connection as root. */
+async function startMember(of: Scripts, local: LocalCluster): Promise<Connection> {
     const run = bench.newFolder();
-    // The mounted settings are those of an update that was refused. Only this member's address is used, so that others can have the port.
-    const files = { ...mysql.configuration(updated({ sql_mode: "STRICT" }).facts) };
-    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", address);
-    const mounts = {
-        "/var/lib/mysql": disk,
-        "/run/mysqld": run,
-        "/quorum/configuration": bench.newFolder(files),
-    };
-    expect((await of.run(init[0]!, mounts)).output).toContain("An empty server was made");
-    const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited"];
-    await of.start({ ...containers[0]!, command: [...limited, ...containers[0]!.command] }, mounts);
-    return `${run}/mysqld.sock`;
+    // Only this member's address is used, so that others can have the port.
+    const files = { ...mysql.configuration(of.facts) };
+    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", local.address);
+    const mounts = { "/var/lib/mysql": local.disk, "/run/mysqld": run, "/quorum/configuration": bench.newFolder(files) };
+    const [server, agent] = memberContainers(mysql, of.facts, of.facts.first);
+    // The server may open 2000 files, which is less than one test's settings need.
+    const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited", ...server!.command];
+    const containers = await of.startPod([{ ...server!, command: limited }, agent!], mounts);
+    const login = { socketPath: `${run}/mysqld.sock`, user: "root", password: local.password("root") };
+    sockets.set(local, login.socketPath);
+    let connection!: Connection;
+    await eventually("the server", 180, async () => Boolean((connection = await createConnection(login))));
+    expect((await containers[1]!.kill()).output).toContain("an empty server was made");
+    return connection;
+}
+
+/** The problems that the agent of a member would report, one a line. `certificates` is the folder that it has mounted. */
+async function status(of = cluster, certificates = of.certificates): Promise<string> {
+    const scene = new MysqlScene("async");
+    scene.mount("certificates", { "node.crt": readFileSync(`${certificates}/node.crt`, "utf8") });
+    scene.settings = (mysql.membership(of.facts).own as MysqlJobPlan).settings;
+    const login = { user: "root", password: of.password("root") };
+    const session = NETWORK.open({ socketPath: sockets.get(of)! }, login, SESSION, 30);
+    const problems = await using(session, 30, (sql) => inspect(sql, scene.ownServer(), scene.api.record));
+    return problems.map(({ what }) => what).join("\n");
 }
 
 let root: Connection;
@@ -53,14 +72,7 @@ let app: Connection;
 const rowsOf = async (statement: string) => (await root.query(statement))[0];
 
 beforeAll(async () => {
-    const socketPath = await startMember(scripts, cluster);
-    const as = (user: string) =>
-        createConnection({
-            socketPath,
-            user,
-            password: cluster.password(user),
-        });
-    await eventually("the server", 120, async () => Boolean((root = await as("root"))));
+    root = await startMember(scripts, cluster);
     for (const statement of [
         "SET GLOBAL read_only = OFF",
         "CREATE DATABASE app",
@@ -72,18 +84,18 @@ beforeAll(async () => {
     ]) {
         await root.query(statement);
     }
-    app = await as("app");
+    app = await createConnection({ socketPath: sockets.get(cluster)!, user: "app", password: cluster.password("app") });
 });
 afterAll(async () => {
     for (const each of [root, app]) each.destroy();
     await bench.close();
 });
 
-test("a new member runs with the settings of its pod, whatever the mounted file has", async () => {
+test("a new member runs with its settings", async () => {
     const query = "SELECT @@global.time_zone AS zone, @@max_connections AS connections";
     expect(await rowsOf(query)).toEqual([{ zone: "+01:00", connections: 77 }]);
-    expect(await status()).toMatch(/TRANSACTIONS\n\S+ +primary [^\n]*\n$/i);
-    expect((await scripts.upgradeCheck()).output).toMatch(/ done\n$/);
+    expect(await status()).toBe("");
+    expect((await scripts.upgradeCheck()).output).toContain("done: the members may be restarted");
 });
 
 test("the client stores text as the application reads it", async () => {
@@ -95,32 +107,23 @@ test("the client stores text as the application reads it", async () => {
     await root.query("DROP TABLE app.names");
 });
 
-test("the status names a member that an update of the settings has not reached", async () => {
-    for (const settings of [{ ...SETTINGS, default_time_zone: "+02:00" }, {}]) {
-        expect(await status(updated(settings))).toContain(
-            "runs without the newest quorum:settings",
-        );
-    }
-});
-
 test("the status names a member that has not loaded a renewed certificate", async () => {
-    // Each cluster of the bench gets a new certificate.
-    expect(await status(updated(SETTINGS))).toMatch(
-        /MiB .*\n {2}has not loaded the newest certificate, and its own ends at \w+ .*\n$/,
+    expect(await status(cluster, bench.certificates(cluster.host))).toMatch(
+        /^\S+ has not loaded the newest certificate, and its own ends at \w+ .* GMT$/,
     );
 });
 
 test("a value that the server would change is refused", async () => {
     const settings = { wait_timeout: "0", innodb_io_capacity: "5" };
     expect((await updated(settings).upgradeCheck()).output).toContain(
-        "REFUSED: MySQL would change these settings: 'innodb_io_capacity' would be 100 and not 5;'wait_timeout' would be 1 and not 0.",
+        "REFUSED: MySQL would change these settings: 'innodb_io_capacity' would be 100 and not 5; 'wait_timeout' would be 1 and not 0.",
     );
 });
 
 test("a word that is no boolean is refused", async () => {
     const settings = { slow_query_log: "yes", innodb_print_all_deadlocks: "enabled" };
     expect((await updated(settings).upgradeCheck()).output).toContain(
-        "settings: 'innodb_print_all_deadlocks' would be OFF and not enabled (write ON or OFF);'slow_query_log' would be OFF and not yes",
+        "settings: 'innodb_print_all_deadlocks' would be OFF and not enabled (write ON or OFF); 'slow_query_log' would be OFF and not yes",
     );
 });
 
@@ -150,7 +153,7 @@ test("the status names each value that differs from the running server's", async
 test("a value of SET PERSIST shows in the status, and refuses the update", async () => {
     await root.query("SET PERSIST max_connections = 88, time_zone = '+03:00'");
     expect(await status()).toContain(
-        "has other values than quorum:settings, by SET PERSIST: max_connections, time_zone.",
+        "has other values than quorum:settings, by SET PERSIST: max_connections, time_zone",
     );
     expect((await scripts.upgradeCheck()).output).toMatch(
         /REFUSED: \S+ would ignore quorum:settings for max_connections, time_zone, which SET PERSIST has set there/,
@@ -199,9 +202,7 @@ test("names with tabs, line breaks and backticks stay names", async () => {
     await dropEvents();
     const name = "a\troot@localhost\n` DO GRANT ALL ON *.* TO app; -- é";
     await app.query(`CREATE EVENT app.\`${name.replaceAll("`", "``")}\` ${MARKED}`);
-    expect(
-        (await status()).match(/^ {2}event app\.a\\troot.*\\n.* does not run here/gm),
-    ).toHaveLength(1);
+    expect(await status()).toMatch(/^event app\.a%09root.*%0A.* does not run on the primary$/);
     await tend();
     expect(await rowsOf(EVENTS)).toEqual([
         { db: "app", name, definer: "app@%", body: "DO 1", status: "ENABLED" },
@@ -235,10 +236,10 @@ test("a name that ends a backtick in gbk is not read as SQL, and the status show
     expect(said).toEqual([
         expect.stringContaining("stays disabled: its name or definer is not ASCII"),
     ]);
-    expect(await status()).toMatch(/event app\..*planted # does not run here/);
+    expect(await status()).toMatch(/event app\..*planted # does not run on the primary/);
     // During a migration, all events wait for the cutover.
     await root.query("CREATE TABLE quorum.origin (id INT PRIMARY KEY)");
-    expect(await status()).not.toContain("does not run here");
+    expect(await status()).not.toContain("does not run");
     await root.query("DROP TABLE quorum.origin");
 });
 
@@ -271,32 +272,27 @@ test("a value that the server changes at its start fails the update of a new clu
         settings,
     });
     const of = new Scripts(other);
-    const login = {
-        socketPath: await startMember(of, other),
-        user: "root",
-        password: other.password("root"),
-    };
-    let admin!: Connection;
-    await eventually("the server", 120, async () =>
-        Boolean((admin = await createConnection(login))),
-    );
+    const admin = await startMember(of, other);
     await admin.query("SET GLOBAL read_only = OFF");
     await admin.query("CREATE DATABASE quorum");
     const { name } = of.facts.first;
-    const plan = mysql.membership(of.facts);
-    const env = { ...plan.env, MEMBERS: name, FORMS: name, PRIMARY: name, RECORD_UID: "1" };
+    const update = async (job = mysql.membership(of.facts)) =>
+        (await of.job("membership", job, membershipPlan({}, { members: [name], forms: name, primary: name }))).output;
     const said =
         "innodb_io_capacity is '1000' and not '3000'; innodb_page_cleaners is '1' and not '8'; " +
-        "max_connections is '1190' and not '5000'; table_open_cache is '400' and not '9000'.";
-    expect((await of.run({ ...plan, env })).output).toContain(
-        `REFUSED: ${name} has changed these settings: ${said}`,
+        "max_connections is '1190' and not '5000'; table_open_cache is '400' and not '9000'";
+    expect(await update()).toContain(
+        `REFUSED: ${name} has changed these settings: ${said}.`,
     );
-    expect(await status(of)).toContain(`has other values than quorum:settings: ${said}`);
+    expect(await status(other)).toContain(`has other values than quorum:settings: ${said}`);
     await admin.query("CREATE DATABASE written");
     // A value of SET GLOBAL fails no update.
     await admin.query("SET GLOBAL innodb_io_capacity = 500");
-    expect((await of.run({ ...plan, env })).output).toContain(
+    expect(await update()).toContain(
         "has changed these settings: innodb_page_cleaners is",
     );
+    // The update of other settings has not reached this member yet.
+    const { facts } = updated({ ...settings, innodb_io_capacity: "2000" });
+    expect(await update(mysql.membership(facts))).toContain("done: the members are");
     admin.destroy();
 });

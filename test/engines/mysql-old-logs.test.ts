@@ -11,7 +11,7 @@ const { namespace } = trial;
 const sql = (member: string, statements: string) =>
     trial.inside(
         member,
-        ...["bash", "/quorum/scripts/client.sh", "--root", "--batch", "--skip-column-names"],
+        ...["bash", "/quorum/scripts/client.sh", "--admin", "--batch", "--skip-column-names"],
         ...["--execute", statements],
     );
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { kubectl } from "../../sandbox/index.js";
 import { faults, type FaultStory } from "../cluster/faults.js";
 import { interruptedDestroy } from "../cluster/interrupted-destroy.js";
-import { eventually, type Namespace } from "../cluster/kubernetes.js";
+import { eventually, type Namespace, restartsOf } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlGroup } from "../cluster/subjects.js";
 import { compare, Workload } from "../cluster/workload.js";
@@ -35,7 +35,7 @@ faults(mysqlGroup, ROUNDS, (story) => {
         const member = names.find((name) => name !== leader)!;
         const agent = (name: string, ...command: string[]) =>
             namespace.inside(name, "agent", ...command);
-        const copyAnew = ["node", "/quorum/scripts/agent.js", "copy-anew"];
+        const copyAnew = ["node", "/quorum/program/agent.js", "copy-anew"];
         await expect(agent(leader, ...copyAnew)).rejects.toThrow(/REFUSED: .* leads/);
         await agent(member, "sh", "-c", "head -c 65536 /dev/urandom >/var/lib/mysql/data/ibdata1");
         expect(await agent(member, ...copyAnew)).toContain(`delete pod ${member}-0`);
@@ -84,15 +84,9 @@ async function load({ namespace, hosts, password }: FaultStory): Promise<void> {
 }
 
 /** Numbers of restarts of each member's containers. */
-async function restarts(namespace: Namespace): Promise<readonly string[]> {
-    return [...(await namespace.members())].map(
-        ([
-            name,
-            {
-                status: { containerStatuses = [] },
-            },
-        ]) => `${name} ${containerStatuses.map(({ restartCount }) => restartCount).join(" ")}`,
-    );
+async function restarts(namespace: Namespace): Promise<object> {
+    const members = [...(await namespace.members())];
+    return Object.fromEntries(members.map(([name, pod]) => [name, restartsOf(pod)]));
 }
 
 /** Resident memory of each member's server. */

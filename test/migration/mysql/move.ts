@@ -133,7 +133,7 @@ export class Move {
     public async doChores(): Promise<void> {
         const connection = await this.connect("new");
         const sql = (async (statement) => (await connection.query(statement))[0]) as Sql;
-        await layOriginAuthority(sql, { folders: { run: this.run } } as never);
+        await layOriginAuthority(sql, this.run);
         await tendEvents(sql, "a", () => undefined);
         await connection.end();
     }
