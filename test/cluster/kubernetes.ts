@@ -35,6 +35,7 @@ export interface Pod {
         podIP?: string;
         startTime?: string;
         conditions?: { type: string; status: string }[];
+        initContainerStatuses?: { name: string; restartCount: number }[];
         containerStatuses?: {
             name: string;
             restartCount: number;
@@ -44,6 +45,14 @@ export interface Pod {
         }[];
     };
 }
+
+/** Container -> the number of its restarts. The agent is among the init containers. */
+export const restartsOf = ({ status }: Pod): Record<string, number> =>
+    Object.fromEntries(
+        [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(
+            ({ name, restartCount }) => [name, restartCount],
+        ),
+    );
 
 /** The fields of a claim that the tests use. */
 interface Claim {

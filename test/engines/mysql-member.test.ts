@@ -8,7 +8,12 @@ import { script } from "../../components/engines/engine.js";
 import { mysql } from "../../components/engines/mysql/mysql.js";
 import { tendEvents } from "../../components/engines/mysql/pod/agent/events.js";
 import { inspect } from "../../components/engines/mysql/pod/agent/problems.js";
-import { NETWORK, SESSION, type Sql, using } from "../../components/engines/mysql/pod/connection.js";
+import {
+    NETWORK,
+    SESSION,
+    type Sql,
+    using,
+} from "../../components/engines/mysql/pod/connection.js";
 import type { MysqlJobPlan } from "../../components/engines/mysql/pod/plans.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { Bench, LocalCluster } from "../servers/pods.js";
@@ -43,15 +48,25 @@ async function startMember(of: Scripts, local: LocalCluster): Promise<Connection
     // Only this member's address is used, so that others can have the port.
     const files = { ...mysql.configuration(of.facts) };
     files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", local.address);
-    const mounts = { "/var/lib/mysql": local.disk, "/run/mysqld": run, "/quorum/configuration": bench.newFolder(files) };
+    const mounts = {
+        "/var/lib/mysql": local.disk,
+        "/run/mysqld": run,
+        "/quorum/configuration": bench.newFolder(files),
+    };
     const [server, agent] = memberContainers(mysql, of.facts, of.facts.first);
     // The server may open 2000 files, which is less than one test's settings need.
     const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited", ...server!.command];
     const containers = await of.startPod([{ ...server!, command: limited }, agent!], mounts);
-    const login = { socketPath: `${run}/mysqld.sock`, user: "root", password: local.password("root") };
+    const login = {
+        socketPath: `${run}/mysqld.sock`,
+        user: "root",
+        password: local.password("root"),
+    };
     sockets.set(local, login.socketPath);
     let connection!: Connection;
-    await eventually("the server", 180, async () => Boolean((connection = await createConnection(login))));
+    await eventually("the server", 180, async () =>
+        Boolean((connection = await createConnection(login))),
+    );
     expect((await containers[1]!.kill()).output).toContain("an empty server was made");
     return connection;
 }
@@ -63,7 +78,9 @@ async function status(of = cluster, certificates = of.certificates): Promise<str
     scene.settings = (mysql.membership(of.facts).own as MysqlJobPlan).settings;
     const login = { user: "root", password: of.password("root") };
     const session = NETWORK.open({ socketPath: sockets.get(of)! }, login, SESSION, 30);
-    const problems = await using(session, 30, (sql) => inspect(sql, scene.ownServer(), scene.api.record));
+    const problems = await using(session, 30, (sql) =>
+        inspect(sql, scene.ownServer(), scene.api.record),
+    );
     return problems.map(({ what }) => what).join("\n");
 }
 
@@ -84,7 +101,11 @@ beforeAll(async () => {
     ]) {
         await root.query(statement);
     }
-    app = await createConnection({ socketPath: sockets.get(cluster)!, user: "app", password: cluster.password("app") });
+    app = await createConnection({
+        socketPath: sockets.get(cluster)!,
+        user: "app",
+        password: cluster.password("app"),
+    });
 });
 afterAll(async () => {
     for (const each of [root, app]) each.destroy();
@@ -277,20 +298,22 @@ test("a value that the server changes at its start fails the update of a new clu
     await admin.query("CREATE DATABASE quorum");
     const { name } = of.facts.first;
     const update = async (job = mysql.membership(of.facts)) =>
-        (await of.job("membership", job, membershipPlan({}, { members: [name], forms: name, primary: name }))).output;
+        (
+            await of.job(
+                "membership",
+                job,
+                membershipPlan({}, { members: [name], forms: name, primary: name }),
+            )
+        ).output;
     const said =
         "innodb_io_capacity is '1000' and not '3000'; innodb_page_cleaners is '1' and not '8'; " +
         "max_connections is '1190' and not '5000'; table_open_cache is '400' and not '9000'";
-    expect(await update()).toContain(
-        `REFUSED: ${name} has changed these settings: ${said}.`,
-    );
+    expect(await update()).toContain(`REFUSED: ${name} has changed these settings: ${said}.`);
     expect(await status(other)).toContain(`has other values than quorum:settings: ${said}`);
     await admin.query("CREATE DATABASE written");
     // A value of SET GLOBAL fails no update.
     await admin.query("SET GLOBAL innodb_io_capacity = 500");
-    expect(await update()).toContain(
-        "has changed these settings: innodb_page_cleaners is",
-    );
+    expect(await update()).toContain("has changed these settings: innodb_page_cleaners is");
     // The update of other settings has not reached this member yet.
     const { facts } = updated({ ...settings, innodb_io_capacity: "2000" });
     expect(await update(mysql.membership(facts))).toContain("done: the members are");

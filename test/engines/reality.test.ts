@@ -20,7 +20,7 @@ test("every member of a new cluster runs with quorum:settings", async () => {
     const client = [
         "bash",
         "/quorum/scripts/client.sh",
-        "--root",
+        "--admin",
         "--skip-column-names",
         "--execute",
     ];

@@ -46,7 +46,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
     const built = packed.filter((path) => path.startsWith("dist/") && !path.startsWith(image));
     const kinds = new Set(built.map((path) => path.replace(/^.*?(?=(\.d)?\.\w+$)/, "")));
     expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".py", ".sh", ".sql", ".txt"]);
-    expect(packed).toContain("dist/components/engines/mysql/scripts/serve.sh");
+    expect(packed).toContain("dist/components/engines/mysql/pod/scripts/serve.sh");
     // quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
 });
