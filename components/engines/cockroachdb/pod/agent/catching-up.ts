@@ -1,5 +1,5 @@
-// After a restart by an update, a member is ready only when all ranges have their replicas again. Pulumi stops the next member when this one
-// is ready, and a range that lacks a replica would then lose its majority.
+// After a restart by an update, a member is ready only when all ranges have their replicas again. Pulumi stops the next member when this
+// one is ready, and a range that lacks a replica would then lose its majority.
 //
 // There is no delay after a power loss or a crash, when clients may have no other member. Nor is there one while disks are taken over, when
 // the other members may not have started yet.

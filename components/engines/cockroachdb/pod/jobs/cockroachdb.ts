@@ -28,7 +28,9 @@ export const COCKROACHDB: Dialect = {
     },
 };
 
-/** The series whose features are switched on. While the next one is being finalized, the setting is like `25.4-upgrading-to-26.2-step-004`. */
+/**
+ * The series whose features are switched on. While the next one is being finalized, the setting is like `25.4-upgrading-to-26.2-step-004`.
+ */
 export async function activeSeries(database: Questions): Promise<string> {
     const [version = ""] = await database.sql("SHOW CLUSTER SETTING version;");
     const series = /^\d+\.\d+/.exec(version)?.[0];

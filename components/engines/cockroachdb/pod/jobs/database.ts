@@ -72,8 +72,9 @@ export class Database implements Questions {
     }
 
     /**
-     * How many replicas these nodes have, counted in the ranges themselves. `node status` has what their stores gossip: 0 as soon as they are
-     * silent. The columns begin with id,is_live,replicas in all versions. The table may be printed again at each change: the last one counts.
+     * How many replicas these nodes have, counted in the ranges themselves. `node status` has what their stores gossip: 0 as soon as they
+     * are silent. The columns begin with id,is_live,replicas in all versions. The table may be printed again at each change: the last one
+     * counts.
      */
     public async replicasOf(ids: readonly string[]): Promise<number> {
         const words = ["node", "decommission", ...ids, ...this.dialect.counting, "--format=csv"];

@@ -66,8 +66,8 @@ async function initialize(job: MembershipJob, database: Database, member: string
     } catch (error) {
         const hasCluster = /already been initialized|already connected to cluster/;
         if (!(error instanceof ClientError && hasCluster.test(error.message))) throw error;
-        // An earlier run of this job may have formed the cluster, and died before it could note that in the record. Without that note, the job
-        // cannot tell such a cluster from foreign data, so the user must decide.
+        // An earlier run of this job may have formed the cluster, and died before it could note that in the record. Without that note, the
+        // job cannot tell such a cluster from foreign data, so the user must decide.
         if ((await job.lookAtRecord()).initialized || (await findRunning(job, database))) return;
         throw new Refused(
             `${member} holds the data of another cluster, and this cluster was never formed. To take that data over set quorum:adopt to true.`,

@@ -9,9 +9,9 @@ import type { Database } from "./database";
 import { hasLiveNode, idsOf, isAbandoned, nodesOf } from "./nodes";
 
 /**
- * How long the job waits until the replicas of a dead node move, in seconds. After a restart of all nodes, the others count the node as dead
- * only after 5 minutes, with KaiwuDB 30 (server.time_until_store_dead; getStoreDetailLocked in pkg/kv/kvserver/store_pool.go). Its replicas
- * do not move before. The job does not wait for that, because the others have the data.
+ * How long the job waits until the replicas of a dead node move, in seconds. After a restart of all nodes, the others count the node as
+ * dead only after 5 minutes, with KaiwuDB 30 (server.time_until_store_dead; getStoreDetailLocked in pkg/kv/kvserver/store_pool.go). Its
+ * replicas do not move before. The job does not wait for that, because the others have the data.
  */
 const STILL_SECONDS = 60;
 const DEFAULT_REPLICAS = 3;
@@ -116,7 +116,9 @@ export class Decommissioning {
         }
     }
 
-    /** Records the member of each node, because gossip may forget it, and the nodes that are out for good, because KaiwuDB does not say so. */
+    /**
+     * Records the member of each node, because gossip may forget it, and the nodes that are out for good, because KaiwuDB does not say so.
+     */
     public async recordNodes(): Promise<void> {
         const listed = await this.database.awaitNodes();
         const known = listed.flatMap(({ id, member }) => (member ? [[id, member] as const] : []));

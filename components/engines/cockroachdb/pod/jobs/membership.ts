@@ -46,7 +46,8 @@ export function membershipVerbs(
             ),
         mayLeave: () => decommissioning.checkStayers(),
         moveAway: (members) => decommissioning.moveAway(members),
-        // The process must end before its decommissioning is completed. Without the other nodes, it would need its whole grace period to stop.
+        // The process must end before its decommissioning is completed. Without the other nodes, it would need its whole grace period to
+        // stop.
         isOut: async (member) =>
             nodesOf(await database.nodes(), member).every(({ state }) => state === "dead"),
         forget: async (member) =>

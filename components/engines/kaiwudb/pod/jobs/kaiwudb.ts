@@ -16,8 +16,8 @@ export const KAIWUDB: Dialect = {
     counting: ["--wait=none"],
     drainWait: "server.shutdown.drain_wait",
 
-    // KaiwuDB lists such a node as decommissioning, and as dead once its pod is gone. With a new record, a dead node without replicas counts
-    // as out. A node that was recommissioned by hand is not decommissioning any more. So it is not out, whatever the record says.
+    // KaiwuDB lists such a node as decommissioning, and as dead once its pod is gone. With a new record, a dead node without replicas
+    // counts as out. A node that was recommissioned by hand is not decommissioning any more. So it is not out, whatever the record says.
     hasLeft: async (database, { id, state, isDecommissioning }, final) => {
         if (!isDecommissioning) return false;
         if (final.includes(id)) return true;
@@ -45,7 +45,9 @@ export const KAIWUDB: Dialect = {
     },
 };
 
-/** Whether the log has been written at once for five minutes. The vendor asks for that before an upgrade to 3.2 (docs, "Database Upgrade"). */
+/**
+ * Whether the log has been written at once for five minutes. The vendor asks for that before an upgrade to 3.2 (docs, "Database Upgrade").
+ */
 async function isLogWritten(database: Questions): Promise<boolean> {
     const [count] = await database.sql(
         "SELECT count(*) FROM system.settings WHERE name = 'ts.raft_log.sync_period' AND value = '0s' " +

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# An interactive client for the application's user, on any ready member. With --admin, in a member's container: for root, by its certificate.
-# Further arguments go to the command `sql`.
+# An interactive client for the application's user, on any ready member. With --admin, in a member's container: for root, by its
+# certificate. Further arguments go to the command `sql`.
 set -euo pipefail
 if [[ ${1:-} == --admin ]]; then
   exec bash "${BASH_SOURCE%/*}/kwbase.sh" sql --certs-dir=/run/quorum/certificates --host=localhost:26257 --database="$QUORUM_DATABASE" "${@:2}"
