@@ -5,14 +5,15 @@ import type { Resource } from "./kubernetes";
 const HIDDEN = "[hidden]";
 
 /** Keys whose values people choose freely. Variables have the plans of jobs, and so the settings. */
-const PRIVATE_KEYS = /^(env|settings|licence|query|kubeconfig|.*last-applied-configuration)$/;
+const PRIVATE_KEYS = /^(env|licence|query|kubeconfig|.*last-applied-configuration)$/;
 
-/** Objects as JSON. Of settings, only the names stay. */
-export function withoutValues(objects: unknown): string {
+/** Objects as JSON, with each text passed through `hide`. Of settings, only the names stay. */
+export function asJson(objects: unknown, hide: (text: string) => string): string {
     const replace = (key: string, value: unknown): unknown => {
         if (key === "managedFields") return undefined;
-        if (!PRIVATE_KEYS.test(key) || !value) return value;
-        return key === "settings" ? Object.keys(value) : HIDDEN;
+        if (key === "settings") return Object.keys(value ?? {});
+        if (PRIVATE_KEYS.test(key)) return HIDDEN;
+        return typeof value === "string" ? hide(value) : value;
     };
     return JSON.stringify(objects, replace, 2);
 }
@@ -35,12 +36,13 @@ const SHORTEST_SECRET = 8;
 /** Passwords that no Secret has, or that the login may not read. The first group of each pattern stays. */
 const PATTERNS = [
     // The rest of a statement, because engines quote in different ways.
-    /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
-    /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)(?<!"secretName": "|": )[^\s"'\\]+/gi,
+    /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD(?!")\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
+    /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)[^\s"'\\]+/gi,
     /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@]+:)[^\s@]+(?=@)/g,
 ];
 
-export function withoutSecrets(text: string, secrets: readonly string[]): string {
+/** Returns a function that hides these secrets in a text, and whatever looks like a password. */
+export function hiding(secrets: readonly string[]): (text: string) => string {
     const forms = secrets
         .filter((secret) => secret.length >= SHORTEST_SECRET)
         .flatMap((secret) => [
@@ -49,6 +51,8 @@ export function withoutSecrets(text: string, secrets: readonly string[]): string
             encodeURIComponent(secret),
         ])
         .sort((one, other) => other.length - one.length);
-    const rest = forms.reduce((left, form) => left.replaceAll(form, HIDDEN), text);
-    return PATTERNS.reduce((left, pattern) => left.replaceAll(pattern, `$1${HIDDEN}`), rest);
+    return (text) => {
+        const rest = forms.reduce((left, form) => left.replaceAll(form, HIDDEN), text);
+        return PATTERNS.reduce((left, pattern) => left.replaceAll(pattern, `$1${HIDDEN}`), rest);
+    };
 }

@@ -4,7 +4,7 @@ import { selectorText } from "../../components/plan/names";
 import type { Cluster } from "../clusters";
 import { type Kubernetes, unless } from "../kubernetes";
 import { mergedLines, prefixOf, sourcesOf } from "../logs";
-import { passwordsIn, settingsIn, withoutSecrets, withoutValues } from "../redaction";
+import { asJson, hiding, passwordsIn, settingsIn } from "../redaction";
 import { judge } from "../status/judge";
 import { readSnapshot } from "../status/snapshot";
 import { textOf } from "../status/text";
@@ -38,14 +38,14 @@ export async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promis
         conditions: status?.conditions,
         versions: status?.nodeInfo,
     }));
+    const hide = hiding([...passwordsIn(secrets), ...settingsIn(specification)]);
     const sections = {
-        Status: textOf(judge(snapshot), plain),
-        Specification: withoutValues(specification),
-        Warnings: withoutValues(warnings),
-        Objects: withoutValues({ ...objects, pods, nodes: machines }),
-        Logs: lines.map((line) => `${prefixOf(line)} ${line.text}`).join("\n"),
+        Status: hide(textOf(judge(snapshot), plain)),
+        Specification: asJson(specification, hide),
+        Warnings: asJson(warnings, hide),
+        Objects: asJson({ ...objects, pods, nodes: machines }, hide),
+        Logs: lines.map((line) => `${prefixOf(line)} ${hide(line.text)}`).join("\n"),
     };
     const text = Object.entries(sections).map(([title, body]) => `==== ${title}\n\n${body}\n`);
-    const hidden = [...passwordsIn(secrets), ...settingsIn(specification)];
-    return withoutSecrets(text.join("\n"), hidden).split("\n").map(printable).join("\n");
+    return text.join("\n").split("\n").map(printable).join("\n");
 }

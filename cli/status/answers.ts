@@ -40,6 +40,8 @@ function tally({ role, members, counting, quorum }: Group): string {
     const missing = members.filter((member) => !counting.includes(member));
     const why = (member: Member) =>
         member.state === "ready" ? `${member.name} does not count` : stateText(member);
+    // Only a member that counts knows the quorum.
+    if (counting.length === 0) return `no ${role} counts (${missing.map(why).join(", ")})`;
     return (
         `${counting.length} of ${members.length} ${role}s ${counting.length === 1 ? "counts" : "count"}, and writes need ${quorum}` +
         (missing.length > 0 ? ` (${missing.map(why).join(", ")})` : "")
@@ -68,7 +70,6 @@ export function acceptsWrites(situation: Situation): Answer {
     const serving = writers.filter(reachable);
     const silent = members.filter(({ state }) => state === "unknown");
     const short = groups.find((each) => each.counting.length + each.silent.length < each.quorum);
-    if (short?.counting.length === 0) return no(short.members.map(stateText).join(", "));
     if (short) return no(tally(short));
     if (serving.length > 0) {
         const isSure = groups.every(({ counting, quorum }) => counting.length >= quorum);

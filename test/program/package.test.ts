@@ -38,6 +38,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
         "LICENSE",
         "PulumiPlugin.yaml",
         "README.md",
+        "cli/quorum.cjs",
         "package.json",
     ]);
     // Users build this image.

@@ -135,7 +135,7 @@ test("a report has objects and logs, but no password and no value of a setting",
         "CHANGE REPLICATION SOURCE TO SOURCE_PASSWORD='a hunter2'",
         '{"createUser":"a","pwd":"hunter2"}',
         "host=old password=hunter2 postgresql://app:hunter2@old/app",
-        'password authentication failed for user "app"',
+        'password authentication failed for user "app", see the key "app-password" there',
     ];
     const secret = { data: { "app-password": btoa("hunter2-of-the-secret") } };
     api.answer = ({ pathname }) => {
