@@ -103,8 +103,8 @@ export class Imitation {
     public constructor(record: RecordValues = RECORD, answers: Answers = {}) {
         this.answers = { ...HEALTHY, ...answers };
         const tools: Tools = {
-            run: (command, { input = "" } = {}) =>
-                new Promise((resolve) => resolve(this.run(command, input))),
+            run: (command, options) =>
+                new Promise((resolve) => resolve(this.run(command, options?.input ?? ""))),
             file: (name, content) => {
                 this.files.set(name, content);
                 return name;

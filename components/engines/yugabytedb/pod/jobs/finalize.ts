@@ -17,7 +17,10 @@ export const isOlder = (release: string, than: string): boolean => compareSeries
 export async function finalize(job: MembershipJob, universe: Universe): Promise<void> {
     const release = job.plan.finalize;
     const { finalized } = await job.readRecord();
-    if (!isOlder(finalized, release)) return job.log(`${release} is finalized`);
+    if (!isOlder(finalized, release)) {
+        job.log(`${release} is finalized`);
+        return;
+    }
     await job.step(`finalize ${release}`);
     await checkAllRun(job, universe, release);
     const answer = await job.change("yb-admin promote_auto_flags is not answered", () =>

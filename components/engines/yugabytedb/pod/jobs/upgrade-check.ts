@@ -47,7 +47,10 @@ async function checkMembers(job: Job, universe: Universe): Promise<void> {
     const harm =
         "is away: a restart would take another member away, and tablets and masters need two of three";
     const away = await awaitMembers(job, universe);
-    if (!away) return refuseUnlessAllowed(job, `the masters' leader ${harm}`, "leader");
+    if (!away) {
+        refuseUnlessAllowed(job, `the masters' leader ${harm}`, "leader");
+        return;
+    }
     if (away.length > 0) refuseUnlessAllowed(job, `${away.join(" ")} ${harm}`, ...away);
     const { blacklist } = await job.retry(SILENT, () => universe.configuration());
     if (blacklist.length > 0) {
@@ -88,7 +91,8 @@ async function checkUpgrade(job: Job, universe: Universe): Promise<void> {
         .sort()
         .join(", ");
     if (running !== "" && running === finalized) {
-        return job.log(`no member runs ${from}: that upgrade never began`);
+        job.log(`no member runs ${from}: that upgrade never began`);
+        return;
     }
     throw refusal(
         running === from
