@@ -160,8 +160,11 @@ export class Database {
     /** Runs statements as the superuser, on one member. */
     public asSuperuser(member: string, statements: string): Promise<string> {
         const { engine, container } = this.subject;
-        const client = engine === "mysql" ? "sql.sh; sql_local" : "patroni.sh; sql_here";
-        const script = `source /quorum/scripts/${client} <<<"$0"`;
+        const plain =
+            engine === "mysql"
+                ? "--batch --skip-column-names"
+                : "--no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1";
+        const script = `bash /quorum/scripts/client.sh --admin ${plain} <<<"$0"`;
         return this.namespace.inside(member, container, "bash", "-c", script, statements);
     }
 

@@ -2,6 +2,7 @@
 // after the start, and there is no replication: the tests open the server for writes, and call the agent's chore and its inspection.
 import { type Connection, createConnection } from "mysql2/promise";
 import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { memberContainers } from "../../components/engines/containers.js";
 import { script } from "../../components/engines/engine.js";
@@ -126,6 +127,24 @@ test("the client stores text as the application reads it", async () => {
     ).toMatchObject({ exitCode: 0 });
     expect(await rowsOf("SELECT name FROM app.names")).toEqual([{ name: "Müller 東京" }]);
     await root.query("DROP TABLE app.names");
+});
+
+test("root can log in on a member only, through the member's own socket", async () => {
+    const command = script(
+        "client.sh",
+        "--admin",
+        "--skip-column-names",
+        "--execute",
+        "SELECT USER()",
+    );
+    const beside = { "/run/mysqld": dirname(sockets.get(cluster)!) };
+    expect(await scripts.run({ command }, beside)).toEqual({
+        exitCode: 0,
+        output: "root@localhost\n",
+    });
+    const elsewhere = await scripts.run({ command });
+    expect(elsewhere.exitCode).toBe(1);
+    expect(elsewhere.output).toContain("run this in the container mysql of a member");
 });
 
 test("the status names a member that has not loaded a renewed certificate", async () => {
