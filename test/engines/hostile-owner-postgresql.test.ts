@@ -1,13 +1,18 @@
-// The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The scripts, the server and PgBouncer
+// The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The programs, the server and PgBouncer
 // are real. Patroni is not: a stand-in says that the only member leads. The probes ask only Patroni, and run no SQL of Quorum.
 import { once } from "node:events";
-import { chmodSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import pg from "pg";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { poolerConfiguration } from "../../components/addons/pooler.js";
 import type { Runner } from "../../components/pod/runner.js";
-import { script } from "../../components/engines/engine.js";
+import { running } from "../../components/engines/containers.js";
+import { adminCreation } from "../../components/engines/postgresql/pod/accounts.js";
+import { agentVerbs } from "../../components/engines/postgresql/pod/agent/verbs.js";
+import { UNTAKEN } from "../../components/engines/postgresql/pod/jobs/settings.js";
+import { networkOf } from "../../components/engines/postgresql/pod/network.js";
+import { openSession } from "../../components/engines/postgresql/pod/session.js";
 import { psql } from "../../components/engines/postgresql/pod/backup/clients.js";
 import { postgresql } from "../../components/engines/postgresql/postgresql.js";
 import { pooler } from "../../sandbox/images/pooler.js";
@@ -15,6 +20,7 @@ import { eventually } from "../cluster/kubernetes.js";
 import { Bench, LocalCluster } from "../servers/pods.js";
 import { Scripts } from "../servers/scripts.js";
 import { Server } from "../servers/servers.js";
+import { Scene } from "../unit/pod/scene.js";
 
 const bench = new Bench();
 const cluster = new LocalCluster(bench, postgresql, { addons: ["pooler"] });
@@ -60,40 +66,42 @@ const timesTrapped = () => server.container.output().match(/LOG: +trapped/g)?.le
 const RIGHTS = `SELECT rolsuper, rolcreaterole, (SELECT count(*) FROM pg_auth_members WHERE member = r.oid)
     FROM pg_roles r WHERE rolname = 'app'`;
 
-/** Calls a function of the jobs' scripts. */
-const inJob = (text: string) =>
-    scripts.run({
-        command: [
-            ...["bash", "-ec"],
-            `for each in record job patroni cluster sql-at pooler settings; do source /quorum/scripts/$each.sh; done
-            password_file "$PASSWORDS" quorum admin-password; ${text}`,
-        ],
-    });
+/** Runs statements in a session of Quorum's account, as the agent and the jobs open it. Resolves to the first value of each row. */
+async function inSession(database: string, statements: readonly string[], ...values: unknown[]) {
+    const login = { host: server.sockets, user: "quorum", database, seconds: 30 };
+    const session = await openSession({ to: "socket", ...login });
+    const rows: object[] = [];
+    try {
+        for (const statement of statements)
+            rows.push(...(await session.rows(statement, ...values)));
+    } finally {
+        session.end();
+    }
+    return rows.map((row) => Object.values(row)[0] as string);
+}
 const runner = {
     run: (words: string[], { input }: { input: string }) => server.execute(words, input),
 } as unknown as Runner;
-/** Runs a query in the owner's database, by the scripts' way and by that of the backup program. */
-async function byBothWays(query: string): Promise<string[]> {
+/** Runs statements in the owner's database, by the way of the agent and the jobs, and by that of the backup program. */
+async function byBothWays(...statements: string[]): Promise<string[]> {
     const superuser = "host=/quorum/sockets user=postgres dbname=app";
     return [
-        (await inJob(`sql_at ${MEMBER} app <<'SQL'\n${query}\nSQL`)).output.trim(),
-        await psql(runner, superuser, query),
+        (await inSession("app", statements)).join("\n"),
+        await psql(runner, superuser, statements.join(";")),
     ];
 }
 
+/** What the agent reports. */
 function status() {
-    const folder = bench.newFolder({ patronictl: "#!/bin/sh\n" });
-    chmodSync(`${folder}/patronictl`, 0o755);
-    const env = { PATH: "/quorum/bin:/usr/bin:/bin" };
-    return scripts.run({ command: script("status.sh"), env }, { "/quorum/bin": folder });
+    const scene = new Scene();
+    const own = { major: 18, home: scene.folder("home"), sockets: server.sockets };
+    return agentVerbs(scene.member(MEMBER, own), networkOf(scene.pod)).observe();
 }
 
 beforeAll(async () => {
     await once(patroni.listen(8008, cluster.address), "listening");
     server = await Server.member(cluster);
-    const command = script("accounts.sh", "host=/quorum/sockets user=postgres");
-    const sockets = { "/quorum/sockets": server.sockets };
-    expect(await scripts.run({ command }, sockets)).toEqual({ exitCode: 0, output: "" });
+    await server.run(adminCreation(cluster.password("admin")).join(";"));
     await as(
         { ...QUORUM, database: "postgres" },
         "SET createrole_self_grant = 'set, inherit'",
@@ -173,7 +181,7 @@ test.each([
         expect(timesTrapped()).toBe(before);
         expect(check.output).toContain("done: the members may be restarted");
         expect(kine.output).toContain("done: database kine");
-        expect(said).toEqual({ exitCode: 0, output: "" });
+        expect(said).toMatchObject({ role: "primary", acceptsWrites: true, problems: [] });
 
         // The trick works on an ordinary session.
         await as(QUORUM, BAIT).catch(() => undefined);
@@ -184,9 +192,15 @@ test.each([
 });
 
 test("the owner's settings change neither how a statement is read, nor its answer, nor whether it ends", async () => {
-    const query = String.raw`SELECT pg_sleep(0.05), current_user = session_user, 'a\', length('é'), '{NULL}'::text[] = ARRAY[null], 1 = null,
-        '2027-01-02 03:04+00'::timestamptz, '1 day'::interval, 0.1::float8 + 0.2, 'a'::bytea, quote_ident('a');
-        BEGIN; SELECT current_setting('transaction_isolation'), current_setting('synchronous_commit'); CREATE TEMP TABLE written (); END`;
+    const statements = [
+        String.raw`SELECT array_to_string(ARRAY[pg_sleep(0.05)::text, format('%s|%s|%s|%s|%s|%s|%s|%s|%s|%s', current_user = session_user,
+            'a\', length('é'), '{NULL}'::text[] = ARRAY[null], 1 = null, '2027-01-02 03:04+00'::timestamptz, '1 day'::interval,
+            0.1::float8 + 0.2, 'a'::bytea, quote_ident('a'))], '|')`,
+        "BEGIN",
+        "SELECT current_setting('transaction_isolation') || '|' || current_setting('synchronous_commit')",
+        "CREATE TEMP TABLE written ()",
+        "END",
+    ];
     const hostile = `role=app standard_conforming_strings=off client_encoding=SJIS array_nulls=off transform_null_equals=on DateStyle=German
         IntervalStyle=iso_8601 TimeZone=Asia/Tokyo extra_float_digits=-15 bytea_output=escape quote_all_identifiers=on client_min_messages=debug5
         statement_timeout=1 lock_timeout=1 transaction_timeout=1 idle_session_timeout=1 idle_in_transaction_session_timeout=1
@@ -198,7 +212,7 @@ test("the owner's settings change neither how a statement is read, nor its answe
     );
     const answer =
         "|t|a\\|1|t||2027-01-02 03:04:00+00|1 day|0.30000000000000004|\\x61|a\nread committed|on";
-    expect(await byBothWays(query)).toEqual([answer, answer]);
+    expect(await byBothWays(...statements)).toEqual([answer, answer]);
     expect((await scripts.upgradeCheck()).output).toContain("done: the members may be restarted");
 });
 
@@ -242,10 +256,10 @@ test.each([
     await owner(statement);
     const { output } = await scripts.upgradeCheck();
     expect(output).toContain(
-        "REFUSED: the account quorum cannot read which libraries these databases use: 'app'.",
+        'REFUSED: the account quorum cannot read which libraries these databases use: "app".',
     );
     expect(output).toContain('quorum:allowChanges ["image:unchecked"]');
-    expect((await scripts.upgradeCheck({ MAY_LACK: "unchecked" })).exitCode).toBe(0);
+    expect((await scripts.upgradeCheck({ mayLack: ["unchecked"] })).exitCode).toBe(0);
 });
 
 test("the owner reads neither Kine's table nor a password, and cannot act as another account", async () => {
@@ -272,8 +286,8 @@ test("the owner reads neither Kine's table nor a password, and cannot act as ano
 
 test("the pooler gives the owner its database, and neither its console nor another database or account", async () => {
     const users = bench.newFolder();
-    const command = script("pooler-users.sh", "/run/pooler/users.txt", "app");
-    expect((await scripts.run({ command }, { "/run/pooler": users })).exitCode).toBe(0);
+    const writer = running(scripts.facts, "agent", "pooler-users", "/run/pooler/users.txt");
+    expect((await scripts.run(writer, { "/run/pooler": users })).exitCode).toBe(0);
     const host = bench.address("pooler");
     const configuration = poolerConfiguration(cluster.spec, cluster.host, 6432)
         .replace("listen_addr = *", `listen_addr = ${host}`)
@@ -302,16 +316,31 @@ test("the pooler gives the owner its database, and neither its console nor anoth
 test("a setting that ALTER SYSTEM overrides, or that waits for a restart, does not count as in force", async () => {
     const untaken = async () => {
         await server.run("SELECT pg_reload_conf(), pg_sleep(0.2)");
-        const names = "work_mem,max_connections,statement_timeout,timezone";
-        return (
-            await inJob(`wanted_settings=-,${names}; find_untaken ${MEMBER}; echo "$REPLY"`)
-        ).output.trim();
+        const names = ["work_mem", "max_connections", "statement_timeout", "timezone"];
+        return (await inSession("postgres", [UNTAKEN], names)).sort();
     };
     const add = (line: string) =>
         server.execute(["sh", "-c", "cat >>/quorum/data/pgdata/postgresql.conf"], `${line}\n`);
     await add("work_mem = 5MB\nstatement_timeout = 1h");
-    expect(await untaken()).toBe("");
+    expect(await untaken()).toEqual([]);
     await add("max_connections = 123");
     await server.run("ALTER SYSTEM SET work_mem = '6MB'");
-    expect((await untaken()).split(", ").sort()).toEqual(["max_connections", "work_mem"]);
+    expect(await untaken()).toEqual(["max_connections", "work_mem"]);
+});
+
+test("the agent reports a setting that waits for a restart, and an archive_command that fails", async () => {
+    await server.run(
+        "ALTER SYSTEM SET archive_mode = on; ALTER SYSTEM SET archive_command = 'false'",
+    );
+    await server.run("SELECT pg_reload_conf(), pg_sleep(0.2)");
+    const problems = async () => (await status()).problems!.map(({ what }) => what).join();
+    expect(await problems()).toMatch(/wait for a restart of its server: archive_mode/);
+    await server.container.kill();
+    await server.start();
+    await server.run("CREATE TABLE written (); SELECT pg_switch_wal()");
+    await eventually("a failure of the command", 30, async () =>
+        /^archive_command fails on \S+, the last time at \d\d:\d\d:\d\d UTC. Its disk keeps \d+ MB of WAL/.test(
+            await problems(),
+        ),
+    );
 });

@@ -17,7 +17,7 @@ const sql = (...statements: string[]) =>
         trial.member("a"),
         "bash",
         "/quorum/scripts/client.sh",
-        "--superuser",
+        "--admin",
         "-qAt",
         ...statements.flatMap((each) => ["-c", each]),
     );
@@ -42,6 +42,10 @@ test("a replica whose slot is lost streams again after one copy", async () => {
     );
     await scale(1);
     await eventually("the replica to stream", 240, streams);
-    const log = await trial.logOf(`${trial.member("b")}-0`);
+    const log = await trial.namespace.kubectl(
+        "logs",
+        `${trial.member("b")}-0`,
+        "--container=agent",
+    );
     expect(log.match(/it is copied again/g)).toHaveLength(1);
 });

@@ -42,7 +42,7 @@ faults(postgresql, ROUNDS, (story) => {
     const inside = (member: string, ...command: string[]) =>
         story.namespace.inside(member, postgresql.container, ...command);
     const sqlIn = (member: string, sql: string) =>
-        inside(member, "bash", "/quorum/scripts/client.sh", "--superuser", "-qAt", "-c", sql);
+        inside(member, "bash", "/quorum/scripts/client.sh", "--admin", "-qAt", "-c", sql);
 
     /** The leader is frozen first, so that it hands nothing over. */
     async function lose(leader: string) {
@@ -84,7 +84,9 @@ faults(postgresql, ROUNDS, (story) => {
             }
             const since = `--since-time=${new Date().toISOString()}`;
             await eventually("the promotion to be refused", 120, async () =>
-                (await namespace.kubectl("logs", since, `${behind}-0`)).includes("is not promoted"),
+                (
+                    await namespace.kubectl("logs", since, `${behind}-0`, "--container=agent")
+                ).includes("is not promoted"),
             );
 
             if (state !== "empty") {

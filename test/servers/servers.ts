@@ -141,6 +141,11 @@ export class Server {
         return this.plan.mounts[SOCKETS]!;
     }
 
+    /** The folder of this machine that is the server's disk. */
+    public get disk(): string {
+        return this.plan.mounts[DISK]!;
+    }
+
     /** The Secret of an old server. */
     public get secret() {
         return { namespace: "default", name: this.host.split(".")[0]! };

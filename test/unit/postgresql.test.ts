@@ -1,6 +1,4 @@
 // PostgreSQL's settings, durability, versions and access.
-import { readdirSync, readFileSync } from "node:fs";
-import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { uriOf } from "../../components/objects/binding.js";
 import { findChanges } from "../../components/rules/changes.js";
@@ -10,6 +8,8 @@ import {
     postgresql,
     walSettings,
 } from "../../components/engines/postgresql/postgresql.js";
+import { jobContainers } from "../../components/engines/containers.js";
+import { memberAccess } from "../../components/engines/shared.js";
 import type { CompleteSpec } from "../../components/specification/spec.js";
 import { given } from "./given.js";
 
@@ -34,8 +34,8 @@ describe("memory settings follow the limit", () => {
 
     test("/dev/shm has room for the shared buffers", () => {
         const of = facts(spec({ resources: { memory: "512Mi" } }));
-        const [container] = postgresql.member(of, of.first).containers;
-        expect(container!.scratch!["shm"]).toEqual({ path: "/dev/shm", size: "128Mi" });
+        const { server } = postgresql.member(of, of.first);
+        expect(server.scratch!["shm"]).toEqual({ path: "/dev/shm", size: "128Mi" });
     });
 });
 
@@ -162,23 +162,52 @@ describe("a member that stays", () => {
     });
 });
 
+describe("the membership job", () => {
+    const containersOf = (changes: object) => {
+        const of = facts(spec(changes));
+        return jobContainers(postgresql, of, "membership", postgresql.membership(of));
+    };
+    const MORE_MEMORY = { resources: { memory: "4Gi" } };
+
+    test("has no server beside it, and does not run again for more memory", () => {
+        expect(containersOf({})).toHaveLength(1);
+        expect(containersOf({})[0]!.configuration).toBeUndefined();
+        expect(containersOf(MORE_MEMORY)).toEqual(containersOf({}));
+    });
+
+    test("tries quorum:settings with a server in the members' image, and again for other memory", () => {
+        const settings = { work_mem: "8MB" };
+        expect(containersOf({ settings }).map(({ name }) => name)).toEqual([
+            "membership",
+            "postgresql",
+        ]);
+        expect(containersOf({ settings, ...MORE_MEMORY })).not.toEqual(containersOf({ settings }));
+    });
+});
+
 describe("access", () => {
-    test("a member may write the record, Patroni's objects and its own pod, each by name, and nothing else", () => {
+    test("a member may write the record, its report, Patroni's objects and its own pod, each by name, and nothing else", () => {
         const of = facts(spec());
         // test/program/rights.test.ts shows which parts of these objects a member may write.
-        const access = postgresql
-            .memberAccess(of, of.first)
-            .map(({ apiGroup, resource, names, verbs }) => ({
+        const access = memberAccess(postgresql, of, of.first).map(
+            ({ apiGroup, resource, names, verbs }) => ({
                 apiGroup,
                 resource,
                 ...(names && { names }),
                 verbs,
-            }));
+            }),
+        );
         expect(access).toEqual([
             {
                 apiGroup: "discovery.k8s.io",
                 resource: "endpointslices",
                 names: ["orders-write"],
+                verbs: ["get", "patch"],
+            },
+            {
+                apiGroup: "",
+                resource: "configmaps",
+                names: ["orders-reports"],
                 verbs: ["get", "patch"],
             },
             {
@@ -245,21 +274,6 @@ describe("access", () => {
             "hostssl all postgres all reject",
             "hostssl all all all scram-sha-256",
         ]);
-    });
-
-    test("every connection that leaves the pod binds its password to the connection", () => {
-        const folder = path.resolve(import.meta.dirname, "../../components/engines/postgresql");
-        const lines = readdirSync(folder, { recursive: true, encoding: "utf8" })
-            // PgBouncer has no channel binding. Its only commands there are to wait and to go on.
-            .filter((file) => file.endsWith(".sh") && !file.endsWith("/pooler.sh"))
-            .flatMap((file) => readFileSync(path.join(folder, file), "utf8").split("\n"));
-        const leaving = lines.filter((line) => /"host=\$|sslmode/.test(line));
-        expect(leaving.length).toBeGreaterThan(4);
-        for (const line of leaving) {
-            expect(line).toMatch(
-                /\$\(verified\)|sslmode=verify-full sslrootcert=\$AUTHORITY channel_binding=require/,
-            );
-        }
     });
 
     test("Patroni and its servers verify the other members, and keep the channel binding", () => {

@@ -1,16 +1,28 @@
-// The position by which members elect a leader after a start of all of them (history.sh), on the log of a real server that was killed.
-import { readFileSync } from "node:fs";
+// The position by which members elect a leader after a start of all of them (history.ts), on the log of a real server that was killed.
 import { afterAll, expect, test } from "vitest";
+import { DataDirectory } from "../../../components/engines/postgresql/pod/agent/data-directory.js";
+import { History } from "../../../components/engines/postgresql/pod/agent/history.js";
+import { DISK } from "../../../components/engines/postgresql/pod/plans.js";
+import type { Tools } from "../../../components/pod/pod.js";
+import { CommandError } from "../../../components/pod/runner.js";
+import { Scene } from "../../unit/pod/scene.js";
 import { Bench } from "../../servers/pods.js";
 import { Server } from "../../servers/servers.js";
 
 const bench = new Bench();
 afterAll(() => bench.close());
 
-const HISTORY = new URL(
-    "../../../components/engines/postgresql/scripts/history.sh",
-    import.meta.url,
-);
+/** The agent's code reads the disk from this machine, and runs PostgreSQL's programs in the server's image. */
+function historyOf(server: Server): History {
+    const run: Tools["run"] = (command) =>
+        server
+            .execute(command.map((word) => word.replace(server.disk, DISK)))
+            .catch(({ message }: Error) => {
+                throw new CommandError(message, 1, message, message);
+            });
+    const { pod } = new Scene({}, { tools: () => Promise.resolve({ run } as Tools) });
+    return new History(new DataDirectory(pod, `${server.disk}/pgdata`, 18));
+}
 
 test.each([
     ["in the first file", "SELECT 1", true],
@@ -25,12 +37,9 @@ test.each([
     ).split("\n");
     await server.container.kill();
     // Many files have only zeros, so that the folder lists one of them first.
-    const position = await server.execute(
-        ["bash"],
-        `${readFileSync(HISTORY, "utf8")}
-        PGDATA=/quorum/data/pgdata BIN=$(dirname "$(command -v initdb)")
-        ${hasZeros ? `truncate -s 16M $(printf "$PGDATA/pg_wal/0000000100000000%08X " {2..255})` : ""}
-        last_record 00000001`,
-    );
-    expect(parseInt(position, 16)).toBeGreaterThan(Number(before));
+    const zeros = `truncate -s 16M $(printf "${DISK}/pgdata/pg_wal/0000000100000000%08X " {2..255})`;
+    if (hasZeros) await server.execute(["bash"], zeros);
+    const [timeline, birth, record] = (await historyOf(server).position()).split(".");
+    expect([timeline, birth]).toEqual(["00000001", "0"]);
+    expect(parseInt(record!, 16)).toBeGreaterThan(Number(before));
 });
