@@ -80,7 +80,7 @@ export function bindingOf(
  * mounted below `/bindings` (docs/connect.md).
  */
 export function connectionOf({ engine, facts, spec }: Cluster, { password }: Binding) {
-    const parameters = engine.protocol.verifying?.(`/bindings/${spec.name}/ca.crt`, spec);
+    const parameters = engine.protocol.verifying(`/bindings/${spec.name}/ca.crt`, spec);
     return password.apply((text) => uriOf(engine, facts, text, parameters));
 }
 

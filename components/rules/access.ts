@@ -274,10 +274,8 @@ const annotationsRule = (name: ExposureName): Rule =>
  * when they start.
  */
 const certified = ({ definition: { certificates } }: Side): string =>
-    certificates
-        ? " The members' certificate is renewed for it, and each member uses the new one " +
-          `${certificates.reloaded ? "within minutes" : "from its next start on"}.`
-        : "";
+    " The members' certificate is renewed for it, and each member uses the new one " +
+    `${certificates.reloaded ? "within minutes" : "from its next start on"}.`;
 
 /**
  * Announces a change of fixed addresses. Refuses to move an address in one update, because two Services cannot have it at the

@@ -438,15 +438,14 @@ function editedBy(
 }
 
 /** The official client reads a time as a date, and pods read it as text. */
-const recordIn = ({ metadata = {}, endpoints }: V1EndpointSlice): ClusterRecord =>
-    recordOf({
-        metadata: {
-            ...metadata,
-            creationTimestamp: metadata.creationTimestamp?.toISOString(),
-            deletionTimestamp: undefined,
-        },
+function recordIn({ metadata, endpoints }: V1EndpointSlice): ClusterRecord {
+    const { uid, resourceVersion, annotations, creationTimestamp: created } = metadata!;
+    const creationTimestamp = created?.toISOString();
+    return recordOf({
+        metadata: { uid, resourceVersion, annotations, creationTimestamp },
         endpoints,
     });
+}
 
 /** The data of the ConfigMap that stores {@link Reached}. */
 export const writeReached = ({ stack, asked, specification }: Reached) => ({

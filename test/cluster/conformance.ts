@@ -20,14 +20,7 @@ import { memberOf, SANDBOX, type Place } from "./place.js";
 import { skip, testUnless, unless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
 import type { Subject } from "./subject.js";
-import {
-    differenceOf,
-    sleep,
-    type CountingClient,
-    type EngineClient,
-    type Hosts,
-    type Report,
-} from "./workload.js";
+import { differenceOf, sleep, type CountingClient, type Hosts, type Report } from "./workload.js";
 
 /** Limit for the time without writes during a planned handover, in milliseconds. A restart of all members at once would take longer. */
 const LONGEST_HAND_OVER = 10_000;

@@ -1,6 +1,6 @@
 // The membership job of a killed update continues, and must not undo what a later update does. The test kills a real CLI with SIGKILL, on
 // real pods. One engine is enough, because for all engines the cluster record names the newest plan in the same way.
-// test/scripts/superseded.test.ts shows that a job checks this before each write.
+// test/unit/pod/job.test.ts shows that a job checks this before each write.
 import { expect, test } from "vitest";
 import { zoneUp } from "../../sandbox/index.js";
 import { cutPower, eventually } from "../cluster/kubernetes.js";

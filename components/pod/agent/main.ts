@@ -39,7 +39,7 @@ export function runAgent({ verbs, commands }: Agent): void {
             return run(member, verbs(member));
         },
         "show-passwords": (pod, [engine = ""]) =>
-            Promise.resolve(console.log(JSON.stringify(secretOf(pod, engine)))),
+            Promise.resolve(JSON.stringify(secretOf(pod, engine))).then(console.log),
         ...commands,
     });
 }

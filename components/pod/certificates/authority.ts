@@ -114,7 +114,7 @@ export async function issue(
     const extensions = [
         new x509.BasicConstraintsExtension(false, undefined, true),
         new x509.KeyUsagesExtension(
-            digitalSignature | (keys === "RSA" ? keyEncipherment : 0),
+            digitalSignature | (keys === "RSA" ? keyEncipherment : digitalSignature),
             true,
         ),
         new x509.ExtendedKeyUsageExtension(usages.map((usage) => USAGES[usage])),

@@ -8,7 +8,7 @@ import type { CompleteSpec } from "../../specification/spec";
 import { periodOf } from "../../plan/backup";
 import { engineOf } from "../../engines";
 import { quorumCommand } from "../../plan/commands";
-import { backupNames, urlOf } from "../../pod/backup/task";
+import { urlOf } from "../../pod/backup/task";
 import { DAY, formatDuration, now, SECOND } from "../../pod/backup/time";
 import type { Engine } from "../../engines/engine";
 import { announced, changeOf, found, type Rule, type RulesOf } from "../rule";

@@ -61,8 +61,10 @@ test("a job that fails says why, without a password or a quoted statement", asyn
 
 test("a change of the record is worked out again when another writer was faster", async () => {
     const scene = new Scene();
-    scene.api.before = ({ method }) =>
-        void (method === "PATCH" && scene.api.setRecord({ members: [B] }));
+    scene.api.before = ({ method }) => {
+        if (method === "PATCH") scene.api.setRecord({ members: [B] });
+        return undefined;
+    };
     const job = scene.job(PLAN);
     expect(await job.changeRecord(({ members }) => ({ members: [...members, A] }))).toMatchObject({
         members: [B, A],
@@ -87,8 +89,10 @@ describe("the job of an update that was killed", () => {
 
     test("writes nothing if it is replaced between its read and its write", async () => {
         const scene = new Scene({ plan: "old" });
-        scene.api.before = ({ method }) =>
-            void (method === "PATCH" && scene.api.setRecord({ plan: "new" }));
+        scene.api.before = ({ method }) => {
+            if (method === "PATCH") scene.api.setRecord({ plan: "new" });
+            return undefined;
+        };
         await scene.ending(scene.job(PLAN, OLD).changeRecord({ retired: [A] }));
         expect(scene.lines).toEqual([OUT_OF_DATE]);
         expect(scene.api.record.retired).toEqual([]);

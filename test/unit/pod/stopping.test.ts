@@ -148,8 +148,10 @@ test.each([
     "a starting member gives back only its own turn, even if the record changes meanwhile: %s",
     async (turn, after) => {
         const scene = new Stopping({ turn });
-        scene.api.before = ({ method }) =>
-            void (method === "PATCH" && scene.api.setRecord({ full: [C] }));
+        scene.api.before = ({ method }) => {
+            if (method === "PATCH") scene.api.setRecord({ full: [C] });
+            return undefined;
+        };
         await endTurn(scene.first, scene.api.record);
         expect(scene.api.record.turn).toBe(after);
     },

@@ -11,7 +11,7 @@ import { refuseObstacles, type Source } from "../../../../../pod/backup/migratio
 import type { Runner } from "../../../../../pod/runner";
 import { FOLDERS } from "../../../../../pod/backup/task";
 import { adminCreation } from "../../accounts";
-import { FORM, opened, socketOf, startServer } from "../recover";
+import { FORM, opened, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
 import { lifting } from "./forced";
