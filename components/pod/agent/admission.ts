@@ -34,7 +34,10 @@ export async function checkOwner(member: Member): Promise<void> {
         try {
             // An empty file is from a first start on a full disk.
             const owner = member.disk.read(OWNER) || own;
-            if (owner === own) return member.disk.write(OWNER, own);
+            if (owner === own) {
+                member.disk.write(OWNER, own);
+                return;
+            }
             await member.waitBecause(
                 `was given the disk of ${owner}: it is not started`,
                 "Give it its own disk, or an empty one",

@@ -107,16 +107,15 @@ export async function issue(
     const key = newKey(keys);
     const [publicKey, issuer] = [publicKeyOf(key), new x509.X509Certificate(authority.certificate)];
     const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags;
+    // Only an RSA key can encrypt. A flag that is set twice adds nothing.
+    const encipherment = keys === "RSA" ? keyEncipherment : digitalSignature;
     const issuerKey = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
     const alternatives = names.map(
         (value) => ({ type: isIP(value) ? x509.IP : x509.DNS, value }) as const,
     );
     const extensions = [
         new x509.BasicConstraintsExtension(false, undefined, true),
-        new x509.KeyUsagesExtension(
-            digitalSignature | (keys === "RSA" ? keyEncipherment : digitalSignature),
-            true,
-        ),
+        new x509.KeyUsagesExtension(digitalSignature | encipherment, true),
         new x509.ExtendedKeyUsageExtension(usages.map((usage) => USAGES[usage])),
         await x509.SubjectKeyIdentifierExtension.create(publicKey),
         ...(issuerKey ? [new x509.AuthorityKeyIdentifierExtension(issuerKey)] : []),

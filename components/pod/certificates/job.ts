@@ -138,9 +138,10 @@ async function ensureCertificate(
             ? flawOf({ certificate, key }, store.file("ca.crt")!, wanted, job.plan.days)
             : "is missing";
     if (flaw === undefined) {
-        return job.log(
+        job.log(
             `${file} exists, and is valid until ${authority.endOf(certificate!).toISOString()}`,
         );
+        return;
     }
     const signer = signerOf(store, keyStore, wanted.file, flaw);
     await job.step(`make ${file}, which ${flaw}`);

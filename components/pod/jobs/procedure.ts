@@ -51,7 +51,10 @@ export async function checkLeavers(job: MembershipJob): Promise<void> {
 async function form(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     await releaseForming(job);
     const record = await job.readRecord();
-    if (isFormed(record)) return job.log(`the cluster was formed before: ${record.clusterId}`);
+    if (isFormed(record)) {
+        job.log(`the cluster was formed before: ${record.clusterId}`);
+        return;
+    }
     const running = record.forming === "" && (await verbs.findRunning());
     if (running) {
         await job.step(
@@ -197,7 +200,10 @@ export async function deleteClaim(job: MembershipJob, member: string): Promise<v
             return true;
         },
     );
-    if (isDeleted) return job.log(`claim ${member} is deleted as soon as its pod is gone`);
+    if (isDeleted) {
+        job.log(`claim ${member} is deleted as soon as its pod is gone`);
+        return;
+    }
     throw new Refused(
         `claim ${member} could not be deleted, and a later stack would take its data over. Delete it, and run pulumi up again: ` +
             `kubectl --namespace ${pod.cluster.namespace} delete persistentvolumeclaim ${member} --wait=false`,

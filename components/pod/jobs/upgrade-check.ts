@@ -15,7 +15,8 @@ export async function runUpgradeCheck(
     const record = await job.readRecord();
     // The job also runs when no pod changes: when an entry of quorum:allowChanges is removed, or when a refused update is taken back.
     if (record.checked !== "" && record.checked === record.pods) {
-        return job.log("done: no pod has changed since the last check");
+        job.log("done: no pod has changed since the last check");
+        return;
     }
     await verbs.checkImage?.();
     const exists = isFormed(record) || (await verbs.isRunning?.());

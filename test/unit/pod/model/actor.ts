@@ -50,7 +50,10 @@ export class Actor {
     public act(dies = false): void {
         const { perform, complete } = this.action!;
         [this.action, this.asleepSince] = [undefined, undefined];
-        if (!dies) return complete();
+        if (!dies) {
+            complete();
+            return;
+        }
         this.kill();
         try {
             perform();
