@@ -11,19 +11,20 @@ const ROOT = path.resolve(import.meta.dirname, "../..");
 const folder = mkdtempSync(path.join(tmpdir(), "quorum-build-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Prints the scripts of each engine's cluster. The first argument is the folder of the components that find the scripts. */
+/** Prints the files that the pods of each engine's cluster mount. The first argument is the folder of the components. */
 const PROGRAM = `
     const load = (module) => require(require("path").join(process.argv[1], module));
     const { acceptSpec } = load("index");
-    const { scriptsOf } = load("objects/files");
-    const scripts = ${JSON.stringify(ENGINE_NAMES)}.map((engine) => {
-        const accepted = acceptSpec({ name: "orders", engine, zones: ["a", "b", "c"] });
-        return [engine, scriptsOf(accepted.engine, accepted.spec)];
+    const [{ factsOf }, { planOf }] = [load("plan/facts"), load("plan/topology")];
+    const files = ${JSON.stringify(ENGINE_NAMES)}.map((name) => {
+        const { engine, spec } = acceptSpec({ name: "orders", engine: name, zones: ["a", "b", "c"] });
+        const facts = factsOf({ ...spec, backup: engine.backup && {} }, planOf(spec, engine.roles));
+        return [name, load("engines/files").fileSetsOf(engine, facts)];
     });
-    console.log(JSON.stringify(Object.fromEntries(scripts)));
+    console.log(JSON.stringify(Object.fromEntries(files)));
 `;
 
-async function scriptsOf(
+async function filesOf(
     components: string,
     ...options: string[]
 ): Promise<Record<string, object>> {
@@ -36,10 +37,10 @@ async function scriptsOf(
 
 beforeAll(() => execa("npm", ["run", "build", "--", "--outDir", folder], { cwd: ROOT }), 600_000);
 
-test("the built package makes the same scripts as its sources", { timeout: 300_000 }, async () => {
-    const built = await scriptsOf(path.join(folder, "components"));
+test("the built package makes the same files for pods as its sources", { timeout: 300_000 }, async () => {
+    const built = await filesOf(path.join(folder, "components"));
     expect(Object.keys(built).sort()).toEqual([...ENGINE_NAMES].sort());
-    expect(built).toEqual(await scriptsOf(path.join(ROOT, "components"), "--import", "tsx"));
+    expect(built).toEqual(await filesOf(path.join(ROOT, "components"), "--import", "tsx"));
 });
 
 test("every file that package.json exports exists", () => {

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { runProgram, type RunResult } from "../../sandbox/pulumi-engine/index.js";
 import type { Tree } from "../../sandbox/pulumi/property-tree.js";
 import { GKE, ON_GKE } from "./google.js";
-import { differenceText, manifestsOf, wholeText } from "./manifests.js";
+import { differenceText, manifestsOf, wholeText, withoutHashes } from "./manifests.js";
 
 const MULTI_ZONE = { zones: '["a","b","c"]' };
 const SINGLE_ZONE = {
@@ -24,7 +24,7 @@ function tree({ resources }: RunResult): string {
             " ",
         );
     });
-    return `${paths.sort().join("\n")}\n`;
+    return `${paths.map(withoutHashes).sort().join("\n")}\n`;
 }
 
 const LAYOUTS = { "multi-zone": MULTI_ZONE, "single-zone": SINGLE_ZONE, gke: GKE };
@@ -105,7 +105,7 @@ test("another engine changes what belongs to the engine, and nothing else of the
             runProgram({ config: { name: "orders", engine, ...MULTI_ZONE } }),
         ),
     );
-    const urns = ({ resources }: RunResult) => new Set(resources.map(({ urn }) => urn));
+    const urns = ({ resources }: RunResult) => new Set(resources.map(({ urn }) => withoutHashes(urn)));
     const only = (one: RunResult, other: RunResult) =>
         [...urns(one)]
             .filter((urn) => !urns(other).has(urn))

@@ -23,8 +23,11 @@ const KINDS = [
 const OTHER_MEMBERS =
     /^database-(master-)?(europe-west1-)?(c|d|(?<!west1-)b)-|^database-(master-)?a-[1-9]/;
 
-/** Hashes of scripts and of the pods that run them. They are left out, because a change of one script would change every golden file. */
-const HASHES = /("quorum\.dev\/(?:checksum|pod)":"|"pods=)\w+/g;
+/** Replaces the hashes of files and of the pods that mount them. Otherwise a change of one program would change every golden file. */
+export const withoutHashes = (text: string): string =>
+    text
+        .replace(/(-(?:scripts|configuration|agent|jobs|certificates|backup|driver)-)[\da-f]{10}\b/g, "$1HASH")
+        .replace(/("quorum\.dev\/pod":"|"pods=)\w+/g, "$1HASH");
 
 /** The objects of the first member and of the cluster as a whole, by kind and name. The other members differ in their names only. */
 export function manifestsOf({ resources }: RunResult): TreeObject {
@@ -37,7 +40,7 @@ export function manifestsOf({ resources }: RunResult): TreeObject {
         ])
         .filter(([name]) => KINDS.includes(name.split(" ")[0]!));
     const text = JSON.stringify(Object.fromEntries(objects));
-    return withLabelsOnce(text.replace(HASHES, "$1(of configuration and scripts)"));
+    return withLabelsOnce(withoutHashes(text));
 }
 
 /** Moves the labels that all objects share to one list, and removes them from the objects. */
