@@ -2,12 +2,12 @@
 
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { findCluster } from "./clusters";
 import { runBackup } from "./commands/backup";
 import { type Selection, showLogs } from "./commands/logs";
 import { type Forwarding, forwardPort } from "./commands/port-forward";
-import { reportOf } from "./commands/report";
+import { writeReport } from "./commands/report";
 import { type Restart, restart } from "./commands/restart";
 import { runAdminClient, runClient, type Streams } from "./commands/sql";
 import { EXIT_CODES, showList, showStatus, watchStatus } from "./commands/status";
@@ -116,14 +116,11 @@ function addReading(program: Command, invocation: Invocation): void {
         )
         .action(async (name: string | undefined, { output }: { output?: string }) => {
             const { kubernetes, cluster } = await invocation.open(name);
-            const [text, file] = [
-                await reportOf(kubernetes, cluster),
+            await writeReport(
+                kubernetes,
+                cluster,
                 output ?? `${cluster.name}-report.txt`,
-            ];
-            if (file === "-") return terminal.print(text);
-            writeFileSync(file, text, { mode: 0o600 });
-            terminal.print(
-                `Wrote ${file}. Read it before you send it: a server's log can quote your data.`,
+                terminal,
             );
         });
 }

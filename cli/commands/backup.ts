@@ -51,7 +51,8 @@ async function awaitEnd(
     { metadata }: Job,
     print: Terminal["print"],
 ): Promise<string | undefined> {
-    for (let shown = ""; ; await sleep(1)) {
+    let shown = "";
+    for (;;) {
         const job = await kubernetes.find("jobs", metadata);
         if (!job) return "its job was deleted";
         const sources = sourcesOf(await podsOf(kubernetes, job));
@@ -65,5 +66,6 @@ async function awaitEnd(
         if (conditionOf(job, "Complete")?.status === "True") return undefined;
         const failed = conditionOf(job, "Failed");
         if (failed?.status === "True") return failed.message ?? "";
+        await sleep(1);
     }
 }

@@ -53,8 +53,9 @@ export async function showLogs(
             if (line.time === "" || line.time > shown) show(line);
         }
     };
-    for (; ; await sleep(SEARCH_SECONDS)) {
+    for (;;) {
         const found = await search().catch(() => []);
         for (const source of found) if (!followed.has(source.id)) void continueWith(source);
+        await sleep(SEARCH_SECONDS);
     }
 }

@@ -1,20 +1,43 @@
 // `quorum report`: what a bug report needs, as one text that people can read before they send it.
 
+import { writeFile } from "node:fs/promises";
 import { selectorText } from "../../components/plan/names";
+import { messageOf } from "../../components/pod/log";
 import type { Cluster } from "../clusters";
+import { Failure } from "../failure";
 import { type Kubernetes, unless } from "../kubernetes";
 import { mergedLines, prefixOf, sourcesOf } from "../logs";
 import { asJson, hiding, passwordsIn, settingsIn } from "../redaction";
 import { judge } from "../status/judge";
 import { readSnapshot } from "../status/snapshot";
 import { textOf } from "../status/text";
-import { plain } from "../terminal";
+import { plain, type Terminal } from "../terminal";
 import { printable } from "../untrusted";
 
 /** The number of lines from each run of each container. */
 const LINES = 1000;
 
-export async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<string> {
+/** The file `-` is the standard output. */
+export async function writeReport(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    file: string,
+    { print }: Terminal,
+): Promise<void> {
+    const text = await reportOf(kubernetes, cluster);
+    if (file === "-") {
+        print(text);
+        return;
+    }
+    await writeFile(file, text, { mode: 0o600 }).catch((error: unknown) => {
+        throw new Failure(
+            `Cannot write the report: ${messageOf(error)}. Name another file with --output.`,
+        );
+    });
+    print(`Wrote ${file}. Read it before you send it: a server's log can quote your data.`);
+}
+
+async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<string> {
     const snapshot = await readSnapshot(kubernetes, cluster);
     const { pods, events, reached, nodes, ...objects } = snapshot;
     const sources = [...sourcesOf(pods, true), ...sourcesOf(pods)];

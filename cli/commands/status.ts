@@ -8,7 +8,7 @@ import { judge } from "../status/judge";
 import { readSnapshot } from "../status/snapshot";
 import type { Status, Verdict } from "../status/status";
 import { textOf } from "../status/text";
-import { type Style, table, type Terminal } from "../terminal";
+import { type Paint, type Style, table, type Terminal } from "../terminal";
 
 /** As for the plugins of Nagios, which most monitoring can run. */
 export const EXIT_CODES: Record<Verdict, number> = {
@@ -47,7 +47,8 @@ export async function watchStatus(
     { json }: Form,
     { print, paint, isInteractive }: Terminal,
 ): Promise<never> {
-    for (let shown = ""; ; await sleep(WATCH_SECONDS)) {
+    let shown = "";
+    for (;;) {
         const text = await readStatus(kubernetes, cluster).then(
             (status) => (json ? JSON.stringify(status) : `${textOf(status, paint)}\n`),
             (error: unknown) => {
@@ -59,6 +60,7 @@ export async function watchStatus(
         );
         if (text !== shown) print(isInteractive && !json ? CLEAR_SCREEN + text : text);
         shown = text;
+        await sleep(WATCH_SECONDS);
     }
 }
 
@@ -80,8 +82,12 @@ export async function showList(
     for (const cluster of await listClusters(kubernetes, namespace)) {
         all.push(await readStatus(kubernetes, cluster));
     }
-    if (json) return print(JSON.stringify(all, undefined, 2));
-    if (all.length === 0) return print(`Found no cluster in the context ${kubernetes.context}.`);
+    if (json) print(JSON.stringify(all, undefined, 2));
+    else if (all.length === 0) print(`Found no cluster in the context ${kubernetes.context}.`);
+    else print(listOf(all, paint));
+}
+
+function listOf(all: readonly Status[], paint: Paint): string {
     const head = ["NAMESPACE", "NAME", "ENGINE", "READY", "WRITES", "VERDICT", "STACK"];
     const rows = all.map(({ namespace, name, engine, members, acceptsWrites, verdict, stack }) => [
         ...[namespace, name, engine],
@@ -90,5 +96,5 @@ export async function showList(
         paint(VERDICT_STYLES[verdict], verdict),
         stack ?? "-",
     ]);
-    print(table([head.map((cell) => paint("dim", cell)), ...rows]).join("\n"));
+    return table([head.map((cell) => paint("dim", cell)), ...rows]).join("\n");
 }

@@ -2,6 +2,7 @@
 
 import { freeVolume } from "../../components/plan/commands";
 import { objectNames } from "../../components/plan/names";
+import { EMPTY_RECORD } from "../../components/pod/record";
 import type { ContainerStatus, Member, Situation } from "./members";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
 import { conditionOf, secondsSince } from "./snapshot";
@@ -37,8 +38,9 @@ const statefulSet: Diagnosis = (situation, { name, statefulSet, lastReport }) =>
         };
     }
     // An update plans a new member some time before it creates the StatefulSet.
-    const { members = [], retired = [] } = situation.record ?? {};
-    const hasRun = members.includes(name) || (lastReport && !retired.includes(name));
+    const { members, retired, returning } = situation.record ?? EMPTY_RECORD;
+    const hasLeft = retired.includes(name) || name in returning;
+    const hasRun = members.includes(name) || (lastReport && !hasLeft);
     if (statefulSet || !hasRun) return undefined;
     return { what: `StatefulSet ${name} was deleted`, remedy: `Recreate it: ${REFRESH}` };
 };

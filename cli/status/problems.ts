@@ -5,7 +5,7 @@ import { formatBytes } from "../../components/pod/backup/catalogue";
 import { STALE_SECONDS } from "../../components/pod/report";
 import { type Member, type Situation, startOf } from "./members";
 import { outageOf } from "./outages";
-import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
+import { clause, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
 

@@ -115,7 +115,6 @@ describe("MongoDB", () => {
     });
 
     test("a dump comes from a secondary that has caught up", async () => {
-        const { namespace } = original;
         const onFirstSecondary = (code: string) => asAdmin(original, code, "b");
         // A locked member applies no more writes.
         await onFirstSecondary("db.fsyncLock()");

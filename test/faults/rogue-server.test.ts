@@ -1,14 +1,12 @@
-// Protection against a rogue server that pretends to be a member. The jobs, the agents, Patroni and the commands that Quorum prints for
-// users must not send it a password. A member is down, and the rogue server answers at its name (rogue-server.ts). Two clients that verify
-// no certificate show that the server would receive a password.
-import { execa } from "execa";
+// Protection against a rogue server that pretends to be a member. The jobs, the agents and Patroni must not send it a password. A member is
+// down, and the rogue server answers at its name (rogue-server.ts). Two clients that verify no certificate show that the server would
+// receive a password.
 import { rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import mysql from "mysql2/promise";
 import pg from "pg";
 import { afterAll, describe, expect, test } from "vitest";
-import { kubeconfigPath } from "../../sandbox/index.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { PROTOCOLS, RogueServer } from "../cluster/rogue-server.js";
 import { unless } from "../cluster/skipped.js";

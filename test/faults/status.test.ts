@@ -130,7 +130,7 @@ const FAULTS: readonly Fault[] = [
     {
         title: "a member's node is cordoned",
         cause: async ({ namespace, replica, node }) => {
-            onTestFinished(async () => void (await kubectl(["uncordon", node])));
+            onTestFinished(() => kubectl(["uncordon", node]).then(() => undefined));
             await kubectl(["cordon", node]);
             await namespace.deletePod(replica);
         },

@@ -53,7 +53,10 @@ describe("sql", () => {
                 message(1, `${podIn(url)} ${url.searchParams.getAll("command").join(" ")}: `),
             );
             socket.on("message", (data) => {
-                if (data[0] === 0) return socket.send(message(1, data.subarray(1)));
+                if (data[0] === 0) {
+                    socket.send(message(1, data.subarray(1)));
+                    return;
+                }
                 const causes = [{ reason: "ExitCode", message: "7" }];
                 socket.send(message(3, JSON.stringify({ status: "Failure", details: { causes } })));
                 socket.close();
@@ -165,7 +168,10 @@ describe("restart", () => {
         expect(await restarted(await ApiServer.start())).toEqual([B, C, A]);
         const api = await ApiServer.start();
         expect(
-            await restarted(api, undefined, (name) => [renew(api, name), failOver(api, C)]),
+            await restarted(api, undefined, (name) => {
+                renew(api, name);
+                failOver(api, C);
+            }),
         ).toEqual([B, A, C]);
     });
 

@@ -125,10 +125,10 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     [
         `${B} cannot pull the image agent:1`,
-        (s) => [
-            s.of(B).stops(NOT_CREATED),
-            Object.assign(s.of(B).agent, { state: { waiting: { reason: "ErrImagePull" } } }),
-        ],
+        (s) => {
+            s.of(B).stops(NOT_CREATED);
+            Object.assign(s.of(B).agent, { state: { waiting: { reason: "ErrImagePull" } } });
+        },
         "quorum:agentImage",
     ],
     [
@@ -170,7 +170,10 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     // The role view cannot read nodes.
     [
         `Node node-b of ${B} is not ready`,
-        (s) => [s.of(B).has("Ready", "False"), (s.of(B).report = { at: ago(50) })],
+        (s) => {
+            s.of(B).has("Ready", "False");
+            s.of(B).report = { at: ago(50) };
+        },
         "Bring the node back",
     ],
     [
@@ -288,11 +291,17 @@ test.each<[string, (scene: Scene) => unknown]>([
     ],
     [
         "a container that has just started",
-        (s) => [s.of(B).stops(STARTED), (s.of(B).report = { at: ago(20) })],
+        (s) => {
+            s.of(B).stops(STARTED);
+            s.of(B).report = { at: ago(20) };
+        },
     ],
     [
         "a server that has just started, and does not answer yet",
-        (s) => [silentServer(s, 3600), s.of(B).stops(STARTED)],
+        (s) => {
+            silentServer(s, 3600);
+            s.of(B).stops(STARTED);
+        },
     ],
     ["one crash", (s) => s.of(B).stops(crashed(1, "Error"))],
     [
