@@ -55,8 +55,8 @@ function conditionOf(name: string, written: string): string {
 }
 
 /**
- * Selects a clause for each setting that is not in force. The query ends with a condition, so that pod/settings.ts can add more. It does not
- * compare options that are no variables of the server.
+ * Selects a clause for each setting that is not in force. The query ends with a condition, so that pod/settings.ts can add more. It does
+ * not compare options that are no variables of the server.
  */
 export function differencesQuery(settings: Readonly<Record<string, string>>): string {
     const rows = Object.entries(settings).map(([key, value]) => {

@@ -7,8 +7,8 @@ import { nearest } from "../../specification/nearest";
 const words = (text: string): string[] => text.split(/\s+/).filter((word) => word !== "");
 
 /**
- * Settings that are harmless with every value: members go on replicating and hold the same rows, Quorum's own sessions work (pod/connection.ts), and
- * no data on disk is at risk. A value can still be too large for a member's memory, or too small for its clients.
+ * Settings that are harmless with every value: members go on replicating and hold the same rows, Quorum's own sessions work
+ * (pod/connection.ts), and no data on disk is at risk. A value can still be too large for a member's memory, or too small for its clients.
  * From https://dev.mysql.com/doc/refman/9.7/en/server-system-variable-reference.html
  */
 const HARMLESS = {

@@ -3,8 +3,8 @@
 //
 // The mark is an empty transaction with a GTID of its own. A server can write it while it is super_read_only (seen on 9.7.4). So no
 // transaction can be acknowledged after it, and replicas execute it after all others. The mark is replicated, and stays on the disks after
-// the stack is removed. Its number is odd. Before a server is opened again, the next even number is written. So an even number says that the
-// data may have changed since.
+// the stack is removed. Its number is odd. Before a server is opened again, the next even number is written. So an even number says that
+// the data may have changed since.
 
 import { runAll, type Sql } from "./connection";
 import { serverOf } from "./queries";

@@ -131,7 +131,9 @@ export const bytesOf = (logs: readonly { bytes: number }[]): number =>
 export const textsOf = async (sql: Sql, query: string): Promise<string[]> =>
     (await sql<{ text: string }>(query)).map(({ text }) => text);
 
-/** The replication channels that import data from another server (docs/import.md). They run on the primary only, and do not move with it. */
+/**
+ * The replication channels that import data from another server (docs/import.md). They run on the primary only, and do not move with it.
+ */
 export const importsOf = (sql: Sql) =>
     sql<{ name: string; host: string; state: "ON" | "OFF" }>(
         `SELECT channel_name AS name, host AS host, service_state AS state FROM performance_schema.replication_connection_configuration

@@ -69,7 +69,9 @@ export const lacksMajority = (place: Place): boolean =>
 export const leadsGroup = (place: Place): boolean =>
     isOnline(place) && place.isPrimary && !lacksMajority(place);
 
-/** Why a server takes no part or is behind; `undefined` if it has caught up. Readiness, turns and the check before a restart use this rule. */
+/**
+ * Why a server takes no part or is behind; `undefined` if it has caught up. Readiness, turns and the check before a restart use this rule.
+ */
 export function whyAway(server: Server, isGroup: boolean): string | undefined {
     if (server.cluster === "") return "not part of the cluster yet";
     if (server.copy.state === "running") return "its data is being replaced";

@@ -14,7 +14,9 @@ import type { OwnServer } from "./own-server";
 
 /** The time limit of the whole closing, in seconds. The server needs the rest of the grace period to stop. */
 const CLOSING_SECONDS = 60;
-/** The seconds without a primary after which a member gives up. No more transactions can arrive, but another member may still be working. */
+/**
+ * The seconds without a primary after which a member gives up. No more transactions can arrive, but another member may still be working.
+ */
 const NO_PRIMARY_SECONDS = 10;
 /** How long the primary waits for open transactions, in seconds. Their clients are disconnected then: they were never acknowledged. */
 const OPEN_SECONDS = 5;

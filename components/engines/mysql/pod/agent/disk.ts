@@ -103,8 +103,8 @@ export async function carryOutRequests({
 }
 
 /**
- * Whether the disk has a data directory. No server starts without its dictionary, so a directory without one is set aside: it was emptied by
- * hand, and may still have other files.
+ * Whether the disk has a data directory. No server starts without its dictionary, so a directory without one is set aside: it was emptied
+ * by hand, and may still have other files.
  */
 export async function keepsDataDirectory({
     name,

@@ -118,8 +118,8 @@ const TABLES = `SELECT CONCAT(table_schema, '.', table_name) AS text FROM inform
 WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
 
 /**
- * A table that only the primary has was created without the binary log, and would be lost with the primary. Tables are compared only if this
- * member has all transactions of the primary. Otherwise the query returns nothing, not even quorum.cluster, which every member has.
+ * A table that only the primary has was created without the binary log, and would be lost with the primary. Tables are compared only if
+ * this member has all transactions of the primary. Otherwise the query returns nothing, not even quorum.cluster, which every member has.
  */
 const missingTables: Check = async (sql, { member, servers }, { primary }) => {
     if (primary === member.name) return [];

@@ -1,9 +1,9 @@
 // Statements that an applier may read in another way than the server that checked their rights.
 //
-// Where a string or a quoted name ends depends on sql_mode and on the character set. The log can have other settings than those of the check:
-// a user can prepare a statement under one, and execute it under another. Then a string can be SQL for the applier, which checks no rights
-// (seen on 9.7.4). An ordinary statement has the same parts under all settings, or is a syntax error under the others.
-// The rules for the parts: lex_one_token in sql/sql_lex.cc.
+// Where a string or a quoted name ends depends on sql_mode and on the character set. The log can have other settings than those of the
+// check: a user can prepare a statement under one, and execute it under another. Then a string can be SQL for the applier, which checks no
+// rights (seen on 9.7.4). An ordinary statement has the same parts under all settings, or is a syntax error under the others. The rules for
+// the parts: lex_one_token in sql/sql_lex.cc.
 
 import { numberOf, type Session } from "./migration/session";
 
@@ -103,7 +103,9 @@ const SWE7_QUERY = /SELECT[{~^]/i;
 /** The server writes these beginnings for views and stored programs. They run with their definer's rights, whatever their text is. */
 const HAS_DEFINER = /^((CREATE|ALTER) (OR REPLACE )?ALGORITHM=|CREATE DEFINER=)/;
 
-/** A password's hash as the server writes it, after a beginning that all settings read alike. Its random salt may have a quote before a `#`. */
+/**
+ * A password's hash as the server writes it, after a beginning that all settings read alike. Its random salt may have a quote before a `#`.
+ */
 const HASH =
     /^((?:CREATE|ALTER) USER (?:[\w @,]|'[\w .:%/@+-]*')* AS )'\$(?:A\$[\dA-F]{3}|5)\$(?:[^'\\\x80-\xff]|\\[\0-\x7f]|''){20}\$?[\w./]{43}'/;
 

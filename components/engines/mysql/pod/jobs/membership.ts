@@ -1,7 +1,8 @@
 // The verbs of the membership job, as far as they are the same for both kinds of replication.
 //
 // Every server runs before it is a member, read-only. The agent beside it reads the cluster record. It copies the data to its server, adds
-// the member to the record, and keeps a retired member out of the cluster. So this job only has to form the cluster and wait for the agents.
+// the member to the record, and keeps a retired member out of the cluster. So this job only has to form the cluster and wait for the
+// agents.
 
 import type { MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";

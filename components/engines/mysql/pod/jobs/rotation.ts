@@ -1,5 +1,5 @@
-// New passwords for the five accounts that Quorum creates. First the servers accept the new passwords beside the current ones (manual, "Dual
-// Password Support"). Then pods and applications get the new ones. Both are valid until the next rotation.
+// New passwords for the five accounts that Quorum creates. First the servers accept the new passwords beside the current ones (manual,
+// "Dual Password Support"). Then pods and applications get the new ones. Both are valid until the next rotation.
 
 import type { Passwords, PasswordSet } from "../../../../pod/jobs/passwords";
 import type { RotationJob } from "../../../../pod/jobs/verbs";
@@ -59,8 +59,8 @@ export async function rotate(
 }
 
 /**
- * One statement changes all accounts or none. If two jobs run it, REPLACE lets only one succeed. A second change would end the passwords that
- * pods still use.
+ * One statement changes all accounts or none. If two jobs run it, REPLACE lets only one succeed. A second change would end the passwords
+ * that pods still use.
  */
 function alteration(application: string, current: PasswordSet, next: PasswordSet): string {
     const by = (account: string) => `IDENTIFIED BY ${literal(next[`${account}-password`]!)}`;

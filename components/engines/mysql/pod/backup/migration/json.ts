@@ -1,9 +1,9 @@
-// JSON values that their text does not give back. MySQL's JSON has decimals, dates and binary strings, which its text shows as plain numbers
-// and strings. And its parser may change the last digit of a double. Pure.
+// JSON values that their text does not give back. MySQL's JSON has decimals, dates and binary strings, which its text shows as plain
+// numbers and strings. And its parser may change the last digit of a double. Pure.
 
 /**
- * Selects the places of such types in a JSON value, as in `m2:DECIMAL,e5:DATE`: the second member of an object, the fifth element of an array.
- * The server counts the children of one container after the other, parents first.
+ * Selects the places of such types in a JSON value, as in `m2:DECIMAL,e5:DATE`: the second member of an object, the fifth element of an
+ * array. The server counts the children of one container after the other, parents first.
  */
 export const typesIn = (column: string): string =>
     `CONCAT_WS(',', ${Object.entries({ m: "$**.*", e: "$**[*]" })

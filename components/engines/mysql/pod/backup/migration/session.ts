@@ -13,8 +13,8 @@ const STATEMENT_SECONDS = 30;
 const LOGIN_SECONDS = 10;
 
 /**
- * The same on every server, whatever its settings. Results are not converted to another character set. The SQL mode accepts every value that
- * a table can have, and lets a backslash escape in texts.
+ * The same on every server, whatever its settings. Results are not converted to another character set. The SQL mode accepts every value
+ * that a table can have, and lets a backslash escape in texts.
  */
 export const SESSION = `SET NAMES utf8mb4, character_set_results=binary, session_track_system_variables='', time_zone='+00:00',
     sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION', lc_messages='en_US', autocommit=ON,

@@ -1,5 +1,5 @@
-// The statement at which the channel has stopped. A statement about tables may only be worded for the old server: it names the old database,
-// or has an unquoted name that the new release reserves. The follower runs such a statement in other words.
+// The statement at which the channel has stopped. A statement about tables may only be worded for the old server: it names the old
+// database, or has an unquoted name that the new release reserves. The follower runs such a statement in other words.
 
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { named, quoted } from "../servers";
