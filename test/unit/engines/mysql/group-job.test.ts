@@ -132,7 +132,10 @@ describe("leadership", () => {
 
     test("stays if a newer update has made another plan meanwhile", async () => {
         const scene = ledByB();
-        scene.imitation.on(B, /innodb_trx/, () => void scene.api.setRecord({ plan: "new" }));
+        scene.imitation.on(B, /innodb_trx/, () => {
+            scene.api.setRecord({ plan: "new" });
+            return [];
+        });
         expect((await scene.update({}, { field: "plan", value: "old" })).output).toContain(
             "REFUSED: a newer update has made another plan",
         );

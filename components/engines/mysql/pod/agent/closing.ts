@@ -72,8 +72,10 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
     const { clock, log } = member.pod;
     const replication = member.plan.own.isGroup ? GROUP : ASYNC;
     const [began, rounds] = [clock.now(), new RoundLog(log)];
-    const failed = (error: unknown) =>
+    const failed = (error: unknown) => {
         rounds.say(`the database is not closed yet: ${messageOf(error)}`);
+        return undefined;
+    };
     const state = await own.held().then(serverOf).catch(failed);
     // An agent that has just read the record may still open its server.
     if (!state || !isClosed(state.executed)) await clock.sleep(SETTLING_SECONDS);
@@ -88,15 +90,15 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
             areClosed &&
             (await replication.end(servers, record, [...states.keys()], primary).catch(failed))
         ) {
-            return log(
-                "the database is closed, and every member that answers has all transactions",
-            );
+            log("the database is closed, and every member that answers has all transactions");
+            return;
         }
         if (primary !== undefined) ledAt = clock.now();
         if (clock.now() >= Math.min(began + CLOSING_SECONDS, ledAt + NO_PRIMARY_SECONDS)) {
-            return log(
+            log(
                 `not every member has all transactions, and ${member.name} cannot wait any longer: it stops`,
             );
+            return;
         }
         await clock.sleep(0.5);
     }

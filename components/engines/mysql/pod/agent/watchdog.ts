@@ -9,7 +9,10 @@ export function watchdog(own: OwnServer): () => Promise<void> {
     let silence: Silence | undefined;
     return async () => {
         // A server that shuts down does not answer either.
-        if (member.isStopping || !own.hasProcess) return void (silence = undefined);
+        if (member.isStopping || !own.hasProcess) {
+            silence = undefined;
+            return;
+        }
         const began = member.pod.clock.now();
         await own
             .held()
@@ -21,7 +24,8 @@ export function watchdog(own: OwnServer): () => Promise<void> {
             });
         if (own.answeredAt >= began) {
             silence = undefined;
-            return own.noteStarted();
+            own.noteStarted();
+            return;
         }
         silence = longer(silence, own.progress);
         if (!hangs(silence)) return;

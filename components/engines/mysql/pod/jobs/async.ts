@@ -120,7 +120,10 @@ async function lead(context: Context): Promise<void> {
     const { job, servers } = context;
     const { primary } = job.plan;
     const { primary: old, switchover } = await job.readRecord();
-    if (old === primary && switchover === "") return job.log(`${primary} leads`);
+    if (old === primary && switchover === "") {
+        job.log(`${primary} leads`);
+        return;
+    }
     await job.step(`move leadership from ${old} to ${primary}`);
     await awaitState(context, primary);
     const state = await job.waitUpTo(RESTART_SECONDS, `${old} does not answer`, () =>

@@ -155,7 +155,10 @@ async function lead(context: Context): Promise<void> {
     const { job, servers } = context;
     const { primary, timeout } = job.plan;
     const { primary: old } = await job.readRecord();
-    if (old === primary) return job.log(`${primary} leads`);
+    if (old === primary) {
+        job.log(`${primary} leads`);
+        return;
+    }
     await job.step(`move leadership from ${old} to ${primary}`);
     await job.await(`${primary} is not online in the group`, () => isInGroup(context, primary));
     await awaitRoom(job, primary);
