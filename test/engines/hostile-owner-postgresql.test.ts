@@ -1,5 +1,5 @@
-// The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The programs, the server and PgBouncer
-// are real. Patroni is not: a stand-in says that the only member leads. The probes ask only Patroni, and run no SQL of Quorum.
+// The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The programs, the server and
+// PgBouncer are real. Patroni is not: a stand-in says that the only member leads. The probes ask only Patroni, and run no SQL of Quorum.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";

@@ -17,7 +17,8 @@ function historyOf(server: Server): History {
     const run: Tools["run"] = (command) =>
         server
             .execute(command.map((word) => word.replace(server.disk, DISK)))
-            .catch(({ message }: Error) => {
+            .catch((error: unknown) => {
+                const { message } = error as Error;
                 throw new CommandError(message, 1, message, message);
             });
     const { pod } = new Scene({}, { tools: () => Promise.resolve({ run } as Tools) });

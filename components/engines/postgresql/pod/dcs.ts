@@ -84,7 +84,9 @@ export class Dcs {
         return true;
     }
 
-    /** Ends the pause that a removal of the whole database has left (agent/stop.ts). A paused Patroni starts no server and promotes none. */
+    /**
+     * Ends the pause that a removal of the whole database has left (agent/stop.ts). A paused Patroni starts no server and promotes none.
+     */
     public resume(): Promise<boolean> {
         return this.configure({ pause: null });
     }

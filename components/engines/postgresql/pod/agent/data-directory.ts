@@ -110,7 +110,9 @@ export class DataDirectory {
         };
     }
 
-    /** A fast stop: the server disconnects clients and writes a checkpoint. pg_ctl fails if no server runs, or if the stop takes too long. */
+    /**
+     * A fast stop: the server disconnects clients and writes a checkpoint. pg_ctl fails if no server runs, or if the stop takes too long.
+     */
     public async stopServer(): Promise<void> {
         const options = [`--pgdata=${this.path}`, "--mode=fast", `--timeout=${STOP_SECONDS}`];
         const command = await this.command("pg_ctl", "stop", ...options);

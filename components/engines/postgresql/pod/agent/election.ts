@@ -143,7 +143,8 @@ class Election {
 
     /**
      * Removes Patroni's notes from before all members stopped. With them, Patroni would wait for members that now wait for this one, or for
-     * WAL that is lost with them. The lock is removed only when every member has answered: a missing member may hold it. It expires after 20 s.
+     * WAL that is lost with them. The lock is removed only when every member has answered: a missing member may hold it. It expires after
+     * 20 s.
      */
     private async forgetLastLeader(): Promise<true> {
         const { dcs } = this.context;

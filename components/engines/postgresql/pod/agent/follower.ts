@@ -109,7 +109,9 @@ export class Follower {
         ).catch(() => false);
     }
 
-    /** Patroni removes the old data before it copies the leader's. So only one member does this at a time, and the others keep their data. */
+    /**
+     * Patroni removes the old data before it copies the leader's. So only one member does this at a time, and the others keep their data.
+     */
     private async copyAgain(record: ClusterRecord, why: string): Promise<void> {
         const { member, members } = this.context;
         const isAnotherCopied =

@@ -81,7 +81,9 @@ export class History {
         return `${timeline}.${await this.birthOf(timeline)}.${await this.lastRecord(timeline)}`;
     }
 
-    /** Whether the data has left the cluster's history: its newest timeline has another birth than the leader has written into the record. */
+    /**
+     * Whether the data has left the cluster's history: its newest timeline has another birth than the leader has written into the record.
+     */
     public async differsFrom(births: Entries): Promise<boolean> {
         if (!this.data.isComplete || Object.keys(births).length === 0) return false;
         const timeline = await this.newestTimeline();

@@ -34,9 +34,9 @@ export class Leader {
     }
 
     /**
-     * Sets the accounts' passwords, once for each number of quorum:credentials.rotate. It does nothing until this pod's files have the number
-     * that the newest update wants: the kubelet updates them within a minute or two. A role that does not exist yet gets its password when
-     * it is created.
+     * Sets the accounts' passwords, once for each number of quorum:credentials.rotate. It does nothing until this pod's files have the
+     * number that the newest update wants: the kubelet updates them within a minute or two. A role that does not exist yet gets its
+     * password when it is created.
      */
     private async givePasswords({ rotate }: ClusterRecord): Promise<void> {
         const { member, server } = this.context;
@@ -84,7 +84,10 @@ export class Leader {
         }
     }
 
-    /** Writes would fail soon, and there is still room for a clean stop. If no follower's disk has room, this member leads until writes fail. */
+    /**
+     * Writes would fail soon, and there is still room for a clean stop. If no follower's disk has room, this member leads until writes
+     * fail.
+     */
     private async handOverIfFull(record: ClusterRecord): Promise<void> {
         const { member, members, pooler, dcs } = this.context;
         if (!record.full.includes(member.name)) return;
@@ -101,8 +104,8 @@ export class Leader {
     }
 
     /**
-     * A replica cannot stream through a slot that has lost its WAL, not even after a new copy. Patroni recreates a missing slot, but drops a
-     * lost one only from 4.1.4 on (https://github.com/patroni/patroni/pull/3659). It names each slot after a pod.
+     * A replica cannot stream through a slot that has lost its WAL, not even after a new copy. Patroni recreates a missing slot, but drops
+     * a lost one only from 4.1.4 on (https://github.com/patroni/patroni/pull/3659). It names each slot after a pod.
      */
     private async dropLostSlots({ members }: ClusterRecord): Promise<void> {
         const slots = members.map((member) => podOf(member).replaceAll("-", "_"));

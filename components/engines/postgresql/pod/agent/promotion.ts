@@ -1,5 +1,5 @@
-// Patroni's `pre_promote`: runs when this member has taken the leader's lock. Without a yes, Patroni releases the lock, and this member does
-// not try again for 20 s. It asks for votes, because Patroni's own vote can lose acknowledged writes [measured: Patroni 4.1.0]:
+// Patroni's `pre_promote`: runs when this member has taken the leader's lock. Without a yes, Patroni releases the lock, and this member
+// does not try again for 20 s. It asks for votes, because Patroni's own vote can lose acknowledged writes [measured: Patroni 4.1.0]:
 // - Patroni does not ask a replica that it has dropped from its note, also if only that replica has confirmed the last writes.
 // - Patroni counts a replica that has just started, although that replica has more WAL than it has replayed so far.
 

@@ -2,8 +2,8 @@
 //
 // Patroni does the handover. On SIGTERM it stops a primary cleanly, makes sure that a replica has received all of its WAL, and releases the
 // lock, which the best replica takes at once. A switchover by the REST API before that was slower (measured on three members: 3.3 to 7.1 s
-// without writes, against 1.5 to 1.7 s): the replicas that are not the candidate pause for 2 s, and the old primary starts as a replica only
-// to be stopped again.
+// without writes, against 1.5 to 1.7 s): the replicas that are not the candidate pause for 2 s, and the old primary starts as a replica
+// only to be stopped again.
 
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { AgentVerbs } from "../../../../pod/agent/verbs";
@@ -12,13 +12,18 @@ import { waitFor } from "../../../../pod/wait";
 import { podOf } from "../view";
 import type { Context } from "./context";
 
-/** The time limit of the checkpoint, which is part of the grace period. If a checkpoint takes longer, the stop of the server completes it. */
+/**
+ * The time limit of the checkpoint, which is part of the grace period. If a checkpoint takes longer, the stop of the server completes it.
+ */
 const CHECKPOINT_SECONDS = 120;
 /** The time limit of a second checkpoint, after the member has waited for others. After a shorter wait, there is none. */
 const NEXT_CHECKPOINT_SECONDS = 30;
 /** Kubernetes takes a pod that stops out of the Services. After so many seconds kube-proxy sends new reads to other members. */
 const ROUTING_SECONDS = 2;
-/** How long a replica waits for the leader to stop, in seconds. The leader reads the record every 10 s, and its last checkpoint may take long. */
+/**
+ * How long a replica waits for the leader to stop, in seconds. The leader reads the record every 10 s, and its last checkpoint may take
+ * long.
+ */
 const LEADER_STOPS_SECONDS = 60;
 
 export function stopVerbs(context: Context): Pick<AgentVerbs, "prepareStop" | "stop"> {

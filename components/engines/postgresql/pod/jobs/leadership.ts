@@ -5,7 +5,9 @@ import { awaitRoom } from "../../../../pod/jobs/procedure";
 import { lastLeaderOf, NO_LAST_LEADER } from "../dcs";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
 
-/** The time until every member knows the preferred leader, in seconds: it reads the record every 4 s, and Patroni runs its loop every 3 s. */
+/**
+ * The time until every member knows the preferred leader, in seconds: it reads the record every 4 s, and Patroni runs its loop every 3 s.
+ */
 const PREFERENCE_SECONDS = 20;
 
 /** Waits until a member leads. If the last leader is lost, its last writes are given up only as quorum:allowChanges says. */
@@ -48,7 +50,8 @@ export async function moveLeadership(cluster: Cluster): Promise<void> {
     const leader = await cluster.awaitLeader();
     if (leader === primary) {
         await awaitWriteAddress(cluster);
-        return job.log(`${primary} leads`);
+        job.log(`${primary} leads`);
+        return;
     }
     await job.step(`move leadership from ${leader} to ${primary}`);
     await awaitRoom(job, primary);

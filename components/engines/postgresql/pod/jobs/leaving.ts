@@ -92,7 +92,9 @@ async function awaitDrained(cluster: Cluster, leaving: readonly string[]): Promi
     );
 }
 
-/** The member's Patroni does not answer, and the primary says that it sends the member no WAL. So it is not promoted and confirms no commit. */
+/**
+ * The member's Patroni does not answer, and the primary says that it sends the member no WAL. So it is not promoted and confirms no commit.
+ */
 async function isOut(cluster: Cluster, member: string): Promise<boolean> {
     const { job, members } = cluster;
     if (await members.answers(member)) return false;

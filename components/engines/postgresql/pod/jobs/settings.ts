@@ -12,14 +12,19 @@ import type { Traffic } from "../pooler";
 import type { Cluster } from "./cluster";
 import { objectionTo } from "./trial";
 
-/** The time for two iterations of Patroni's loop, in seconds. By then each member has reloaded its server, or says that it needs a restart. */
+/**
+ * The time for two iterations of Patroni's loop, in seconds. By then each member has reloaded its server, or says that it needs a restart.
+ */
 const RELOAD_SECONDS = 7;
 /** The time for the restart of a server, with a last checkpoint, in seconds: as long as a member's grace period. */
 const RESTART_SECONDS = 300;
 
 const NOT_TAKEN = "PostgreSQL does not take these settings";
 
-/** The settings that are not in force. Those that this session sets for itself (`client`) hide the server's value; the trial has accepted it. */
+/**
+ * The settings that are not in force. Those that this session sets for itself (`client`) hide the server's value; the trial has accepted
+ * it.
+ */
 export const UNTAKEN = `SELECT given.name FROM unnest($1::text[]) AS given (name) LEFT JOIN pg_settings s ON lower(s.name) = lower(given.name)
     WHERE s.pending_restart OR s.sourcefile LIKE '%/postgresql.auto.conf' OR CASE
         WHEN given.name LIKE '%.%' THEN current_setting(given.name, true) IS NULL

@@ -1,5 +1,5 @@
-// Tries quorum:settings with a server in the job's own pod. `postgres -C` reports every bad value, but loads no library and opens no file. So
-// a server is started, too.
+// Tries quorum:settings with a server in the job's own pod. `postgres -C` reports every bad value, but loads no library and opens no file.
+// So a server is started, too.
 
 import { messageOf } from "../../../../pod/log";
 import type { Tools } from "../../../../pod/pod";
