@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { eventually } from "../cluster/kubernetes.js";
 import { releaseOf, usedPlace } from "../cluster/place.js";
-import { inOrder, openTrial, refusesOldDisks, restartRefused } from "../cluster/trial.js";
+import { inOrder, openTrial, refusesOldDisks } from "../cluster/trial.js";
 
 const OLD = "2025.2.3.0-b149";
 const NEW = "2026.1.0.1-b1";
@@ -84,7 +84,7 @@ test("an upgrade is finalized once every member runs it", async () => {
 
 test("an upgrade is not started while a member is dead", async () => {
     await whileDead(async () => {
-        await trial.refused(at(NEXT), restartRefused(dead));
+        await trial.refused(at(NEXT), `REFUSED: ${dead} is away`);
     });
     await trial.takeBack();
 });
