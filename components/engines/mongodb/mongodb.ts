@@ -49,8 +49,8 @@ const LEAST_DISK = "4Gi";
 const ON_EVERY_KERNEL = { GLIBC_TUNABLES: "glibc.pthread.rseq=1" };
 
 /**
- * Time for a member to stop. It may wait up to 180 s until no other member is stopping (pod/agent/turns.ts). Then a primary steps down, which
- * gives a secondary 10 s to catch up, and mongod writes a last checkpoint.
+ * Time for a member to stop. It may wait up to 180 s until no other member is stopping (pod/agent/turns.ts). Then a primary steps down,
+ * which gives a secondary 10 s to catch up, and mongod writes a last checkpoint.
  */
 const GRACE_SECONDS = 300;
 /**

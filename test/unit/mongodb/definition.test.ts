@@ -213,7 +213,7 @@ test("the connection string lets the driver find the primary, and can verify the
     expect(uriOf(mongodb, known, "secret")).toBe(
         `${service}?replicaSet=orders&authSource=app&tls=true&tlsInsecure=true`,
     );
-    const verifying = mongodb.protocol.verifying!("/bindings/orders/ca.crt", known.spec);
+    const verifying = mongodb.protocol.verifying("/bindings/orders/ca.crt", known.spec);
     expect(uriOf(mongodb, known, "secret", verifying)).toBe(
         `${service}?replicaSet=orders&authSource=app&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
     );

@@ -200,10 +200,9 @@ describe("votes", () => {
     test("are not given to a member that has lost its disk since it joined, until it has copied the data", async () => {
         const scene = new MongoScene(THREE, {}, [1, 0, 0]);
         const { set } = scene;
-        set.always(
-            "replSetReconfig",
-            () => void (set.steps.length === 1 && (set.states[C] = "STARTUP2")),
-        );
+        set.always("replSetReconfig", () => {
+            if (set.steps.length === 1) set.states[C] = "STARTUP2";
+        });
         expect((await scene.membership()).output).toContain(
             "REFUSED: not every planned member is PRIMARY or SECONDARY",
         );

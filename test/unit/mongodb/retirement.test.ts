@@ -67,7 +67,10 @@ test("half of the members leave only if that is allowed, and the job refuses bef
 
 test("a member that has become primary meanwhile does not leave", async () => {
     const scene = new MongoScene(FOUR);
-    scene.api.before = () => void (scene.output.includes(`${A} leads`) && (scene.set.primary = D));
+    scene.api.before = () => {
+        if (scene.output.includes(`${A} leads`)) scene.set.primary = D;
+        return undefined;
+    };
     expect((await scene.membership()).output).toContain(
         `REFUSED: ${D} leads: it cannot leave. Nothing was removed.`,
     );
@@ -109,10 +112,9 @@ describe("a retirement that fails gives the vote back", () => {
     test("when the next primary appears only after the job's time", async () => {
         const scene = new MongoScene(FOUR);
         const { set } = scene;
-        set.always(
-            "replSetGetStatus",
-            () => void (set.votes === "1110" && (set.primary = undefined)),
-        );
+        set.always("replSetGetStatus", () => {
+            if (set.votes === "1110") set.primary = undefined;
+        });
         scene.clock.after(80, () => (set.primary = B));
         expect((await scene.membership()).hasSucceeded).toBe(false);
         expect(set.steps).toEqual(["1110", "1111"]);

@@ -34,7 +34,7 @@ export interface Step {
 /** Works out the next step from the present members and the primary's name; `undefined` when nothing has to change. */
 export type Change = (members: readonly SetMember[], primary: string) => Step | undefined;
 
-/** The tag of a member that has given up its vote while it copies the data. It is in the set, because the member may lose its disk again. */
+/** The tag of a member that has given up its vote while it copies the data. The set keeps it, because the disk may be lost again. */
 export const OWED = "owedPriority";
 
 export const nameOf = ({ host }: SetMember): string => memberAt(host);

@@ -1,5 +1,5 @@
-// Forms the replica set. The agent does this and not the membership job, because the first user can be created only from inside the member's
-// pod (the localhost exception). The job names the member in the cluster record, and waits there for the set's id.
+// Forms the replica set. The agent does this and not the membership job, because the first user can be created only from inside the
+// member's pod (the localhost exception). The job names the member in the cluster record, and waits there for the set's id.
 
 import { UNFINISHED } from "../../../../pod/agent/admission";
 import { isFormed } from "../../../../pod/record";

@@ -26,7 +26,7 @@ export async function start(server: Server): Promise<readonly string[]> {
 
     const tools = await pod.tools();
     await tools.run(["mkdir", "-p", `${plan.disk}/${DATA}`], { seconds: 30 });
-    // On machines with several memory nodes (NUMA), the kernel would otherwise fill one of them first. The image's entrypoint does the same.
+    // As in the image's entrypoint. On machines with several memory nodes (NUMA), the kernel would otherwise fill one of them first.
     const numactl = ["numactl", "--interleave=all"];
     const interleaved = await tools.run([...numactl, "true"], { seconds: 30 }).then(
         () => numactl,
@@ -72,8 +72,8 @@ function diskVerbs(server: Server): DataVerbs {
 /**
  * A member that was away for longer than the oplog reaches must copy everything again. So the oplog gets 10 % of the disk, and not mongod's
  * 5 %. mongod's limits of 990 MB and 50 GB hold here, too (https://www.mongodb.com/docs/manual/core/replica-set-oplog/): the disk of driver
- * "local" may be a whole machine's. The size is an argument and not in the configuration file, because a larger disk must restart no member.
- * It has an effect only when the oplog is created.
+ * "local" may be a whole machine's. The size is an argument and not in the configuration file, because a larger disk must restart no
+ * member. It has an effect only when the oplog is created.
  */
 export const oplogMegabytes = (diskBytes: number): number =>
     Math.min(51_200, Math.max(990, Math.floor(diskBytes / MIB / 10)));

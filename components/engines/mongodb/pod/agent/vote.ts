@@ -1,5 +1,5 @@
-// The vote of a member that has lost its disk. MongoDB lets a member vote while it copies data (manual, "Resync a Member"). So it could help
-// to elect a primary that lacks writes which the lost disk had acknowledged. To prevent that, the member starts only without its vote.
+// The vote of a member that has lost its disk. MongoDB lets a member vote while it copies data (manual, "Resync a Member"). So it could
+// help to elect a primary that lacks writes which the lost disk had acknowledged. Therefore the member starts only without its vote.
 
 import { messageOf } from "../../../../pod/log";
 import { without } from "../../../../pod/record";

@@ -53,8 +53,8 @@ export function membershipVerbs(job: SetJob, set: ReplicaSet): MembershipVerbs {
 }
 
 /**
- * If the record was deleted by hand, the next update recreates it empty. It is filled again only from a primary, and only when a majority of
- * the voters is up: then no other replica set can be this cluster.
+ * If the record was deleted by hand, the next update recreates it empty. It is filled again only from a primary, and only when a majority
+ * of the voters is up: then no other replica set can be this cluster.
  */
 async function findRunning(job: SetJob, primary: Primary): Promise<Formed | undefined> {
     const { set } = primary;

@@ -37,7 +37,10 @@ export async function moveAway(
             ),
         }),
     );
-    if (listed.length === 0) return job.log(`not in the replica set: ${members.join(", ")}`);
+    if (listed.length === 0) {
+        job.log(`not in the replica set: ${members.join(", ")}`);
+        return;
+    }
     if (members.includes(leader))
         throw new Refused(`${leader} leads: it cannot leave. Nothing was removed.`);
     const leaving = listed.map(nameOf);

@@ -1,4 +1,4 @@
-// The two ends of an upgrade (the release notes, "Upgrade"): the check before members restart, and raising the feature compatibility version.
+// The two ends of an upgrade (the release notes, "Upgrade"): the check before members restart, and the finalization.
 
 import { allowance, isAllowed } from "../../../../pod/jobs/job";
 import { awaitMembers, PATIENCE_SECONDS } from "../../../../pod/jobs/upgrade-check";
@@ -54,8 +54,10 @@ export function upgradeCheckVerbs(
             }
             const what = `no member is primary, so ${UNKNOWN}`;
             // The update may be the repair that the members need.
-            if (mayAllBeAway)
-                return job.log(`${what}, and quorum:allowChanges lets the update go on`);
+            if (mayAllBeAway) {
+                job.log(`${what}, and quorum:allowChanges lets the update go on`);
+                return;
+            }
             throw new Refused(
                 `${what}. No member was touched. To go on all the same: ${allowance("membersAway", ...members)}.`,
             );
@@ -66,8 +68,10 @@ export function upgradeCheckVerbs(
 function checkCompatibility(job: UpgradeCheckJob<NextRelease>, compatibility: string): void {
     const { series, sources } = job.plan.own;
     const fact = `the feature compatibility version is ${compatibility}`;
-    if (sources.includes(compatibility))
-        return job.log(`${fact}: servers of ${series} start on it`);
+    if (sources.includes(compatibility)) {
+        job.log(`${fact}: servers of ${series} start on it`);
+        return;
+    }
     const advice =
         compareSeries(compatibility, series) < 0
             ? "An upgrade was never finalized: let the members run the next series, set quorum:finalizeUpgrade to it, and upgrade after that."
@@ -86,8 +90,10 @@ export async function finalize(job: MembershipJob, primary: Primary): Promise<vo
         members: (await set.config(leader)).members.map(nameOf),
         old: await compatibilityOf(set, leader),
     }));
-    if (compareSeries(old, series) >= 0)
-        return job.log(`the feature compatibility version is ${old}`);
+    if (compareSeries(old, series) >= 0) {
+        job.log(`the feature compatibility version is ${old}`);
+        return;
+    }
     for (const member of members) await checkSeries(set, member, series);
     job.log(`every member runs ${series}: ${members.join(", ")}`);
     await primary.await("the feature compatibility version cannot be set", async (leader) => {
