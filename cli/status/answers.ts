@@ -3,6 +3,7 @@
 // A member whose agent is silent may or may not count. An answer is "yes" or "no" only if it holds in both cases.
 
 import { MAIN_ROLE } from "../../components/plan/topology";
+import { isFormed } from "../../components/pod/record";
 import { type Member, type Situation, stateText } from "./members";
 import type { Answer, Status } from "./status";
 
@@ -59,8 +60,9 @@ export function isBehindService({ description, record }: Situation, member: Memb
 }
 
 export function acceptsWrites(situation: Situation): Answer {
-    const { name, record, services, members } = situation;
+    const { name, record, reached, services, members } = situation;
     if (record?.closing) return no("the database is closed for its removal");
+    if (record && !reached && !isFormed(record)) return no("the cluster is not formed yet");
     if (members.length === 0) return no("it has no members");
     if (!services.some((each) => each.name === name)) return no(`Service ${name} is missing`);
 

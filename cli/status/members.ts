@@ -72,7 +72,9 @@ function memberOf(snapshot: Snapshot, described: DescribedMember, isPlanned: boo
     };
     const report = isCurrent(snapshot, objects) ? objects.lastReport : undefined;
     const isNodeLost = hasLostNode(objects, report);
-    const state = report ? stateByReport(report, pod) : stateByPod(snapshot, objects, isNodeLost);
+    const state = report
+        ? stateByReport(snapshot, objects, report)
+        : stateByPod(snapshot, objects, isNodeLost);
     return { ...objects, report, isNodeLost, ...state };
 }
 
@@ -99,10 +101,25 @@ function hasLostNode({ pod, node }: Objects, report: Report | undefined): boolea
 
 type State = Pick<Member, "state" | "reason">;
 
-function stateByReport({ server, waiting, silence }: Report, pod: Pod | undefined): State {
-    if (pod?.metadata.deletionTimestamp) return { state: "stopping" };
+/** How long a start may take, in seconds. A server may have to recover from a crash. */
+export const START_SECONDS = 300;
+
+/** Whether the database's container has started less than so many seconds ago, and has not been ready since. */
+function isStarting(snapshot: Snapshot, member: Objects, seconds: number): boolean {
+    const [start, ready] = [startOf(member), conditionOf(member.pod, "Ready")];
+    if (!start || ready?.status === "True") return false;
+    const running = secondsSince(snapshot, start);
+    return running < seconds && secondsSince(snapshot, ready?.lastTransitionTime) >= running;
+}
+
+function stateByReport(snapshot: Snapshot, member: Objects, report: Report): State {
+    const { server, waiting, silence = "" } = report;
+    if (member.pod?.metadata.deletionTimestamp) return { state: "stopping" };
     if (waiting) return { state: "waiting", reason: `it ${waiting.reason}` };
-    if (!server) return { state: "down", reason: `its server does not answer: ${silence ?? ""}` };
+    if (!server) {
+        const state = isStarting(snapshot, member, START_SECONDS) ? "starting" : "down";
+        return { state, reason: `its server does not answer: ${silence}` };
+    }
     return server.unready === undefined
         ? { state: "ready" }
         : { state: "unready", reason: server.unready };
@@ -113,12 +130,8 @@ function stateByPod(snapshot: Snapshot, member: Objects, isNodeLost: boolean): S
     const silent = { state: "unknown", reason: "its agent does not report" } as const;
     if (isRemote) return silent;
     if (isNodeLost) return { state: "down", reason: "its node is lost" };
-    const start = startOf(member);
-    if (start) {
-        const isNew =
-            secondsSince(snapshot, start) < STALE_SECONDS &&
-            conditionOf(pod, "Ready")?.status !== "True";
-        return isNew ? { state: "starting" } : silent;
+    if (startOf(member)) {
+        return isStarting(snapshot, member, STALE_SECONDS) ? { state: "starting" } : silent;
     }
     if (pod?.metadata.deletionTimestamp) return { state: "stopping" };
     if (!statefulSet) return { state: "down", reason: "it has no StatefulSet" };

@@ -3,14 +3,14 @@
 import { objectNames } from "../../components/plan/names";
 import { formatBytes } from "../../components/pod/backup/catalogue";
 import { STALE_SECONDS } from "../../components/pod/report";
-import { type Member, type Situation, startOf } from "./members";
+import { type Member, type Situation, START_SECONDS, startOf } from "./members";
 import { outageOf } from "./outages";
 import { clause, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
 
-/** How long a server may be silent, in seconds: after its start, where it may recover from a crash, and after it was ready. */
-const SILENCE = { starting: 300, running: 30 };
+/** How long a server that was ready may be silent, in seconds. */
+const SILENCE_SECONDS = 30;
 /** The share of a disk from which it is nearly full. */
 const NEARLY_FULL = 0.9;
 
@@ -115,7 +115,7 @@ function waiting(situation: Situation, member: Member): Problem | undefined {
     if (remedy !== undefined) return { what, remedy };
     // The agent repeats a start that has failed, and cannot know whether the cause passes.
     const isStuck =
-        reason.startsWith("cannot ") && secondsSince(situation, startOf(member)) > SILENCE.starting;
+        reason.startsWith("cannot ") && secondsSince(situation, startOf(member)) > START_SECONDS;
     return isStuck
         ? { what, remedy: `Read its log: ${quorum(situation, "logs", member.name)}` }
         : undefined;
@@ -137,11 +137,9 @@ function silentServer(situation: Situation, member: Member): Problem | undefined
     const { name, report, state, pod, isRemote } = member;
     if (state !== "down" || !report || report.problems.length > 0) return undefined;
     const ready = conditionOf(pod, "Ready");
-    const running = secondsSince(situation, startOf(member));
-    const unready =
+    const seconds =
         ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
-    const patience = unready < running - SILENCE.running ? SILENCE.running : SILENCE.starting;
-    if (!isRemote && Math.min(unready, running) < patience) return undefined;
+    if (!isRemote && seconds < SILENCE_SECONDS) return undefined;
     return {
         what: `The server of ${name} does not answer: ${report.silence ?? ""}`,
         remedy: isRemote

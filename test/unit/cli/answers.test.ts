@@ -180,3 +180,10 @@ test("members in other Kubernetes clusters are judged by their reports alone", (
     expect(survivesLoss.answer).toBe("unknown");
     expect(problems[0]!.remedy).toContain("in the Kubernetes cluster of zone b");
 });
+
+test("a new cluster says that it is being formed", () => {
+    const { acceptsWrites } = after((s) =>
+        Object.assign(s, { record: {}, more: { reached: undefined } }),
+    );
+    expect(acceptsWrites).toEqual({ answer: "no", reason: "the cluster is not formed yet" });
+});

@@ -81,8 +81,8 @@ export class TestMember {
     /** Its server's container does not run. */
     public stops(status: object): void {
         this.container = { ...this.container, ready: false, ...status };
-        this.has("Ready", "False", 5);
-        this.has("ContainersReady", "False", 5);
+        this.has("Ready", "False", 60);
+        this.has("ContainersReady", "False", 60);
     }
 
     public get labels() {
