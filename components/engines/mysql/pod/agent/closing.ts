@@ -72,11 +72,12 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
     const { clock, log } = member.pod;
     const replication = member.plan.own.isGroup ? GROUP : ASYNC;
     const [began, rounds] = [clock.now(), new RoundLog(log)];
-    const failed = (error: unknown) => {
+    const failed = (error: unknown) =>
         rounds.say(`the database is not closed yet: ${messageOf(error)}`);
-        return undefined;
-    };
-    const state = await own.held().then(serverOf).catch(failed);
+    const state = await own
+        .held()
+        .then(serverOf)
+        .catch(() => undefined);
     // An agent that has just read the record may still open its server.
     if (!state || !isClosed(state.executed)) await clock.sleep(SETTLING_SECONDS);
     for (let ledAt = began; ; rounds.endRound()) {
