@@ -12,6 +12,7 @@ import { adminCreation } from "../../components/engines/postgresql/pod/accounts.
 import { agentVerbs } from "../../components/engines/postgresql/pod/agent/verbs.js";
 import { UNTAKEN } from "../../components/engines/postgresql/pod/jobs/settings.js";
 import { networkOf } from "../../components/engines/postgresql/pod/network.js";
+import { Pooler } from "../../components/engines/postgresql/pod/pooler.js";
 import { openSession } from "../../components/engines/postgresql/pod/session.js";
 import { psql } from "../../components/engines/postgresql/pod/backup/clients.js";
 import { postgresql } from "../../components/engines/postgresql/postgresql.js";
@@ -311,6 +312,19 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     await expect(pooled({ database: "pgbouncer" }, "SHOW USERS")).rejects.toThrow("not allowed");
     await expect(pooled({ database: "kine" })).rejects.toThrow("no such database");
     await expect(pooled({ user: "quorum" })).rejects.toThrow("authentication failed");
+
+    // The console is open to agents and jobs.
+    const { pod } = new Scene().mount("credentials", {
+        "patroni-password": cluster.password("patroni"),
+    });
+    const admin = new Pooler(pod, {
+        ...networkOf(pod),
+        addressesOf: () => Promise.resolve([host]),
+    });
+    await admin.pause("writes");
+    expect(await admin.isPaused("writes")).toBe(true);
+    await admin.resume("writes");
+    expect(await admin.isPaused("writes")).toBe(false);
 });
 
 test("a setting that ALTER SYSTEM overrides, or that waits for a restart, does not count as in force", async () => {

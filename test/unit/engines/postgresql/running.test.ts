@@ -291,6 +291,16 @@ describe("a member that is told to stop", () => {
         expect(cluster.notes("leader")).toEqual({});
     });
 
+    test("asks for the pause again if another member has paused Patroni at the same moment", async () => {
+        const { cluster, member, verbs } = beside(A, { closing: "1" });
+        let conflicts = 2;
+        cluster.beforeRequest = (_, { path }) => {
+            if (path === "/config" && conflicts-- > 0) throw new Error("HTTP 409");
+        };
+        await stop(member, verbs);
+        expect(cluster.scene.output).toContain(`${A} has stopped with all others`);
+    });
+
     test("as a replica of a database that is removed stops after the leader, whose lock it must have seen released", async () => {
         const { cluster, api, member, verbs } = beside(B, { closing: "1" });
         cluster.scene.clock.after(10, () => (api.isAway = true));

@@ -84,7 +84,7 @@ class Election {
             member.log(`${member.name} has the newest data of those that have answered: it leads`);
         } else if (chosen !== undefined) {
             await member.waitBecause(
-                `waits for the election of ${chosen}, which has the newest data so far`,
+                `waits for the end of the election: so far ${chosen} has the newest data`,
             );
         } else if (hasWaited && (await this.patroniDecides())) {
             // For example, one of two members is away. Patroni lets the other lead only if it has everything that the last leader had.

@@ -25,6 +25,7 @@ const ROUTING_SECONDS = 2;
  * long.
  */
 const LEADER_STOPS_SECONDS = 60;
+const PAUSE_ATTEMPTS = 5;
 
 export function stopVerbs(context: Context): Pick<AgentVerbs, "prepareStop" | "stop"> {
     const { member, server, clock } = context;
@@ -67,20 +68,10 @@ async function drainPooler({ pooler, server, clock }: Context): Promise<void> {
  * Patroni is paused, so that no replica takes over and no server is started again. The leader's server stops first: PostgreSQL ends only
  * when each replica that streams has received the last record. Then the replicas stop.
  */
-async function stopTogether({ member, members, dcs, data, clock }: Context): Promise<boolean> {
+async function stopTogether(context: Context): Promise<boolean> {
+    const { member, dcs, data, clock } = context;
     const self = podOf(member.name);
-    try {
-        await members.send(member.name, {
-            method: "PATCH",
-            path: "/config",
-            body: { pause: true },
-        });
-    } catch (error) {
-        member.log(
-            `Patroni cannot be paused, so another member may take over: ${messageOf(error)}`,
-        );
-        return false;
-    }
+    if (!(await pausePatroni(context))) return false;
     // A leader releases the lock after its server has stopped. Without an answer, another member may still hold it.
     const readLock = () => dcs.read("leader").catch(() => undefined);
     await waitFor({ seconds: LEADER_STOPS_SECONDS, every: 0.5, clock }, async () => {
@@ -92,4 +83,26 @@ async function stopTogether({ member, members, dcs, data, clock }: Context): Pro
     if ((await readLock())?.leader === self) await dcs.change("leader", { leader: null });
     member.log(`${member.name} has stopped with all others`);
     return true;
+}
+
+/** Members that stop together also pause Patroni at the same moment. All but one get a conflict then, and must ask again. */
+async function pausePatroni({ member, members, clock }: Context): Promise<boolean> {
+    for (let attempts = 1; ; attempts++) {
+        try {
+            await members.send(member.name, {
+                method: "PATCH",
+                path: "/config",
+                body: { pause: true },
+            });
+            return true;
+        } catch (error) {
+            if (attempts === PAUSE_ATTEMPTS) {
+                member.log(
+                    `Patroni cannot be paused, so another member may take over: ${messageOf(error)}`,
+                );
+                return false;
+            }
+        }
+        await clock.sleep(0.5);
+    }
 }
