@@ -176,10 +176,15 @@ export class Kubernetes {
     private async send(path: string, { method, body, accept = "application/json, */*" }: Request) {
         const login = await this.logIn();
         const url = this.server.replace(/\/$/, "") + path;
+        const content = body ? JSON.stringify(body) : "";
         const headers = {
             ...(login.headers as object),
             accept,
-            "content-type": "application/json",
+            // Without its length, the API server would not see the body of a DELETE.
+            ...(body && {
+                "content-type": "application/json",
+                "content-length": Buffer.byteLength(content),
+            }),
         };
         const sent = (url.startsWith("https:") ? https : http).request(url, {
             ...login,
@@ -189,7 +194,7 @@ export class Kubernetes {
         const giveUp = () => sent.destroy(new Error(`no answer within ${ANSWER_SECONDS} s`));
         const timer = setTimeout(giveUp, ANSWER_SECONDS * 1000);
         return new Promise<http.IncomingMessage>((resolve, reject) => {
-            sent.on("response", resolve).on("error", reject).end(JSON.stringify(body));
+            sent.on("response", resolve).on("error", reject).end(content);
         }).finally(() => clearTimeout(timer));
     }
 

@@ -213,6 +213,9 @@ for (const subject of SUBJECTS) {
             expect((await asAdmin(subject.who)).all).toContain(subject.admin);
             expect((await asAdmin("no such statement")).exitCode).toBe(1);
             expect((await quorum(["sql", name, "--admin"], viewer)).stderr).toContain("role edit");
+            const clients = () =>
+                namespace.names("jobs,pods", "app.kubernetes.io/component=client");
+            await expect.poll(clients, { timeout: 30_000 }).toEqual([]);
         });
 
         test("list and logs show the cluster, and a report has no password", async () => {

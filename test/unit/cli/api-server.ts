@@ -8,6 +8,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable, Writable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 import { run } from "../../../cli/program.js";
 import { plain } from "../../../cli/terminal.js";
@@ -36,6 +37,8 @@ export class ApiServer {
     public readonly scene = new Scene();
     /** The requests that change something, as `METHOD PATH`. */
     public readonly changes: string[] = [];
+    /** The bodies of the requests that delete something. */
+    public readonly deletions: Promise<string>[] = [];
     public answer: (url: URL, method: string) => Answer = () => undefined;
     public onSocket: (socket: WebSocket, url: URL) => void = (socket) => socket.close();
     public readonly kubeconfig = path.join(
@@ -49,6 +52,7 @@ export class ApiServer {
         const server = createServer((request, response) => {
             const [url, method] = [urlOf(request), request.method!];
             if (method !== "GET") api.changes.push(`${method} ${url.pathname}`);
+            if (method === "DELETE") api.deletions.push(text(request));
             const answer = api.answer(url, method) ?? api.ofScene(url, method) ?? 404;
             const body = typeof answer === "number" ? { message: `status ${answer}` } : answer;
             response.writeHead(typeof answer === "number" ? answer : 200, {

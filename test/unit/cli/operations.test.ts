@@ -76,6 +76,10 @@ describe("sql", () => {
             "POST /apis/batch/v1/namespaces/shop/jobs",
             "DELETE /apis/batch/v1/namespaces/shop/jobs/job-1",
         ]);
+        // By default, Kubernetes would keep the pod of a deleted job.
+        expect(await api.deletions[0]).toBe(
+            '{"propagationPolicy":"Background","preconditions":{"uid":"uid-job-1"}}',
+        );
     });
 
     test("with --admin runs on the primary, or else on a ready member with a warning", async () => {
