@@ -34,12 +34,12 @@ const SETTINGS = {
     ...{ innodb_monitor_enable: "all", innodb_redo_log_capacity: "100000000" },
 };
 const bench = new Bench();
-const clusterWith = (settings: object) =>
-    new LocalCluster(bench, mysql, { replication: "async", settings });
-const cluster = clusterWith(SETTINGS);
+const clusterWith = (settings: object, name: string) =>
+    new LocalCluster(bench, mysql, { name, namespace: name, replication: "async", settings });
+const cluster = clusterWith(SETTINGS, "first");
 const scripts = new Scripts(cluster);
-/** The scripts of a later update with other settings. Its jobs ask the same member, because the first address of a name counts. */
-const updated = (settings: object) => new Scripts(clusterWith(settings));
+/** The jobs of an update with other settings. Their cluster has no member. */
+const updated = (settings: object) => new Scripts(clusterWith(settings, "next"));
 
 const sockets = new Map<LocalCluster, string>();
 
@@ -305,12 +305,7 @@ test("a value that the server changes at its start fails the update of a new clu
         max_connections: "5000",
         table_open_cache: "9000",
     };
-    const other = new LocalCluster(bench, mysql, {
-        name: "other",
-        namespace: "other",
-        replication: "async",
-        settings,
-    });
+    const other = clusterWith(settings, "other");
     const of = new Scripts(other);
     const admin = await startMember(of, other);
     await admin.query("SET GLOBAL read_only = OFF");
