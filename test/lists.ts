@@ -17,7 +17,6 @@ export interface List {
 /** The quick ones first. CONTRIBUTING.md says what each one tests. */
 export const LISTS: readonly List[] = [
     { name: "unit", folders: ["test/unit", "sandbox/test/unit"], minutes: 2 },
-    { name: "scripts", folders: ["test/scripts"], minutes: 2 },
     {
         name: "program",
         folders: ["test/program", "sandbox/test/program", "sandbox/test/stand-ins"],

@@ -9,7 +9,8 @@ ulimit -Sn hard
 
 # The folder outlasts a restart of this container.
 rm -f "$RUN"/{started,stopping,command}
-bash "$SCRIPTS/runner.sh" &
+# The kernel may kill the runner when the server is short of memory.
+while true; do bash "$SCRIPTS/runner.sh"; sleep 1; done &
 echo 'The database starts when its agent allows that. The container "agent" logs what it waits for.' >&2
 until QUORUM_SILENCE=3600 bash "$SCRIPTS/ask.sh" start & wait $!; do sleep 1; done
 mapfile -d '' command <"$RUN/command"

@@ -170,6 +170,15 @@ describe("the database's container", () => {
         expect(readFileSync(`${pod.run}/served`, "utf8")).toBe(`${pid} a b\n`);
     });
 
+    test("starts its runner again if that is killed", async () => {
+        const pod = new SharedFolder();
+        pod.script("start.sh");
+        const first = await Runner.open(pod.run);
+        await first.run(["bash", "-c", "kill -KILL $(cut -d \" \" -f 4 /proc/$PPID/stat)"]).catch(() => "");
+        await until(() => first.isLost);
+        expect(await (await Runner.open(pod.run)).run(["echo", "back"])).toBe("back\n");
+    });
+
     test("ends by TERM while it waits", async () => {
         const pod = new SharedFolder();
         pod.agent({ start: never });
