@@ -2,7 +2,7 @@
 //
 // For engines whose passwords a job can change (`credentials.rotate`), the Secret has each password twice. People may edit KEY.
 // `servers.KEY` is the password that the servers have, and pods and Pulumi use only this one. So an edited KEY locks no client out, and the
-// command `status` reports it (scripts: shared/advice.sh). For other engines, people change a password by hand, in the servers and in the
+// command `quorum status` reports it (pod/agent/reports.ts). For other engines, people change a password by hand, in the servers and in the
 // Secret, which has only KEY.
 
 import * as k8s from "@pulumi/kubernetes";

@@ -1,10 +1,8 @@
-// Each engine has one way to open a privileged session in its scripts, and one in each of its programs. This test reads the sources, and
+// Each engine has one way to open a privileged session for its agent and jobs, and one for backups. This test reads the sources, and
 // fails for any other call of a database's client or driver. The tests with a hostile owner show that these ways are safe.
-import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { SESSION_OPTIONS } from "../../components/engines/postgresql/pod/session-options.js";
 
 const COMPONENTS = path.resolve(import.meta.dirname, "../../components");
 
@@ -13,10 +11,10 @@ const CLIENTS =
     "mysql(?:dump|admin|check|import|sh)|ysqlsh|ysql_dump(?:all)?|mongo(?:sh|dump|restore)";
 const DRIVERS = "pg|pg-pool|postgres|mysql2?(?:/\\w+)?|mongodb";
 
-/** What opens a session, by the extension of a file. `mysql` is also the engine's name, so it counts only where a command stands. `mongosh --nodb` opens none. */
+/** What opens a session, by the extension of a file. `mysql` is also the engine's name, so it counts only where a command stands. */
 const OPENS: Readonly<Record<string, RegExp>> = {
     ".sh": new RegExp(
-        `(?<![\\w$.-])(?!mongosh .*--nodb)(?:${CLIENTS}|mysql|"\\$PROGRAM" sql|ask \\S+ sql)(?=["\\s]+(?:-|\\\\|"|<|\\$)|$)`,
+        `(?<![\\w$.-])(?:${CLIENTS}|mysql|sql)(?=["\\s]+(?:-|\\\\|"|<|\\$)|$)`,
         "gm",
     ),
     ".ts": new RegExp(
@@ -25,14 +23,12 @@ const OPENS: Readonly<Record<string, RegExp>> = {
             `(?<=["/])(?:${CLIENTS})(?=["\`])`,
             `(?<=\\[\\s*")mysql(?=",(?!\\s*"\\w))`,
             `(?<![\\w/]| by )(?:${CLIENTS}|mysql)(?= (?:-|"\\$))`,
-            // The client for people, with options.
-            `(?<=script\\(")client\\.sh(?=", "-)`,
+            // The command `sql` of CockroachDB and KaiwuDB, with options.
+            `(?<=")sql(?=", "-)`,
             `(?<=^import (?!type )[^;]*from "|(?:import|require)\\(")(?:${DRIVERS})(?=")`,
         ].join("|"),
         "gm",
     ),
-    ".js": /new Mongo\(|\bconnect\(/g,
-    ".py": /psycopg|subprocess/g,
 };
 
 /** A migration creates Quorum's accounts on an empty server, which has nobody's code yet. */
@@ -45,31 +41,27 @@ function callsIn(name: string, text: string): string[] {
 
 /** File below components/engines -> its calls. A file that is added here needs a test with a hostile owner. */
 const ALLOWED: Readonly<Record<string, string>> = {
-    // The ways of the scripts. MySQL's function for its socket and that for other members share their options.
-    "postgresql/scripts/patroni.sh": "psql",
-    "mysql/scripts/sql.sh": "mysql mysql",
-    "yugabytedb/scripts/yugabyte.sh": "ysqlsh ysqlsh",
-    "cockroachdb/scripts/family.sh": 'ask "$1" sql ask "$1" sql',
-    "mongodb/scripts/replica-set.js": "new Mongo(",
-    // The ways of the programs.
+    // The ways of agents and jobs.
+    "postgresql/pod/session.ts": "pg",
+    "mysql/pod/connection.ts": "mysql2",
+    "mongodb/pod/connections.ts": "mongodb",
+    "yugabytedb/pod/ysql.ts": "ysqlsh",
+    "cockroachdb/pod/jobs/client.ts": "sql",
+    // The ways of backups.
     "postgresql/pod/backup/clients.ts": "psql",
-    "mysql/pod/agent/connection.ts": "mysql2",
     "mysql/pod/backup/servers.ts": "mysql",
-    "yugabytedb/pod/backup/dumper.ts": "ysqlsh ysql_dump ysql_dumpall",
-    "cockroachdb/pod/backup/dumper.ts": "client.sh",
-    "mongodb/pod/backup/dumper.ts": "mongorestore mongosh mongodump",
+    "mongodb/pod/backup/dumper.ts": "mongodb mongorestore mongodump",
+    "yugabytedb/pod/backup/dumper.ts": "ysql_dump ysql_dumpall",
+    "cockroachdb/pod/backup/dumper.ts": "sql",
     // It sets its own search_path, and runs index expressions as the table's owner.
     "postgresql/pod/backup/recover.ts": "pg_amcheck",
-    // No privileged session in a database: PgBouncer's console, a login as Kine's user, and the driver's function that quotes values.
-    "postgresql/scripts/pooler.sh": "psql",
-    "mysql/kine/database.sh": "mysql",
-    "mysql/pod/agent/perform.ts": "mysql2",
     // Clients for people.
-    "postgresql/scripts/client.sh": "psql",
-    "mysql/scripts/client.sh": "mysql mysql",
-    "yugabytedb/scripts/client.sh": "ysqlsh",
-    "cockroachdb/scripts/client.sh": '"$PROGRAM" sql',
-    "mongodb/scripts/client.js": "connect(",
+    "postgresql/pod/scripts/client.sh": "psql",
+    "mysql/pod/scripts/client.sh": "mysql mysql",
+    "mongodb/pod/scripts/client.sh": "mongosh",
+    "yugabytedb/pod/scripts/client.sh": "ysqlsh",
+    "cockroachdb/pod/scripts/client.sh": "sql sql",
+    "kaiwudb/pod/scripts/client.sh": "sql sql",
 };
 
 /** A migration may run the vendor's programs for dumps from any file of its folder. Its sessions come from one file. */
@@ -114,12 +106,3 @@ test.each([
     expect(callsIn(name, text)).toHaveLength(1);
 });
 
-test("PostgreSQL's scripts and programs begin their sessions with the same options", async () => {
-    const script = readFileSync(
-        path.join(COMPONENTS, "engines/postgresql/scripts/patroni.sh"),
-        "utf8",
-    );
-    const [assignment] = /SESSION_OPTIONS="[^"]*"/.exec(script)!;
-    const { stdout } = await execa("bash", ["-c", `${assignment}; printf %s "$SESSION_OPTIONS"`]);
-    expect(stdout).toBe(SESSION_OPTIONS);
-});
