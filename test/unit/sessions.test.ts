@@ -32,7 +32,7 @@ const OPENS: Readonly<Record<string, RegExp>> = {
 };
 
 /** A migration creates Quorum's accounts on an empty server, which has nobody's code yet. */
-const FIRST_STATEMENTS = 'first_statements | mysql "$1"';
+const FIRST_STATEMENTS = 'mysql "$1" <"$2"';
 
 function callsIn(name: string, text: string): string[] {
     const code = text.replace(/^\s*(#|\/\/|\/?\*).*$/gm, "").replace(FIRST_STATEMENTS, "");

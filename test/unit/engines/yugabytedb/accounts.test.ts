@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import {
     createAccounts,
     prepareKine,
-} from "../../../components/engines/yugabytedb/pod/jobs/accounts.js";
-import { keepSecret } from "../../../components/pod/log.js";
+} from "../../../../components/engines/yugabytedb/pod/jobs/accounts.js";
+import { keepSecret } from "../../../../components/pod/log.js";
 import { failure, hostOf, Imitation, RECORD } from "./imitation.js";
 
 const UNLOGGED = "SET log_min_error_statement = panic;";

@@ -1,8 +1,8 @@
 // MongoDB's membership job, with an imitated replica set.
 import { describe, expect, test } from "vitest";
-import { mongodb, replicaSetOf } from "../../../components/engines/mongodb/mongodb.js";
-import { given } from "../given.js";
-import { A, B, C } from "../pod/scene.js";
+import { mongodb, replicaSetOf } from "../../../../components/engines/mongodb/mongodb.js";
+import { given } from "../../given.js";
+import { A, B, C } from "../../pod/scene.js";
 import { hostOf, SET_ID } from "./imitation.js";
 import { MongoScene, THREE } from "./scene.js";
 import { driverError, serverError } from "./transcript.js";

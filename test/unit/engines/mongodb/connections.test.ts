@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { sender } from "../../../components/engines/mongodb/pod/connections.js";
-import { Authority } from "../../../sandbox/test/authority.js";
-import { CommandFailure, wireServer } from "../mongodb-wire.js";
-import { ORDERS, Scene } from "../pod/scene.js";
+import { sender } from "../../../../components/engines/mongodb/pod/connections.js";
+import { Authority } from "../../../../sandbox/test/authority.js";
+import { CommandFailure, wireServer } from "../../mongodb-wire.js";
+import { ORDERS, Scene } from "../../pod/scene.js";
 
 /** The port is fixed, so the member has an address of its own in the loopback network: its name is that address's first number. */
 const [MEMBER, DOMAIN] = ["127", `27.0.${(process.pid % 250) + 1}`];

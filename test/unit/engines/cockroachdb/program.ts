@@ -1,19 +1,19 @@
 // An imitation of the programs `cockroach` and `kwbase`, for tests of jobs. It answers by rules, with the answers of the real programs
 // (sandbox/simulators/transcripts, where each file names its source). It moves no data.
-import { COCKROACHDB } from "../../../components/engines/cockroachdb/pod/jobs/cockroachdb.js";
-import { Database } from "../../../components/engines/cockroachdb/pod/jobs/database.js";
-import { membershipVerbs } from "../../../components/engines/cockroachdb/pod/jobs/membership.js";
-import { upgradeCheckVerbs } from "../../../components/engines/cockroachdb/pod/jobs/upgrade-check.js";
-import type { MembershipSettings } from "../../../components/engines/cockroachdb/pod/plans.js";
-import { KAIWUDB } from "../../../components/engines/kaiwudb/pod/jobs/kaiwudb.js";
-import { runMembership } from "../../../components/pod/jobs/procedure.js";
-import { runUpgradeCheck } from "../../../components/pod/jobs/upgrade-check.js";
-import type { MembershipPlan, Update } from "../../../components/pod/plans.js";
-import type { Tools } from "../../../components/pod/pod.js";
-import { CommandError, type RunOptions } from "../../../components/pod/runner.js";
-import { transcript } from "../../../sandbox/simulators/transcripts.js";
-import type { RecordValues } from "../pod/api.js";
-import { membershipPlan, Scene } from "../pod/scene.js";
+import { COCKROACHDB } from "../../../../components/engines/cockroachdb/pod/jobs/cockroachdb.js";
+import { Database } from "../../../../components/engines/cockroachdb/pod/jobs/database.js";
+import { membershipVerbs } from "../../../../components/engines/cockroachdb/pod/jobs/membership.js";
+import { upgradeCheckVerbs } from "../../../../components/engines/cockroachdb/pod/jobs/upgrade-check.js";
+import type { MembershipSettings } from "../../../../components/engines/cockroachdb/pod/plans.js";
+import { KAIWUDB } from "../../../../components/engines/kaiwudb/pod/jobs/kaiwudb.js";
+import { runMembership } from "../../../../components/pod/jobs/procedure.js";
+import { runUpgradeCheck } from "../../../../components/pod/jobs/upgrade-check.js";
+import type { MembershipPlan, Update } from "../../../../components/pod/plans.js";
+import type { Tools } from "../../../../components/pod/pod.js";
+import { CommandError, type RunOptions } from "../../../../components/pod/runner.js";
+import { transcript } from "../../../../sandbox/simulators/transcripts.js";
+import type { RecordValues } from "../../pod/api.js";
+import { membershipPlan, Scene } from "../../pod/scene.js";
 
 export type Name = "cockroachdb" | "kaiwudb";
 export const ENGINES = ["cockroachdb", "kaiwudb"] as const;

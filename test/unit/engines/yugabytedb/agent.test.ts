@@ -1,10 +1,10 @@
 // The agent beside YugabyteDB's masters and tservers, on an imitation.
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { agentVerbs } from "../../../components/engines/yugabytedb/pod/agent/verbs.js";
-import { stop } from "../../../components/pod/agent/main.js";
-import type { RecordValues } from "../pod/api.js";
-import { A, B, C } from "../pod/scene.js";
+import { agentVerbs } from "../../../../components/engines/yugabytedb/pod/agent/verbs.js";
+import { stop } from "../../../../components/pod/agent/main.js";
+import type { RecordValues } from "../../pod/api.js";
+import { A, B, C } from "../../pod/scene.js";
 import {
     ALL_MASTERS,
     type Answers,

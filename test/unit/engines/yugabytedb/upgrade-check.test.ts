@@ -1,9 +1,9 @@
 // The check before YugabyteDB's members are restarted, on an imitation.
 import { describe, expect, test } from "vitest";
-import { upgradeCheckVerbs } from "../../../components/engines/yugabytedb/pod/jobs/upgrade-check.js";
-import { runUpgradeCheck } from "../../../components/pod/jobs/upgrade-check.js";
-import type { RecordValues } from "../pod/api.js";
-import { B, C } from "../pod/scene.js";
+import { upgradeCheckVerbs } from "../../../../components/engines/yugabytedb/pod/jobs/upgrade-check.js";
+import { runUpgradeCheck } from "../../../../components/pod/jobs/upgrade-check.js";
+import type { RecordValues } from "../../pod/api.js";
+import { B, C } from "../../pod/scene.js";
 import {
     ALL_MASTERS,
     type Answers,

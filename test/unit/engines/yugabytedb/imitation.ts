@@ -1,12 +1,12 @@
 // An imitation of YugabyteDB's tools and consoles, and of DNS. It answers with the vendor's output (sandbox/simulators/transcripts). No
 // process of YugabyteDB or of its simulator runs.
 import { basename } from "node:path";
-import type { Network } from "../../../components/engines/yugabytedb/pod/network.js";
-import { memberAt, type Tools } from "../../../components/pod/pod.js";
-import { CommandError } from "../../../components/pod/runner.js";
-import { transcript } from "../../../sandbox/simulators/transcripts.js";
-import type { RecordValues } from "../pod/api.js";
-import { A, B, C, Scene } from "../pod/scene.js";
+import type { Network } from "../../../../components/engines/yugabytedb/pod/network.js";
+import { memberAt, type Tools } from "../../../../components/pod/pod.js";
+import { CommandError } from "../../../../components/pod/runner.js";
+import { transcript } from "../../../../sandbox/simulators/transcripts.js";
+import type { RecordValues } from "../../pod/api.js";
+import { A, B, C, Scene } from "../../pod/scene.js";
 
 export const MASTERS = ["orders-master-a-0", "orders-master-b-0", "orders-master-c-0"] as const;
 /** The master whose console says that it leads. */

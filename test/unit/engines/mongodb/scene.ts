@@ -1,17 +1,17 @@
 // MongoDB's jobs and agent in a test's pod, with an imitated replica set.
 import { execaSync } from "execa";
-import { agentVerbs } from "../../../components/engines/mongodb/pod/agent/verbs.js";
-import { membershipVerbs } from "../../../components/engines/mongodb/pod/jobs/membership.js";
-import { upgradeCheckVerbs } from "../../../components/engines/mongodb/pod/jobs/upgrades.js";
-import type { PlannedSet } from "../../../components/engines/mongodb/pod/plans.js";
-import { ReplicaSet } from "../../../components/engines/mongodb/pod/replica-set.js";
-import { markersIn } from "../../../components/pod/agent/member.js";
-import { runMembership } from "../../../components/pod/jobs/procedure.js";
-import { runUpgradeCheck } from "../../../components/pod/jobs/upgrade-check.js";
-import type { MembershipPlan } from "../../../components/pod/plans.js";
-import type { Tools } from "../../../components/pod/pod.js";
-import type { RecordValues } from "../pod/api.js";
-import { A, B, C, type Ending, membershipPlan, Scene } from "../pod/scene.js";
+import { agentVerbs } from "../../../../components/engines/mongodb/pod/agent/verbs.js";
+import { membershipVerbs } from "../../../../components/engines/mongodb/pod/jobs/membership.js";
+import { upgradeCheckVerbs } from "../../../../components/engines/mongodb/pod/jobs/upgrades.js";
+import type { PlannedSet } from "../../../../components/engines/mongodb/pod/plans.js";
+import { ReplicaSet } from "../../../../components/engines/mongodb/pod/replica-set.js";
+import { markersIn } from "../../../../components/pod/agent/member.js";
+import { runMembership } from "../../../../components/pod/jobs/procedure.js";
+import { runUpgradeCheck } from "../../../../components/pod/jobs/upgrade-check.js";
+import type { MembershipPlan } from "../../../../components/pod/plans.js";
+import type { Tools } from "../../../../components/pod/pod.js";
+import type { RecordValues } from "../../pod/api.js";
+import { A, B, C, type Ending, membershipPlan, Scene } from "../../pod/scene.js";
 import { ImitatedSet, SET_ID, zoneOf } from "./imitation.js";
 
 export const THREE = [A, B, C];

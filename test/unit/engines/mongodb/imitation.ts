@@ -1,9 +1,9 @@
 // An imitation of a replica set, in place of the connections to its members. transcripts.test.ts gives the same code real answers, and
 // test/engines runs it with real servers.
-import { OWED } from "../../../components/engines/mongodb/pod/configuration.js";
-import type { Send, Target } from "../../../components/engines/mongodb/pod/connections.js";
-import { memberAt } from "../../../components/pod/pod.js";
-import type { Clock } from "../../../components/pod/wait.js";
+import { OWED } from "../../../../components/engines/mongodb/pod/configuration.js";
+import type { Send, Target } from "../../../../components/engines/mongodb/pod/connections.js";
+import { memberAt } from "../../../../components/pod/pod.js";
+import type { Clock } from "../../../../components/pod/wait.js";
 import { checkChange, type ConfigMember, type SetConfig } from "./config-rules.js";
 import { driverError, serverError } from "./transcript.js";
 

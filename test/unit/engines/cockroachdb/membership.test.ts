@@ -1,7 +1,7 @@
 // The membership job of CockroachDB and KaiwuDB: the real procedure and verbs, with an imitation of the vendor's program (program.ts).
 import { describe, expect, test } from "vitest";
-import { applySettings } from "../../../components/engines/cockroachdb/pod/jobs/settings.js";
-import type { RecordValues } from "../pod/api.js";
+import { applySettings } from "../../../../components/engines/cockroachdb/pod/jobs/settings.js";
+import type { RecordValues } from "../../pod/api.js";
 import {
     A,
     address,

@@ -4,18 +4,18 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import { uriOf } from "../../../components/objects/binding.js";
+import { uriOf } from "../../../../components/objects/binding.js";
 import {
     cacheSize,
     mongodb,
     replicaSetOf,
     votersOf,
-} from "../../../components/engines/mongodb/mongodb.js";
-import { memberContainers } from "../../../components/engines/containers.js";
-import { membershipHash } from "../../../components/objects/membership.js";
-import type { CompleteSpec } from "../../../components/specification/spec.js";
-import { given } from "../given.js";
-import { Scene } from "../pod/scene.js";
+} from "../../../../components/engines/mongodb/mongodb.js";
+import { memberContainers } from "../../../../components/engines/containers.js";
+import { membershipHash } from "../../../../components/objects/membership.js";
+import type { CompleteSpec } from "../../../../components/specification/spec.js";
+import { given } from "../../given.js";
+import { Scene } from "../../pod/scene.js";
 
 const { spec, facts, problemsOf } = given(mongodb);
 

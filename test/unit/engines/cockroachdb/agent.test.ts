@@ -9,13 +9,13 @@ import {
     type Get,
     metricsOf,
     overHttps,
-} from "../../../components/engines/cockroachdb/pod/agent/http.js";
-import { agentVerbs } from "../../../components/engines/cockroachdb/pod/agent/verbs.js";
-import { stop } from "../../../components/pod/agent/main.js";
-import { issue, newAuthority } from "../../../components/pod/certificates/authority.js";
-import type { Tools } from "../../../components/pod/pod.js";
-import type { RecordValues } from "../pod/api.js";
-import { A, B, C, Scene } from "../pod/scene.js";
+} from "../../../../components/engines/cockroachdb/pod/agent/http.js";
+import { agentVerbs } from "../../../../components/engines/cockroachdb/pod/agent/verbs.js";
+import { stop } from "../../../../components/pod/agent/main.js";
+import { issue, newAuthority } from "../../../../components/pod/certificates/authority.js";
+import type { Tools } from "../../../../components/pod/pod.js";
+import type { RecordValues } from "../../pod/api.js";
+import { A, B, C, Scene } from "../../pod/scene.js";
 import { outputOf } from "./program.js";
 
 const FORMED = { clusterId: "this-one", members: [A, B, C], made: "then", pods: "old" };

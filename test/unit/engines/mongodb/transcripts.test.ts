@@ -3,15 +3,15 @@
 import { readdirSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { continueForming } from "../../../components/engines/mongodb/pod/agent/forming.js";
+import { continueForming } from "../../../../components/engines/mongodb/pod/agent/forming.js";
 import {
     healthyIn,
     type Hello,
     type Status,
     takesPart,
-} from "../../../components/engines/mongodb/pod/answers.js";
-import { TRANSCRIPTS } from "../../../sandbox/simulators/transcripts.js";
-import { A, B, C } from "../pod/scene.js";
+} from "../../../../components/engines/mongodb/pod/answers.js";
+import { TRANSCRIPTS } from "../../../../sandbox/simulators/transcripts.js";
+import { A, B, C } from "../../pod/scene.js";
 import { SET_ID } from "./imitation.js";
 import { MongoScene, THREE } from "./scene.js";
 import { documentOf, errorOf } from "./transcript.js";

@@ -1,6 +1,6 @@
 // The check before members of CockroachDB and KaiwuDB are restarted, with an imitation of the vendor's program (program.ts).
 import { describe, expect, test } from "vitest";
-import { allowanceSchema, allowedBy } from "../../../components/specification/allowances.js";
+import { allowanceSchema, allowedBy } from "../../../../components/specification/allowances.js";
 import {
     A,
     B,

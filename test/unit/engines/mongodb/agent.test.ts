@@ -1,14 +1,14 @@
 // The agent beside a MongoDB server, with an imitated replica set and a real folder as the disk.
 import { readFileSync, statSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { trustedBy } from "../../../components/engines/mongodb/pod/agent/certificates.js";
+import { trustedBy } from "../../../../components/engines/mongodb/pod/agent/certificates.js";
 import {
     flawOfProcessor,
     oplogMegabytes,
-} from "../../../components/engines/mongodb/pod/agent/start.js";
-import { MIB } from "../../../components/pod/agent/disk.js";
-import { stop } from "../../../components/pod/agent/main.js";
-import { A, B, C } from "../pod/scene.js";
+} from "../../../../components/engines/mongodb/pod/agent/start.js";
+import { MIB } from "../../../../components/pod/agent/disk.js";
+import { stop } from "../../../../components/pod/agent/main.js";
+import { A, B, C } from "../../pod/scene.js";
 import { hostOf, SET_ID } from "./imitation.js";
 import { MongoScene, PASSWORD, THREE } from "./scene.js";
 import { driverError, serverError } from "./transcript.js";

@@ -1,11 +1,11 @@
 // YugabyteDB's membership job: the real procedure and verbs, on an imitation.
 import { describe, expect, test } from "vitest";
-import { membershipVerbs } from "../../../components/engines/yugabytedb/pod/jobs/membership.js";
-import { runMembership } from "../../../components/pod/jobs/procedure.js";
-import type { MembershipPlan } from "../../../components/pod/plans.js";
-import { memberAt } from "../../../components/pod/pod.js";
-import type { RecordValues } from "../pod/api.js";
-import { A, B, C, membershipPlan } from "../pod/scene.js";
+import { membershipVerbs } from "../../../../components/engines/yugabytedb/pod/jobs/membership.js";
+import { runMembership } from "../../../../components/pod/jobs/procedure.js";
+import type { MembershipPlan } from "../../../../components/pod/plans.js";
+import { memberAt } from "../../../../components/pod/pod.js";
+import type { RecordValues } from "../../pod/api.js";
+import { A, B, C, membershipPlan } from "../../pod/scene.js";
 import {
     ALL_TSERVERS,
     type Answers,

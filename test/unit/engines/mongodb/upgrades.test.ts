@@ -1,6 +1,6 @@
 // MongoDB's check before a restart, and the end of an upgrade, with an imitated replica set.
 import { describe, expect, test } from "vitest";
-import { A, B, C } from "../pod/scene.js";
+import { A, B, C } from "../../pod/scene.js";
 import { MongoScene, THREE } from "./scene.js";
 import { driverError, serverError } from "./transcript.js";
 

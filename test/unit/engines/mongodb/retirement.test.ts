@@ -1,6 +1,6 @@
 // How MongoDB's membership job retires members, with an imitated replica set.
 import { describe, expect, test } from "vitest";
-import { A, B, C } from "../pod/scene.js";
+import { A, B, C } from "../../pod/scene.js";
 import { MongoScene, THREE } from "./scene.js";
 import { serverError } from "./transcript.js";
 

@@ -1,10 +1,10 @@
 // How the jobs of CockroachDB and KaiwuDB read the answers of the vendor's program. The program is an imitation (program.ts).
 import { describe, expect, test } from "vitest";
-import { Decommissioning } from "../../../components/engines/cockroachdb/pod/jobs/leaving.js";
+import { Decommissioning } from "../../../../components/engines/cockroachdb/pod/jobs/leaving.js";
 import {
     checkNoneDead,
     finalize,
-} from "../../../components/engines/cockroachdb/pod/jobs/finalizing.js";
+} from "../../../../components/engines/cockroachdb/pod/jobs/finalizing.js";
 import {
     A,
     address,

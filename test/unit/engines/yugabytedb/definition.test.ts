@@ -6,19 +6,19 @@ import {
     masterMemory,
     memoryLimit,
     yugabytedb,
-} from "../../../components/engines/yugabytedb/yugabytedb.js";
-import { certificateFiles } from "../../../components/engines/certificates.js";
-import { memberContainers } from "../../../components/engines/containers.js";
-import type { AgentPart } from "../../../components/engines/yugabytedb/pod/plans.js";
-import { uriOf } from "../../../components/objects/binding.js";
-import { membershipHash } from "../../../components/objects/membership.js";
-import { commandLine } from "../../../sandbox/simulators/shared/index.js";
+} from "../../../../components/engines/yugabytedb/yugabytedb.js";
+import { certificateFiles } from "../../../../components/engines/certificates.js";
+import { memberContainers } from "../../../../components/engines/containers.js";
+import type { AgentPart } from "../../../../components/engines/yugabytedb/pod/plans.js";
+import { uriOf } from "../../../../components/objects/binding.js";
+import { membershipHash } from "../../../../components/objects/membership.js";
+import { commandLine } from "../../../../sandbox/simulators/shared/index.js";
 import {
     localEndpointMismatch,
     needsCertificate,
     TSERVER_FLAGS,
-} from "../../../sandbox/simulators/yugabytedb/process.js";
-import { given } from "../given.js";
+} from "../../../../sandbox/simulators/yugabytedb/process.js";
+import { given } from "../../given.js";
 
 const { spec, facts } = given(yugabytedb);
 const MIB = 2 ** 20;

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { NETWORK } from "../../../components/engines/yugabytedb/pod/network.js";
-import { universeOf } from "../../../components/engines/yugabytedb/pod/universe.js";
-import { A } from "../pod/scene.js";
+import { NETWORK } from "../../../../components/engines/yugabytedb/pod/network.js";
+import { universeOf } from "../../../../components/engines/yugabytedb/pod/universe.js";
+import { A } from "../../pod/scene.js";
 import {
     ALL_TSERVERS,
     type Answers,

@@ -1,5 +1,5 @@
 // What the real MongoDB prints, as sandbox/simulators/transcripts/mongodb has it.
-import { transcript } from "../../../sandbox/simulators/transcripts.js";
+import { transcript } from "../../../../sandbox/simulators/transcripts.js";
 
 const read = (name: string): { head: string; body: string } => {
     const lines = transcript(`mongodb/${name}`).split("\n");

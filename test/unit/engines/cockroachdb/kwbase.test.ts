@@ -3,8 +3,8 @@ import { execa } from "execa";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { kaiwudb } from "../../../components/engines/kaiwudb/kaiwudb.js";
-import { Scene } from "../pod/scene.js";
+import { kaiwudb } from "../../../../components/engines/kaiwudb/kaiwudb.js";
+import { Scene } from "../../pod/scene.js";
 
 test("the server starts without leftovers of large queries, and is killed when its drain does not end", async () => {
     const folder = new Scene().mount("run", { kwdb_aB3dE6: "rows" }).folder("run");
