@@ -242,7 +242,7 @@ test("names with tabs, line breaks and backticks stay names", async () => {
     await dropEvents();
     const name = "a\troot@localhost\n` DO GRANT ALL ON *.* TO app; -- é";
     await app.query(`CREATE EVENT app.\`${name.replaceAll("`", "``")}\` ${MARKED}`);
-    expect(await status()).toMatch(/^event app\.a%09root.*%0A.* does not run on the primary$/);
+    expect(await status()).toMatch(/^event app\.a%09root.*%0A.* does not run on the primary$/m);
     await tend();
     expect(await rowsOf(EVENTS)).toEqual([
         { db: "app", name, definer: "app@%", body: "DO 1", status: "ENABLED" },

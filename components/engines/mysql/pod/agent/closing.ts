@@ -80,7 +80,8 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
         .catch(() => undefined);
     // An agent that has just read the record may still open its server.
     if (!state || !isClosed(state.executed)) await clock.sleep(SETTLING_SECONDS);
-    for (let ledAt = began; ; rounds.endRound()) {
+    let ledAt = began;
+    for (;;) {
         const primary = await replication.primaryOf(servers, record);
         if (primary !== undefined)
             await closePrimary(servers, primary, record, rounds.say).catch(failed);
@@ -101,6 +102,7 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
             );
             return;
         }
+        rounds.endRound();
         await clock.sleep(0.5);
     }
 }
