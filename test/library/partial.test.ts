@@ -40,9 +40,9 @@ describe("a database of one member", () => {
 
     test("is not restarted with its old settings", async () => {
         const args = { settings: { max_connections: "77" } };
-        const flags = without("ConfigMap", "database-configuration");
-        expect(refused(await stack.up({ args }, ...flags))).toContain(
-            "leaves database-configuration out",
+        const flags = without("ConfigMap", "database-configuration-*");
+        expect(refused(await stack.up({ args }, ...flags))).toMatch(
+            /leaves database-configuration-\w+ out/,
         );
     });
 

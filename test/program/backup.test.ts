@@ -37,7 +37,11 @@ test("the add-on is added without a change of a member, and a second update chan
     expect(namesOf(plan, "create").filter((name) => !name.startsWith("database-backup"))).toEqual(
         [],
     );
-    expect(namesOf(plan, "update").sort()).toEqual(["database", "database-reached"]);
+    expect(namesOf(plan, "update").sort()).toEqual([
+        "database",
+        "database-reached",
+        "database-reports",
+    ]);
     const again = await runProgram({ config: { ...CONFIG, ...BACKUP }, previous: added });
     expect(effectiveSteps(planBetween(added, again))).toEqual([]);
 });

@@ -24,10 +24,7 @@ const PROGRAM = `
     console.log(JSON.stringify(Object.fromEntries(files)));
 `;
 
-async function filesOf(
-    components: string,
-    ...options: string[]
-): Promise<Record<string, object>> {
+async function filesOf(components: string, ...options: string[]): Promise<Record<string, object>> {
     const { stdout } = await execa("node", [...options, "-e", PROGRAM, components], {
         cwd: ROOT,
         env: { NODE_PATH: path.join(ROOT, "node_modules") },
@@ -37,11 +34,15 @@ async function filesOf(
 
 beforeAll(() => execa("npm", ["run", "build", "--", "--outDir", folder], { cwd: ROOT }), 600_000);
 
-test("the built package makes the same files for pods as its sources", { timeout: 300_000 }, async () => {
-    const built = await filesOf(path.join(folder, "components"));
-    expect(Object.keys(built).sort()).toEqual([...ENGINE_NAMES].sort());
-    expect(built).toEqual(await filesOf(path.join(ROOT, "components"), "--import", "tsx"));
-});
+test(
+    "the built package makes the same files for pods as its sources",
+    { timeout: 300_000 },
+    async () => {
+        const built = await filesOf(path.join(folder, "components"));
+        expect(Object.keys(built).sort()).toEqual([...ENGINE_NAMES].sort());
+        expect(built).toEqual(await filesOf(path.join(ROOT, "components"), "--import", "tsx"));
+    },
+);
 
 test("every file that package.json exports exists", () => {
     const { exports } = JSON.parse(readFileSync(path.join(ROOT, "package.json"), "utf8")) as {

@@ -12,6 +12,7 @@ import {
     type RunResult,
 } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, planBetween } from "../../sandbox/pulumi-engine/plan.js";
+import { withoutHashes } from "./manifests.js";
 import { errorsOf, named } from "./registered.js";
 
 const CLUSTERS = Object.fromEntries(
@@ -62,13 +63,15 @@ describe("each Kubernetes cluster", () => {
         const inZone = (zone: string) =>
             objects(first)
                 .filter((each) => zoneOf(each) === zone)
-                .map((each) => `${kindOf(each)} ${each.name}`)
+                .map((each) => `${kindOf(each)} ${withoutHashes(each.name)}`)
                 .sort();
         expect(objects(first).filter((each) => zoneOf(each) === "none")).toEqual([]);
         expect(inZone("b")).toEqual([
-            "ConfigMap database-b-configuration",
+            "ConfigMap database-b-agent-HASH",
+            "ConfigMap database-b-configuration-HASH",
+            "ConfigMap database-b-driver-HASH",
             "ConfigMap database-b-lock",
-            "ConfigMap database-b-scripts",
+            "ConfigMap database-b-scripts-HASH",
             "EndpointSlice database-b-write",
             "Namespace database-b-namespace",
             "Namespace database-b-quorum-identity",

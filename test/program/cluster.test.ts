@@ -19,6 +19,7 @@ import {
     namesOf,
     planBetween,
 } from "../../sandbox/pulumi-engine/plan.js";
+import { withoutHashes } from "./manifests.js";
 import { errorsOf, named } from "./registered.js";
 
 const CONFIG = {
@@ -50,18 +51,23 @@ beforeAll(async () => {
 describe("a new cluster", () => {
     test("has these resources and no others", () => {
         const byKind = first.resources.map(
-            ({ type, name }) => `${type.split(":").at(-1)!} ${name}`,
+            ({ type, name }) => `${type.split(":").at(-1)!} ${withoutHashes(name)}`,
         );
         expect(byKind.sort()).toEqual([
             "Access database",
             "Certificates database",
             "ClientPod database-client",
+            "ConfigMap database-agent-HASH",
             "ConfigMap database-certificates",
+            "ConfigMap database-certificates-HASH",
             "ConfigMap database-certificates-shown",
-            "ConfigMap database-configuration",
+            "ConfigMap database-configuration-HASH",
+            "ConfigMap database-driver-HASH",
+            "ConfigMap database-jobs-HASH",
             "ConfigMap database-lock",
             "ConfigMap database-reached",
-            "ConfigMap database-scripts",
+            "ConfigMap database-reports",
+            "ConfigMap database-scripts-HASH",
             "CronJob database-certificates",
             "CronJob database-client",
             "DatabaseCluster database",
@@ -93,14 +99,12 @@ describe("a new cluster", () => {
             "Role database-b-0-role",
             "Role database-c-0-role",
             "Role database-certificates-role",
-            "Role database-client-role",
             "Role database-membership-role",
             "Role database-membership-upgrade-role",
             "RoleBinding database-a-0-role",
             "RoleBinding database-b-0-role",
             "RoleBinding database-c-0-role",
             "RoleBinding database-certificates-role",
-            "RoleBinding database-client-role",
             "RoleBinding database-membership-role",
             "RoleBinding database-membership-upgrade-role",
             "Secret database-binding",
@@ -117,7 +121,6 @@ describe("a new cluster", () => {
             "ServiceAccount database-b-0-account",
             "ServiceAccount database-c-0-account",
             "ServiceAccount database-certificates-account",
-            "ServiceAccount database-client-account",
             "ServiceAccount database-membership-account",
             "ServiceAccount database-membership-upgrade-account",
             "Stack quorum-test",
@@ -230,7 +233,7 @@ describe("a new cluster", () => {
         for (const { inputs, type } of jobs) {
             const job = type === JOB ? "spec" : "spec.jobTemplate.spec";
             const pod = valueAt(inputs, `${job}.template.spec`) as Record<string, PropertyMap[]>;
-            const containers = [...(pod["initContainers"] ?? []), ...pod["containers"]!];
+            const containers = pod["containers"]!;
             expect(containers.map((each) => each["terminationMessagePolicy"])).toEqual(
                 containers.map(() => "FallbackToLogsOnError"),
             );
@@ -455,7 +458,7 @@ describe("every pod", () => {
  * The objects that change with every configuration: the ConfigMap with the configuration of the last completed update, and the cluster
  * record.
  */
-const TOLD = ["database-reached", "database-write"];
+const TOLD = ["database-reached", "database-reports", "database-write"];
 const REACHED = `~  update kubernetes:core/v1:ConfigMap database-reached
        update data["asked.json"]
        update data["specification.json"]
@@ -503,17 +506,14 @@ describe("an update of a running cluster", () => {
        update pods.orders-c-0
 ~  update kubernetes:discovery.k8s.io/v1:EndpointSlice database-write
        update metadata.annotations["quorum.dev/pods"]
-~  update kubernetes:batch/v1:CronJob database-certificates
-       update spec.jobTemplate.spec.template.spec.containers[0].image
 +- replace kubernetes:batch/v1:Job database-membership-upgrade
-       update spec.template.spec.containers[0].env[11].value (replaces)
-       update spec.template.spec.containers[0].image (replaces)
+       update spec.template.spec.containers[0].env[7].value (replaces)
+       update spec.template.spec.initContainers[0].image (replaces)
 ${["b", "c", "a"]
     .map(
         (zone) => `~  update kubernetes:apps/v1:StatefulSet database-${zone}-0
        update metadata.annotations["quorum.dev/pod"]
        update spec.template.spec.containers[0].image
-       update spec.template.spec.initContainers[1].image
 `,
     )
     .join("")}~  update kubernetes:batch/v1:CronJob database-client

@@ -48,7 +48,6 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         expect(before.filter((name) => name.includes("kine"))).toEqual([]);
         const added = result.resources.map(kindAndName).filter((name) => !before.includes(name));
         expect(added.sort()).toEqual([
-            "ConfigMap database-kine-scripts",
             "CronJob database-kine-certificates",
             "Deployment database-kine",
             "Job database-kine-certificates",
@@ -218,7 +217,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         expect(namesOf(plan, "update")).toEqual(["database", "database-reached"]);
         expect(namesOf(plan, "replace")).toEqual([]);
         expect(namesOf(plan, "delete")).toEqual([]);
-        expect(namesOf(plan, "create")).toHaveLength(16);
+        expect(namesOf(plan, "create")).toHaveLength(15);
         expect(effectiveSteps(planBetween(result, await withKine(engine, {}, result)))).toEqual([]);
     });
 
@@ -260,8 +259,12 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     expect(secret["endpoint"]).toBe(
         `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full`,
     );
-    const scripts = inputOf(result, "ConfigMap database-kine-scripts", "data") as PropertyMap;
-    expect(Object.keys(scripts)).toEqual(["database.sh", "schema.sql"]);
+    const job = inputOf(
+        result,
+        "Job database-kine-database",
+        "spec.template.spec.containers[0].env",
+    );
+    expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
     const { kine } = result.outputs["addons"] as { kine: PropertyMap };
     expect(withoutSecrets(kine["datastoreEndpoint"]!)).toBe(
         "--datastore-endpoint='https://orders-kine.orders.svc.cluster.local:2379'",

@@ -26,7 +26,10 @@ const OTHER_MEMBERS =
 /** Replaces the hashes of files and of the pods that mount them. Otherwise a change of one program would change every golden file. */
 export const withoutHashes = (text: string): string =>
     text
-        .replace(/(-(?:scripts|configuration|agent|jobs|certificates|backup|driver)-)[\da-f]{10}\b/g, "$1HASH")
+        .replace(
+            /(-(?:scripts|configuration|agent|jobs|certificates|backup|driver)-)[\da-f]{10}\b/g,
+            "$1HASH",
+        )
         .replace(/("quorum\.dev\/pod":"|"pods=)\w+/g, "$1HASH");
 
 /** The objects of the first member and of the cluster as a whole, by kind and name. The other members differ in their names only. */

@@ -13,10 +13,7 @@ const DRIVERS = "pg|pg-pool|postgres|mysql2?(?:/\\w+)?|mongodb";
 
 /** What opens a session, by the extension of a file. `mysql` is also the engine's name, so it counts only where a command stands. */
 const OPENS: Readonly<Record<string, RegExp>> = {
-    ".sh": new RegExp(
-        `(?<![\\w$.-])(?:${CLIENTS}|mysql|sql)(?=["\\s]+(?:-|\\\\|"|<|\\$)|$)`,
-        "gm",
-    ),
+    ".sh": new RegExp(`(?<![\\w$.-])(?:${CLIENTS}|mysql|sql)(?=["\\s]+(?:-|\\\\|"|<|\\$)|$)`, "gm"),
     ".ts": new RegExp(
         [
             // A program as a word of a command, or with options in a line of shell.
@@ -105,4 +102,3 @@ test.each([
 ])("the search finds a call in %s: %s", (name, text) => {
     expect(callsIn(name, text)).toHaveLength(1);
 });
-

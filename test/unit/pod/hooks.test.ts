@@ -174,7 +174,9 @@ describe("the database's container", () => {
         const pod = new SharedFolder();
         pod.script("start.sh");
         const first = await Runner.open(pod.run);
-        await first.run(["bash", "-c", "kill -KILL $(cut -d \" \" -f 4 /proc/$PPID/stat)"]).catch(() => "");
+        await first
+            .run(["bash", "-c", 'kill -KILL $(cut -d " " -f 4 /proc/$PPID/stat)'])
+            .catch(() => "");
         await until(() => first.isLost);
         expect(await (await Runner.open(pod.run)).run(["echo", "back"])).toBe("back\n");
     });
