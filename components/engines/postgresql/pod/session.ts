@@ -40,14 +40,10 @@ export interface Session {
 
 export async function openSession(login: Login): Promise<Session> {
     const { host, port = SQL_PORT, database, user, seconds } = login;
-    let isAskedSafely = false;
     let hasProved = login.to === "socket";
     const client = new pg.Client({
         ...{ host, port, database, user, ...transportOf(login) },
-        password: () => {
-            if (login.to !== "socket" && isAskedSafely) return login.password;
-            throw new Error(`${host} asks for the password in a way that does not protect it`);
-        },
+        password: () => (login.to === "socket" ? "" : login.password),
         application_name: "quorum",
         connectionTimeoutMillis: Math.min(seconds, CONNECT_SECONDS) * 1000,
         query_timeout: seconds * 1000,
@@ -55,12 +51,17 @@ export async function openSession(login: Login): Promise<Session> {
     // The driver only prefers SCRAM with channel binding, and accepts whatever the server asks for. These listeners require it, like
     // libpq's channel_binding=require: the server must know the password, and be the other end of the same TLS connection.
     const mechanism = login.to === "member" ? "SCRAM-SHA-256-PLUS" : "SCRAM-SHA-256";
+    // They run before the driver's own, and close the connection: the driver asks for the password only once, and then keeps it.
+    const refuse = () =>
+        client.connection.stream.destroy(
+            new Error(`${host} asks for the password in a way that does not protect it`),
+        );
     client.connection
         .on("authenticationSASL", ({ mechanisms }: { mechanisms: string[] }) => {
-            isAskedSafely = mechanisms.includes(mechanism);
+            if (!mechanisms.includes(mechanism)) refuse();
         })
-        .on("authenticationCleartextPassword", () => (isAskedSafely = false))
-        .on("authenticationMD5Password", () => (isAskedSafely = false))
+        .on("authenticationCleartextPassword", refuse)
+        .on("authenticationMD5Password", refuse)
         // The driver ends the login if this message has no valid proof.
         .on("authenticationSASLFinal", () => (hasProved = true));
     // The next statement reports a lost connection.

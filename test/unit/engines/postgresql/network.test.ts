@@ -39,6 +39,32 @@ const ANSWERS = {
     "no password": Buffer.concat([message("R", "\0\0\0\0"), message("Z", "I")]),
 };
 
+/** A server that sends the next of these answers for each message. `responses` are the client's messages about its password. */
+async function rogue(isOurs: boolean, answers: Buffer[]) {
+    const { pair, authority } = certificates(isOurs);
+    const heard: string[] = [];
+    const server = createPlainServer((socket) =>
+        socket.once("data", () => {
+            socket.write("S");
+            const secured = new TLSSocket(socket, { isServer: true, key: pair, cert: pair });
+            secured
+                .on("error", () => undefined)
+                .on("data", (data: Buffer) => {
+                    heard.push(data.toString());
+                    secured.write(answers.shift() ?? "");
+                });
+        }),
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const { port } = server.address() as AddressInfo;
+    const target = { host: "127.0.0.1", port, database: "app", user: "app", seconds: 3 };
+    return {
+        login: { ...target, password: PASSWORD, authority },
+        responses: () => heard.filter((text) => text.startsWith("p")),
+    };
+}
+
 test.each<[Login["to"], boolean, keyof typeof ANSWERS, string]>([
     ["member", false, "clear text", "certificate"],
     ["member", true, "clear text", "in a way that does not protect it"],
@@ -50,28 +76,24 @@ test.each<[Login["to"], boolean, keyof typeof ANSWERS, string]>([
 ])(
     "a login to a %s (with the cluster's certificate: %s) fails if it asks for %s",
     async (to, isOurs, answer, refusal) => {
-        const { pair, authority } = certificates(isOurs);
-        const heard: string[] = [];
-        const server = createPlainServer((socket) =>
-            socket.once("data", () => {
-                socket.write("S");
-                const secured = new TLSSocket(socket, { isServer: true, key: pair, cert: pair });
-                secured
-                    .on("error", () => undefined)
-                    .once("data", () => secured.write(ANSWERS[answer]));
-                secured.on("data", (data: Buffer) => heard.push(data.toString()));
-            }),
-        );
-        await once(server.listen(0, "127.0.0.1"), "listening");
-        onTestFinished(() => void server.close());
-        const { port } = server.address() as AddressInfo;
-        const login = { host: "127.0.0.1", port, database: "app", user: "app", seconds: 5 };
-        await expect(openSession({ ...login, to, password: PASSWORD, authority })).rejects.toThrow(
-            refusal,
-        );
-        expect(heard.filter((text) => text.startsWith("p"))).toEqual([]);
+        const { login, responses } = await rogue(isOurs, [ANSWERS[answer]]);
+        await expect(openSession({ ...login, to })).rejects.toThrow(refusal);
+        expect(responses()).toEqual([]);
     },
 );
+
+test.each<[Login["to"], keyof typeof ANSWERS]>([
+    ["pooler", "clear text"],
+    ["pooler", "MD5"],
+    ["member", "clear text"],
+    ["member", "SCRAM without channel binding"],
+])("a login to a %s fails if it begins with SCRAM, and then asks for %s", async (to, answer) => {
+    const offer = message("R", "\0\0\0\x0aSCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0");
+    const { login, responses } = await rogue(to === "member", [offer, ANSWERS[answer]]);
+    const error = await openSession({ ...login, to }).catch((error: unknown) => error);
+    expect(responses()).toEqual([expect.stringContaining("SCRAM-SHA-256")]);
+    expect(String(error)).toContain("in a way that does not protect it");
+});
 
 test.each([true, false])(
     "Patroni gets its password only for a change, and only with the cluster's certificate: %s",

@@ -84,6 +84,18 @@ describe("the write address", () => {
         expect(api.record.address).toBe(IP);
     });
 
+    test("has the birth of a new timeline, also if the agent has missed the promotion", async () => {
+        const { cluster, api, run } = beside(A);
+        await run(1);
+        // Patroni starts a crashed primary as a replica, and promotes it.
+        cluster.agent(A, { timeline: 3, birth: 4 });
+        const { sql } = cluster;
+        cluster.sql = (sent) =>
+            sent.text.includes("AS timeline") ? [{ timeline: "00000003" }] : sql(sent);
+        await cluster.pass(11);
+        expect(api.record.timelines).toEqual({ "00000002": birthOf(1), "00000003": birthOf(4) });
+    });
+
     test("is not written by a primary that has lost the lock", async () => {
         const { cluster, api, hooks, run } = beside(A);
         cluster.note("leader", { leader: `${B}-0` });
@@ -118,6 +130,18 @@ describe("Patroni reloads", () => {
         cluster.agent(B).verbs.run!();
         await cluster.pass(20);
         expect(cluster.commands).toHaveLength(length);
+    });
+
+    test("its previous tags again, if it is unknown whether it has read others", async () => {
+        const { cluster, api, home, run } = beside(B);
+        await run(1);
+        vi.spyOn(cluster.scene.pod, "tools").mockRejectedValueOnce(new Error("no answer"));
+        api.setRecord({ draining: [B] });
+        await cluster.pass(4);
+        api.setRecord({ draining: [] });
+        await cluster.pass(4);
+        expect(readFileSync(`${home}/patroni/5-tags.yml`, "utf8")).toContain('"nosync":false');
+        expect(cluster.commands).toEqual(["kill -HUP 1", "kill -HUP 1"]);
     });
 
     test.each<[RecordValues, object, object]>([

@@ -239,6 +239,15 @@ test("a member waits for an image that has the major version of its data", async
     });
 });
 
+test("a member with an empty PG_VERSION stays closed, and the others elect a leader", async () => {
+    const cluster = new Restart();
+    const [first] = [A, B, C].map((name) => cluster.start(name, {}, 1));
+    cluster.write(A, { PG_VERSION: "" });
+    await cluster.pass(30);
+    expect(cluster.started).toEqual([B]);
+    expect(first!.member.waiting?.reason).toContain("its data is damaged: PG_VERSION");
+});
+
 test("a start removes Patroni's pause, an empty lock file, and the rights of the group", async () => {
     const cluster = new Restart({ ...FORMED, elected: A });
     cluster.write(A, {

@@ -62,6 +62,8 @@ export async function reloadIfChanged(context: Context, record: ClusterRecord): 
         .map(([part]) => part);
     // A Patroni that is still starting would miss the signal.
     if (changed.length === 0 || !(await members.answers(member.name))) return;
+    // If the next steps are interrupted, it is unknown what Patroni has read, and the next round reloads whatever is wanted then.
+    for (const part of changed) writeShared(loadedFile(context, part), "");
     writeReloadable(context, reloadable);
     // Patroni is the first process of its container. Its REST API would need the password that it has not read yet.
     await data.run(["bash", "-c", "kill -HUP 1"]);

@@ -72,7 +72,12 @@ export class DataDirectory {
 
     /** The programs of the data's major version, or of the planned one without data. */
     public async programs(): Promise<Programs> {
-        const major = this.read("PG_VERSION").trim() || `${this.plannedMajor}`;
+        const stored = this.read("PG_VERSION").trim();
+        // Such a member could win each election, and its server would never start.
+        if (stored === "" && this.isComplete) {
+            throw new Error("its data is damaged: PG_VERSION is empty or missing");
+        }
+        const major = stored || `${this.plannedMajor}`;
         const known = this.found.get(major);
         if (known) return known;
         const search = "PATH=$0:$PATH; command -v postgres && postgres --version || true";

@@ -30,6 +30,8 @@ const TIMELINE = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_
 export interface Term {
     /** Those of this primary's timelines, by which other members recognise another history with the same number (history.ts). */
     births?: Entries;
+    /** The newest of these timelines. It changes within a term if the agent has missed a callback. */
+    timeline?: string;
 }
 
 export class WriteAddress {
@@ -73,10 +75,11 @@ export class WriteAddress {
         }
         if (this.term !== term) void this.resumePooler();
         this.term = term;
-        if (term.births) return PAUSES.leading;
         const { timeline } = await this.context.server.row<{ timeline: string | null }>(TIMELINE);
         if (timeline === null) return PAUSES.unfinished;
+        if (timeline === term.timeline) return PAUSES.leading;
         term.births = await this.context.history.noteBirth(timeline);
+        term.timeline = timeline;
         return 0;
     }
 
