@@ -5,6 +5,7 @@
 // election, and then nobody leads for 10 s [measured: 8.0.23, 5 of 10 elections].
 
 import { memberAt } from "../../../pod/pod";
+import { without } from "../../../pod/record";
 import { MAX_VOTERS, type PlannedMember, PORT } from "./plans";
 
 export interface SetMember {
@@ -133,7 +134,7 @@ export const removing =
 
 /**
  * The next step to the planned votes and zones. Members gain votes before others lose theirs. Without `takesVotes` a member loses its vote
- * only to make room for another one. Members that are not planned keep theirs.
+ * only to make room for another one. That is also the only reason for a member that is not planned.
  */
 export const arranging =
     (plan: readonly PlannedMember[], takesVotes: boolean): Change =>
@@ -149,6 +150,9 @@ export const arranging =
         const [[gains], losing] = [those(1, "votes"), those(0, "has none")];
         if (gains !== undefined && votersIn(members).length < MAX_VOTERS) {
             return { text: `${gains} votes`, members: withVote(members, gains, "votes") };
+        }
+        if (gains !== undefined) {
+            losing.push(...without(votersIn(members).map(nameOf), ...plan.map(({ name }) => name)));
         }
         const loses = losing.find((name) => name !== primary) ?? losing[0];
         if (loses === undefined || (gains === undefined && !takesVotes)) return undefined;

@@ -256,6 +256,25 @@ describe("leadership", () => {
             }
         },
     );
+    test("and a vote move from a member that leaves to one that stays, if seven members vote", async () => {
+        const names = (replicas: number) => planned(replicas).members.map(({ name }) => name);
+        const members = names(7);
+        const leaver = names(8).find((name) => !members.includes(name))!;
+        const before = planned(8, leaver).members;
+        const primary = before.find(({ votes }) => votes === 0)!.name;
+        const scene = new MongoScene(
+            names(8),
+            {},
+            before.map(({ votes }) => votes),
+        );
+        scene.set.primary = leaver;
+        const { hasSucceeded } = await scene.membership({ members, primary });
+        expect([hasSucceeded, scene.set.primary, scene.set.votes]).toEqual([
+            true,
+            primary,
+            "1111111",
+        ]);
+    });
     test("moves only after the priority of an earlier release is lowered, so the former primary does not take it back", async () => {
         const scene = older();
         const priorities: number[][] = [];
