@@ -344,6 +344,13 @@ describe("a member reports", () => {
             },
         ]);
     });
+    test("that its server refuses the agent's password, and stays ready", async () => {
+        const scene = new MongoScene();
+        scene.set.once("replSetGetStatus", serverError(18, "Authentication failed."));
+        const { unready, acceptsWrites, problems } = await scene.agent(A).verbs.observe();
+        expect([unready, acceptsWrites]).toEqual([undefined, true]);
+        expect(problems![0]!.what).toContain(`${A} refuses the password of the user quorum`);
+    });
     test("nothing if its server does not answer", async () => {
         await expect(new MongoScene([A]).agent(C).verbs.observe()).rejects.toThrow("no answer");
     });

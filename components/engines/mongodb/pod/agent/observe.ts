@@ -2,7 +2,16 @@
 
 import { memberAt } from "../../../../pod/pod";
 import type { Observation, Problem } from "../../../../pod/report";
-import { entryOf, healthyIn, type Hello, lagOf, primaryIn, takesPart } from "../answers";
+import {
+    CODES,
+    entryOf,
+    hasCode,
+    healthyIn,
+    type Hello,
+    lagOf,
+    primaryIn,
+    takesPart,
+} from "../answers";
 import { MAX_VOTERS } from "../plans";
 import { remedyOfStale, TOO_STALE } from "../stale";
 import { isExpectedInSet } from "./removed";
@@ -19,14 +28,22 @@ export function observer(server: Server): () => Promise<Observation> {
     return async () => {
         const hello = await set.hello(member.name);
         if (!takesPart(hello)) return absent(server, hello);
-        const status = await set.status(member.name);
-        version ??= await set.version(member.name);
+        const role = hello.isWritablePrimary ? "primary" : "replica";
         const voters = (hello.hosts ?? []).map(memberAt);
         const quorum = majorityOf(voters.length);
+        const status = await set.status(member.name).catch((error: unknown) => {
+            if (!hasCode(error, CODES.AuthenticationFailed)) throw error;
+        });
+        // All members have the same users. If this made them unready, the Services would lead nowhere, although clients can log in.
+        if (!status) {
+            const [acceptsWrites, counts] = [hello.isWritablePrimary, voters.includes(member.name)];
+            return { role, acceptsWrites, counts, quorum, problems: [refusedLogin(member)] };
+        }
+        version ??= await set.version(member.name);
         const present = healthyIn(status).filter((each) => voters.includes(each));
         const lag = hello.isWritablePrimary ? undefined : lagOf(status, member.name);
         return {
-            role: hello.isWritablePrimary ? "primary" : "replica",
+            role,
             // Without a primary the lag is unknown, and the member goes on serving reads.
             unready:
                 lag !== undefined && lag > MOST_LAG_SECONDS ? `it is ${lag} s behind` : undefined,
@@ -38,6 +55,11 @@ export function observer(server: Server): () => Promise<Observation> {
         };
     };
 }
+
+const refusedLogin = ({ name, pod }: Server["member"]): Problem => ({
+    what: `${name} refuses the password of the user quorum, so its lag is unknown and it cannot hand over`,
+    remedy: `Put that user's password into the key admin-password of Secret ${pod.names.credentials}`,
+});
 
 /** A member that is neither PRIMARY nor SECONDARY. */
 async function absent(server: Server, hello: Hello): Promise<Observation> {
