@@ -62,6 +62,17 @@ describe("a record without a cluster", () => {
         );
     });
 
+    test("fails at once if the first member restarts while it starts the group, and gets one from the next job", async () => {
+        const scene = new MysqlScene("group", {}).setAll(WITHOUT_DATA);
+        let failures = 1;
+        scene.imitation.on(A, /START GROUP/, () => {
+            if (failures-- > 0) throw new Error("the connection to the server was closed");
+            return undefined;
+        });
+        expect((await scene.update({ members: [A] })).output).toContain("FAILED: the connection");
+        expect((await scene.update({ members: [A] })).hasSucceeded).toBe(true);
+    });
+
     test("continues an interrupted formation", async () => {
         const scene = new MysqlScene("group", { forming: A }).setAll(WITHOUT_DATA);
         scene.imitation.set(A, { cluster: UID });

@@ -5,6 +5,7 @@ import { leaves, retired } from "../../../../pod/jobs/members";
 import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
 import { messageOf, Refused } from "../../../../pod/log";
 import { union } from "../../../../pod/record";
+import { errorNumber } from "../connection";
 import { placeOf, serverOf, textsOf } from "../queries";
 import { isDenied } from "../servers";
 import { isOnline, leadsGroup } from "../state";
@@ -66,12 +67,13 @@ async function findRunning({ job, servers }: Context): Promise<Running | undefin
 async function bootstrap(context: Context, member: string, clusterId: string): Promise<void> {
     const { job, servers } = context;
     if (!isOnline(await awaitState(context, member))) {
-        // Another job may be starting the same group.
+        // The server refuses if another job is starting the same group. After any other error the job would wait in vain.
         await servers
             .change(member, (sql) => startGroup(sql, job.pod, member, clusterId), job.plan.timeout)
-            .catch((error: unknown) =>
-                job.log(`${member} could not start the group: ${messageOf(error)}`),
-            );
+            .catch((error: unknown) => {
+                if (errorNumber(error) === undefined) throw error;
+                job.log(`${member} could not start the group: ${messageOf(error)}`);
+            });
     }
     await job.await(
         `${member} does not take writes`,
