@@ -2,7 +2,7 @@
 // other defaults, they apply to new clusters only.
 
 import { isDeepStrictEqual } from "util";
-import type { ClusterSpecInput } from "../specification/spec";
+import { type ClusterSpecInput, SPEC_KEYS } from "../specification/spec";
 import type { Running } from "../running/running";
 
 type Values = Readonly<Record<string, unknown>>;
@@ -38,8 +38,10 @@ export function withOriginalDefaults(
     }
     const { backup, kine, pooler, image, version, ...others } = specification;
     const addons = (wanted["addons"] ?? []) as readonly string[];
+    // An earlier release may have stored a key that no longer exists, such as `toolsImage`.
+    const current = Object.entries(others).filter(([key]) => SPEC_KEYS.includes(key));
     return fill(wanted, asked, {
-        ...others,
+        ...Object.fromEntries(current),
         ...(addons.includes("backup") && { backup }),
         ...(addons.includes("kine") && { kine }),
         ...(addons.includes("pooler") && { pooler }),
