@@ -18,7 +18,12 @@ import { registerBase } from "./objects/base";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
 import { type MemberArgs, MemberResource } from "./objects/member";
-import { memberHooks, MembershipWatch, reachedHooks } from "./objects/member-checks";
+import {
+    checkStoredPods,
+    memberHooks,
+    MembershipWatch,
+    reachedHooks,
+} from "./objects/member-checks";
 import { Membership } from "./objects/membership";
 import { inNamespace } from "./objects/namespace";
 import { commandsOf, endpointsOf, memberOutputs } from "./objects/outputs";
@@ -90,7 +95,10 @@ export async function registerDatabase(request: Request, { parent, children, gua
         await Promise.all([job.started, job.ended]);
         await valueIfKnown(protection.urn);
         guard.checkAccepted();
-        if (!pulumi.runtime.isDryRun()) await checkPasswordsAfter(request.look, spec);
+        if (!pulumi.runtime.isDryRun()) {
+            await checkPasswordsAfter(request.look, spec);
+            await checkStoredPods(cluster, outputs.members, request);
+        }
         await children.retention.check(spec.name);
     };
     return {

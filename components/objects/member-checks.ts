@@ -13,11 +13,10 @@ import { POD_ANNOTATION, type Running } from "../running/running";
 import { knowsHooks, revealed, valueIfKnown } from "../running/update";
 import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
-import { forgottenBy } from "../rules/reality";
 import type { Cluster } from "./cluster";
 import { hasRun, ofUpdate } from "./job";
 import type { MemberResource } from "./member";
-import { membershipHash } from "./membership";
+import { membershipHash, membershipPlan } from "./membership";
 
 type Job = k8s.batch.v1.Job;
 
@@ -105,6 +104,33 @@ export function reachedHooks(
     return { beforeUpdate: [hook] };
 }
 
+/**
+ * A killed update may have changed a StatefulSet without storing that. If the change is taken back, Pulumi sees nothing to do for that
+ * member, and would delete the files that its pod mounts.
+ *
+ * @throws Refusal, which stops Pulumi before its deletions.
+ */
+export async function checkStoredPods(
+    { spec, files }: Pick<Cluster, "spec" | "files">,
+    members: readonly Pick<MemberResource, "member" | "statefulSet">[],
+    { running, look }: { running: Running | undefined; look: () => Promise<Running | undefined> },
+): Promise<void> {
+    if (!running?.members.some(({ name, pod }) => pod !== files.pods[name])) return;
+    const stored = new Map<string, unknown>();
+    for (const { member, statefulSet } of members) {
+        const metadata = await valueIfKnown(statefulSet.metadata).catch(() => undefined);
+        stored.set(member.name, at(metadata, ["annotations", POD_ANNOTATION]));
+    }
+    const other = (await look())?.members.find(
+        ({ name, pod }) => pod !== undefined && (stored.get(name) ?? pod) !== pod,
+    );
+    if (!other) return;
+    throw new Refusal(
+        `${spec.name}: ${other.name} has another pod than Pulumi's state says, perhaps from an update that was killed. So this update ` +
+            "deletes nothing. Run pulumi up --refresh.",
+    );
+}
+
 /** Refuses a transform that makes a StatefulSet another member, gives it another disk, or lets all members restart at once. */
 function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void {
     const volumes = (at(inputs, ["spec", "template", "spec", "volumes"]) ??
@@ -170,7 +196,7 @@ export class MembershipWatch {
             return { started: Promise.resolve(), ended: Promise.resolve() };
         const variables = {
             ...ofUpdate("plan", membershipHash(cluster)),
-            FORGOTTEN: forgottenBy(running, spec).join(","),
+            QUORUM_PLAN: membershipPlan(cluster, running),
         };
         const ended = hasRun(job, variables).then((isDone) => {
             if (isDone) return;

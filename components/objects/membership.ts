@@ -4,6 +4,7 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { allowedBy } from "../specification/allowances";
+import { at } from "../specification/input";
 import type { ClusterSpec } from "../specification/spec";
 import { memberSelector, objectNames } from "../plan/names";
 import { MAIN_ROLE } from "../plan/topology";
@@ -110,6 +111,17 @@ export const membershipAccess = (cluster: Definition): AccessRule[] => [
 export const membershipHash = (cluster: Definition): string =>
     planHash(membershipContainers(cluster)[0]!.env);
 
+/** The variable with the whole plan. Unlike the hash, it names the members that an interrupted update has left. */
+export const membershipPlan = (cluster: Cluster, running: Running): string =>
+    membershipContainers(cluster, forgottenBy(running, cluster.spec))[0]!.env!["QUORUM_PLAN"]!;
+
+/**
+ * Whether the previous job is known to have a usable image for the vendor's tools. Pulumi gives an ignored value to the next job, too.
+ * Before an update has completed, the image may be a wrong one. Releases without `agentImage` had an image with curl in that place.
+ */
+const mayKeepImage = (running: Running | undefined): boolean =>
+    !running || at(running.reached?.specification, ["agentImage"]) !== undefined;
+
 /**
  * Registers the membership job. A change of its plan or program replaces it, and so runs it again: the members, the primary, the series to
  * finalize, an allowed change, another record, or a lost majority. A change of the image does not: that is an upgrade and changes no membership.
@@ -140,7 +152,7 @@ function registerMembership(cluster: Cluster, args: MembershipArgs): k8s.batch.v
         name: [name, ...series].join("-"),
         component,
         containers: membershipContainers(cluster, running && forgottenBy(running, spec)),
-        ignoresImage: tools !== undefined && !followsImage,
+        ignoresImage: tools !== undefined && !followsImage && mayKeepImage(running),
         env: {
             ...ofUpdate("plan", membershipHash(cluster)),
             RECORD_UID: uidOf(args.record),

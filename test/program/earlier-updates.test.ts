@@ -1,0 +1,66 @@
+// An update meets what an earlier one has left: an interrupted update, or one by a release with shell scripts. The engine is the fake one.
+import { expect, test } from "vitest";
+import { DatabaseCluster, existingPlatform } from "../../components/index.js";
+import type { Running, RunningMember } from "../../components/running/running.js";
+import { registerHere } from "../../sandbox/pulumi-engine/here.js";
+import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
+import type { RunResult } from "../../sandbox/pulumi-engine/registration.js";
+import { see } from "./seeing.js";
+
+/** Rejects if the update must not go on to its deletions. */
+async function up(running: Running | undefined, previous?: RunResult): Promise<RunResult> {
+    let database!: DatabaseCluster;
+    const result = await registerHere(() => {
+        see(running);
+        database = new DatabaseCluster("database", {
+            ...{ name: "orders", namespace: "shop", engine: "cockroachdb", zones: ["a", "b", "c"] },
+            kubernetes: existingPlatform("kubernetes"),
+        });
+    }, previous);
+    await database.completed;
+    return result;
+}
+
+const first = await up(undefined);
+const { data } = withoutSecrets(
+    first.resources.find(({ name }) => name === "database-reached")!.inputs,
+) as { data: Record<string, string> };
+const specification = JSON.parse(data["specification.json"]!) as object;
+
+const member = (name: string): RunningMember => ({ name, image: "", replicas: 1, isReady: true });
+const members = ["orders-a-0", "orders-b-0", "orders-c-0"].map(member);
+const reached = { stack: "", asked: {}, specification };
+const RUNNING: Running = { namespace: {}, members, claims: [], jobs: [], reached };
+
+test("an update succeeds whose job removes the member of an interrupted update", async () => {
+    const next = up({ ...RUNNING, members: [...members, member("orders-a-1")] }, first);
+    await expect(next).resolves.toMatchObject({ exitCode: 0 });
+});
+
+test("an update deletes no files while a member has a pod that the state does not know", async () => {
+    const [changed, ...others] = members;
+    const running = {
+        ...RUNNING,
+        members: [{ ...changed!, pod: "of a killed update" }, ...others],
+    };
+    await expect(up(running, first)).rejects.toThrow(
+        /orders-a-0 has another pod than Pulumi's state says.*Run pulumi up --refresh/,
+    );
+});
+
+const withScripts = { ...specification, agentImage: undefined, toolsImage: "curl" };
+const OLD: Running = { ...RUNNING, reached: { ...reached, specification: withScripts } };
+
+test("a cluster can be updated whose stored specification has a key that no longer exists", async () => {
+    await expect(up(OLD, first)).resolves.toMatchObject({ exitCode: 0 });
+});
+
+test("the membership job keeps the image of its tools only from a completed update with agents", async () => {
+    const ignored = async (running: Running) =>
+        (await up(running, first)).resources.find(
+            ({ type, name }) => type.endsWith(":Job") && name === "database-membership",
+        )!.ignoreChanges;
+    expect(await ignored(RUNNING)).toEqual(["spec.template.spec.initContainers[0].image"]);
+    expect(await ignored({ namespace: {}, members, claims: [], jobs: [] })).toEqual([]);
+    expect(await ignored(OLD)).toEqual([]);
+});
