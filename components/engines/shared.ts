@@ -3,7 +3,7 @@
 import type { PodFacts } from "../plan/facts";
 import { objectNames } from "../plan/names";
 import type { Member } from "../plan/topology";
-import type { AccessRule, Engine } from "./engine";
+import type { AccessRule, Condition, Engine } from "./engine";
 
 /** Environment variables of every container that say which cluster it belongs to (pod/pod.ts, and the scripts). */
 export const clusterEnvironment = ({ spec, memberDomain }: PodFacts): Record<string, string> => ({
@@ -30,11 +30,20 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
         resource: "configmaps",
         names: [objectNames(facts.spec).reports],
         verbs: ["get", "patch"],
+        only: [onlyReports(objectNames(facts.spec).reports)],
     },
     // A member that will not start again does not wait for others before it stops (pod/agent/turns.ts).
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
     ...(engine.memberAccess?.(facts, self) ?? []),
 ];
+
+/** The command `quorum` trusts the description in an annotation. A finalizer would stop a destroy, and `immutable` all further reports. */
+const onlyReports = (name: string): Condition => ({
+    expression:
+        `object.metadata.name != "${name}" || ` +
+        `(${sameBut("labels")} && ${sameBut("annotations")} && ${SAME_OWNERS} && !has(object.immutable))`,
+    message: "of the members' reports, only the data may change",
+});
 
 /** Access to the object by which a member sees that the whole database is being removed (pod/agent/removal.ts). */
 export const removalAccess = ({ spec }: PodFacts): AccessRule => ({

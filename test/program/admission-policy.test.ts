@@ -90,6 +90,20 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
                   "v1",
                 ],
                 "operations": [
+                  "UPDATE",
+                ],
+                "resources": [
+                  "configmaps",
+                ],
+              },
+              {
+                "apiGroups": [
+                  "",
+                ],
+                "apiVersions": [
+                  "v1",
+                ],
+                "operations": [
                   "DELETE",
                 ],
                 "resources": [
@@ -140,6 +154,10 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
               "message": "only jobs, and not members, may change which members belong to the cluster",
             },
             {
+              "expression": "request.resource.resource != "configmaps" || request.operation != "UPDATE" || (object.metadata.name != "orders-reports" || ([oldObject, object].all(each, each.metadata.?labels.orValue({}).all(key, key in [] || object.metadata.?labels[?key] == oldObject.metadata.?labels[?key])) && [oldObject, object].all(each, each.metadata.?annotations.orValue({}).all(key, key in [] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key])) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && !has(object.immutable)))",
+              "message": "of the members' reports, only the data may change",
+            },
+            {
               "expression": "request.resource.resource != "pods" || request.operation != "DELETE" || (oldObject.metadata.?labels[?"app.kubernetes.io/instance"].orValue("") == "orders" && oldObject.metadata.?labels[?"app.kubernetes.io/component"].orValue("") == "member")",
               "message": "only pods, claims and StatefulSets of members of orders may be deleted",
             },
@@ -168,13 +186,14 @@ test("PostgreSQL's policy also covers what Patroni needs", async () => {
     );
     expect(asked).toEqual([
         "UPDATE endpointslices",
+        "UPDATE configmaps",
         "CREATE configmaps",
         "UPDATE pods",
         "DELETE pods",
         "DELETE statefulsets",
         "DELETE persistentvolumeclaims",
     ]);
-    expect(validations.slice(2, 4)).toMatchInlineSnapshot(`
+    expect(validations.slice(3, 5)).toMatchInlineSnapshot(`
       [
         {
           "expression": "request.resource.resource != "configmaps" || request.operation != "CREATE" || (object.metadata.name in ["orders-config","orders-failover","orders-leader","orders-sync"])",

@@ -193,6 +193,21 @@ describe("the cluster record", () => {
     });
 });
 
+test("a member changes only the data of the reports", async () => {
+    const reports = { metadata: { name: "orders-reports" } };
+    await plane.request({ method: "POST", path: pathOf("ConfigMap", "orders"), body: reports });
+    const answer = (body: TreeObject) =>
+        answerTo("orders", "orders-a-0", patch("ConfigMap", "orders", "orders-reports", body));
+    expect(await answer({ data: { "orders-a-0": "{}" } })).toBe("");
+    for (const body of [
+        annotate({ description: "{}" }),
+        { metadata: { finalizers: ["example.com/x"] } },
+        { immutable: true },
+    ]) {
+        expect(await answer(body)).toBe("of the members' reports, only the data may change");
+    }
+});
+
 describe("PostgreSQL's members", () => {
     const pod = (body: TreeObject): ApiRequest => ({
         ...patch("Pod", "orders", "orders-a-0-0", body),
