@@ -162,6 +162,16 @@ function choosesZone({
         : { choosesZone: driver };
 }
 
+/**
+ * The containers whose requests a pod holds while it runs. Sidecars, such as a member's agent, are among the init containers.
+ *
+ * @internal
+ */
+export const runningContainers = ({ spec }: V1Pod) => [
+    ...(spec?.containers ?? []),
+    ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always"),
+];
+
 async function readNodes(core: CoreV1Api): Promise<InventoryNode[]> {
     const [nodes, pods] = await Promise.all([
         core.listNode(),
@@ -174,7 +184,7 @@ async function readNodes(core: CoreV1Api): Promise<InventoryNode[]> {
         const here = running.filter(({ spec }) => spec?.nodeName === metadata?.name);
         const free = (resource: "cpu" | "memory"): number =>
             here
-                .flatMap(({ spec }) => spec?.containers ?? [])
+                .flatMap(runningContainers)
                 .reduce(
                     (left, { resources }) => left - read(resources?.requests?.[resource]),
                     read(status?.allocatable?.[resource]),

@@ -2,7 +2,11 @@
 // of clusters that would only wait.
 import { describe, expect, test } from "vitest";
 import { EMPTY_RECORD } from "../../components/pod/record.js";
-import type { Inventory, InventoryNode } from "../../components/running/inventory.js";
+import {
+    type Inventory,
+    type InventoryNode,
+    runningContainers,
+} from "../../components/running/inventory.js";
 import { inConfiguration } from "../../components/index.js";
 import { remarksOn } from "../../components/rules/guard.js";
 import { acceptPlaced } from "../../components/rules/places.js";
@@ -342,4 +346,10 @@ test("a joining member needs a place too, and a growing disk needs a class that 
         "orders: ResourceQuota team of namespace orders leaves limits.memory 100Mi, and the jobs of an update need limits.memory 384Mi: " +
             "an update that runs one waits until you raise the quota.",
     );
+});
+
+test("a sidecar takes room on its node, and an init container that has ended takes none", () => {
+    const initContainers = [{ name: "setup" }, { name: "agent", restartPolicy: "Always" }];
+    const found = runningContainers({ spec: { containers: [{ name: "server" }], initContainers } });
+    expect(found.map(({ name }) => name)).toEqual(["server", "agent"]);
 });
