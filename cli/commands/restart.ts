@@ -5,7 +5,7 @@ import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import type { Kubernetes } from "../kubernetes";
 import { isUpdating, type Member, type Situation, stateText } from "../status/members";
-import { duration, quorum } from "../status/remedies";
+import { duration, kubectl, quorum } from "../status/remedies";
 import { conditionOf } from "../status/snapshot";
 import { reachable, readSituation } from "../target";
 import type { Terminal } from "../terminal";
@@ -81,9 +81,14 @@ function nextOf({ members }: Situation, waiting: ReadonlySet<string>): Member {
 function refuseIfUnsafe(situation: Situation, next: Member): void {
     const away = situation.members.filter((each) => each !== next && !isUp(each));
     const advice = `This says what to do: ${quorum(situation, "status")}`;
+    // The status advises a restart for a server that hangs, however many of them hang.
+    const way =
+        next.state === "down" && next.pod
+            ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${next.name}-0`)}`
+            : advice;
     const reason =
         (away.length > 0 &&
-            `${away.map((each) => `${each.name} is not ready`).join(", ")}. ${advice}`) ||
+            `${away.map((each) => `${each.name} is not ready`).join(", ")}. ${way}`) ||
         (!next.pod && `it has no pod. ${advice}`) ||
         (isUpdating(situation) && "a job of pulumi up runs. Try again when it has ended.");
     if (reason) throw new Failure(`${next.name} is not restarted: ${printable(reason)}`);

@@ -54,9 +54,12 @@ export const writersOf = ({ members }: Situation): Member[] =>
     members.filter(({ role, report }) => role === MAIN_ROLE && report?.server?.acceptsWrites);
 
 /** Whether the Service for writes may lead to a member. The address of a pod in another Kubernetes cluster is not known here. */
-export function isBehindService({ description, record }: Situation, member: Member): boolean {
-    if (!description?.followsRecord || member.isRemote) return true;
-    return record !== undefined && record.address === member.pod?.status?.podIP;
+export function isBehindService(situation: Situation, member: Member): boolean {
+    const { description, record, members } = situation;
+    if (!description?.followsRecord) return true;
+    if (!record?.address) return false;
+    const hasAddress = ({ pod }: Member) => pod?.status?.podIP === record.address;
+    return member.isRemote ? !members.some(hasAddress) : hasAddress(member);
 }
 
 export function acceptsWrites(situation: Situation): Answer {

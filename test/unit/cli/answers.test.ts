@@ -43,6 +43,16 @@ test.each<[string, (scene: Scene) => unknown, string[]]>([
         (s) => (s.address = "10.0.0.2"),
         ["no", "no", "critical"],
     ],
+    [
+        "the primary is in another Kubernetes cluster, and the Service leads to a member here",
+        (s) => [(s.of(A).isRemote = true), (s.address = "10.0.0.2")],
+        ["no", "no", "critical"],
+    ],
+    [
+        "the primary is in another Kubernetes cluster, and the Service is closed",
+        (s) => [(s.of(A).isRemote = true), (s.address = "")],
+        ["no", "no", "critical"],
+    ],
     ["the Service is deleted", (s) => s.services.shift(), ["no", "no", "critical"]],
     ["the record is deleted", (s) => (s.record = undefined), ["no", "no", "critical"]],
     [

@@ -188,6 +188,15 @@ describe("restart", () => {
         expect(await restarted(api, C)).toEqual([C]);
     });
 
+    test("names another way when two servers hang, for which the status advises a restart", async () => {
+        const api = await ApiServer.start();
+        for (const name of [B, C]) api.scene.of(name).server = undefined;
+        expect((await api.quorum(`restart ${B}`)).stderr).toContain(
+            `If you are sure that it hangs: kubectl --namespace shop delete pod ${B}-0`,
+        );
+        expect(api.changes).toEqual([]);
+    });
+
     test("is refused while an agent is silent, while an update runs, and for an unknown member", async () => {
         const api = await ApiServer.start();
         expect((await api.quorum("restart orders-x")).stderr).toContain(
