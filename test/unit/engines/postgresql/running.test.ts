@@ -381,7 +381,7 @@ describe("the report", () => {
         },
     );
 
-    test("names a disk that fills up because WAL cannot be archived, and a copy", async () => {
+    test("names a disk that fills up because WAL cannot be archived. A copy needs no person", async () => {
         expect(
             (await observed(A, { archive: { failedAt: "12:31:28", kept: "20 MB" } })).problems,
         ).toEqual([
@@ -389,7 +389,7 @@ describe("the report", () => {
         ]);
         expect(await observed(B, { lagBytes: null }, { copying: B })).toMatchObject({
             counts: false,
-            problems: [`${B} could not follow the leader, and is copied again from it`],
+            problems: [],
         });
     });
 

@@ -54,7 +54,10 @@ export async function observe(context: Context, isRefused: boolean): Promise<Obs
         const status = await members.statusOf(member.name);
         if (!status || status.state === "running") throw error;
         if (BROKEN.test(status.state)) problems.push(broken(context, status.state));
-        const unready = `its server is in the state "${status.state}"`;
+        const unready =
+            member.record.copying === member.name
+                ? "it could not follow the leader, and is copied again"
+                : `its server is in the state "${status.state}"`;
         return { ...common, acceptsWrites: false, counts: false, unready, problems };
     }
 }
@@ -91,10 +94,6 @@ function patronictl({ member: { pod, name, plan } }: Context, command: string, .
 
 function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[] {
     const { name, record } = context.member;
-    const copied = {
-        what: `${name} could not follow the leader, and is copied again from it`,
-        remedy: "Wait until the copy is complete, and restart no other member until then",
-    };
     const paused = {
         what: `Patroni is paused on ${name}, so it replaces no lost primary`,
         remedy:
@@ -102,7 +101,7 @@ function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[
                 ? patronictl(context, "resume")
                 : "Open the database again: pulumi up",
     };
-    return [...(record.copying === name ? [copied] : []), ...(pause ? [paused] : [])];
+    return pause ? [paused] : [];
 }
 
 function serverProblems(context: Context, { archive, pending }: ServerState): Problem[] {
