@@ -45,12 +45,8 @@ CronJob database-client:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: SEEDS
-                    value: orders-a-0,orders-b-0,orders-c-0
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -75,57 +71,15 @@ CronJob database-client:
                   - mountPath: /quorum/scripts
                     name: scripts
                     readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
+                  - mountPath: /quorum/credentials
+                    name: credentials
                     readOnly: true
                   - mountPath: /quorum/certificates
                     name: certificates
                     readOnly: true
-                  - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                    name: api
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
-                  - mountPath: /run/quorum
-                    name: scratch-private
                   - mountPath: /tmp
                     name: scratch-tmp
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 1000
@@ -135,7 +89,6 @@ CronJob database-client:
               runAsUser: 1000
               seccompProfile:
                 type: RuntimeDefault
-            serviceAccountName: orders-client
             terminationGracePeriodSeconds: 5
             tolerations:
               - effect: NoExecute
@@ -148,11 +101,12 @@ CronJob database-client:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
+                  name: orders-scripts-HASH
                 name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
+              - name: credentials
+                secret:
+                  defaultMode: 288
+                  secretName: orders-credentials
               - name: certificates
                 secret:
                   defaultMode: 288
@@ -168,29 +122,6 @@ CronJob database-client:
                     - key: client.root.key
                       path: client.root.key
                   secretName: orders-certificates
-              - name: api
-                projected:
-                  sources:
-                    - serviceAccountToken:
-                        expirationSeconds: 3600
-                        path: token
-                    - configMap:
-                        items:
-                          - key: ca.crt
-                            path: ca.crt
-                        name: kube-root-ca.crt
-                    - downwardAPI:
-                        items:
-                          - fieldRef:
-                              fieldPath: metadata.namespace
-                            path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
-              - emptyDir:
-                  medium: Memory
-                  sizeLimit: 1Mi
-                name: scratch-private
               - emptyDir:
                   medium: Memory
                   sizeLimit: 64Mi
@@ -223,8 +154,11 @@ Job database-certificates-job:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/certificates.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/certificates.js
+              - make
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -234,36 +168,33 @@ Job database-certificates-job:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SEEDS
-                value: orders-a-0,orders-b-0,orders-c-0
-              - name: SECRET
-                value: orders-certificates
+              - name: QUORUM_PLAN
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":"O=quorum,
+                  CN=node","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]},{"file":"client.root","subject":"O=quorum,
+                  CN=root","usages":["client"]}],"ofMembers":{"areReloaded":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: SECRET_UID
                 value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-              - name: KEY_SECRET
-                value: orders-ca
               - name: KEY_SECRET_UID
                 value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+              - name: QUORUM_UPDATE
+                value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-              - name: OUTSIDE
-            image: cockroachdb/cockroach:v26.2.2
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
               limits:
-                memory: 256Mi
+                memory: 96Mi
               requests:
-                cpu: 50m
-                memory: 256Mi
+                cpu: 10m
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -272,57 +203,13 @@ Job database-certificates-job:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /run/quorum
-                name: scratch-private
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 1000
@@ -345,11 +232,8 @@ Job database-certificates-job:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
-          - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-certificates-HASH
+            name: program
           - name: api
             projected:
               sources:
@@ -366,17 +250,6 @@ Job database-certificates-job:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 1Mi
-            name: scratch-private
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership:
   apiVersion: batch/v1
   kind: Job
@@ -402,8 +275,11 @@ Job database-membership:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/membership.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - membership
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -413,45 +289,28 @@ Job database-membership:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SEEDS
-                value: orders-a-0,orders-b-0,orders-c-0
-              - name: LICENCE_ORGANIZATION
-              - name: MEMBERS
-                value: orders-b-0,orders-c-0,orders-a-0
-              - name: FORMS
-                value: orders-b-0
-              - name: TIMEOUT
-                value: "1800"
-              - name: ADOPT
-                value: "false"
-              - name: DELETE_CLAIMS
-                value: "true"
-              - name: FINALIZE
-              - name: MAY_LEAVE
-              - name: GIVEN_UP
+              - name: QUORUM_PLAN
+                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-b-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"caches":{}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: plan=1f30d8d5c82f983e
+              - name: QUORUM_UPDATE
+                value: plan=bb05612897779240
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
-              - name: FORGOTTEN
               - name: CLOSING
-            image: cockroachdb/cockroach:v26.2.2
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -460,11 +319,8 @@ Job database-membership:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -475,48 +331,61 @@ Job database-membership:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /run/quorum
+              - mountPath: /run/quorum/certificates
                 name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: cockroachdb/cockroach:v26.2.2
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: cockroach
             resources:
               limits:
-                memory: 64Mi
+                memory: 256Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 256Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/certificates
+                name: certificates
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /run/quorum/certificates
+                name: scratch-private
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         restartPolicy: Never
         securityContext:
           fsGroup: 1000
@@ -539,11 +408,11 @@ Job database-membership:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-scripts-HASH
+            name: scripts
           - name: credentials
             secret:
               defaultMode: 288
@@ -580,9 +449,6 @@ Job database-membership:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 1Mi
             name: scratch-private
@@ -590,6 +456,10 @@ Job database-membership:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 Job database-membership-upgrade:
   apiVersion: batch/v1
   kind: Job
@@ -615,8 +485,11 @@ Job database-membership-upgrade:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/upgrade-check.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - upgrade-check
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -626,32 +499,25 @@ Job database-membership-upgrade:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SEEDS
-                value: orders-a-0,orders-b-0,orders-c-0
-              - name: SERIES
-                value: "26.2"
-              - name: TIMEOUT
-                value: "300"
-              - name: MAY_BE_AWAY
+              - name: QUORUM_PLAN
+                value: '{"timeout":300,"mayBeAway":[],"own":{"series":"26.2"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: pods=(of configuration and scripts)
-            image: cockroachdb/cockroach:v26.2.2
+              - name: QUORUM_UPDATE
+                value: pods=HASH
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -660,11 +526,11 @@ Job database-membership-upgrade:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/credentials
+                name: credentials
                 readOnly: true
               - mountPath: /quorum/certificates
                 name: certificates
@@ -672,48 +538,61 @@ Job database-membership-upgrade:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /run/quorum
+              - mountPath: /run/quorum/certificates
                 name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: cockroachdb/cockroach:v26.2.2
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: cockroach
             resources:
               limits:
-                memory: 64Mi
+                memory: 256Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 256Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/certificates
+                name: certificates
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /run/quorum/certificates
+                name: scratch-private
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         restartPolicy: Never
         securityContext:
           fsGroup: 1000
@@ -736,11 +615,15 @@ Job database-membership-upgrade:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-scripts-HASH
+            name: scripts
+          - name: credentials
+            secret:
+              defaultMode: 288
+              secretName: orders-credentials
           - name: certificates
             secret:
               defaultMode: 288
@@ -773,9 +656,6 @@ Job database-membership-upgrade:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 1Mi
             name: scratch-private
@@ -783,6 +663,10 @@ Job database-membership-upgrade:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 PersistentVolumeClaim database-a-0-disk:
   apiVersion: v1
   kind: PersistentVolumeClaim
@@ -827,6 +711,15 @@ Role database-a-0-role:
         - get
         - patch
     - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
+      verbs:
+        - get
+        - patch
+    - apiGroups:
         - apps
       resourceNames:
         - orders-a-0
@@ -863,25 +756,6 @@ Role database-certificates-role:
         - configmaps
       verbs:
         - patch
-    - apiGroups:
-        - discovery.k8s.io
-      resourceNames:
-        - orders-write
-      resources:
-        - endpointslices
-      verbs:
-        - get
-Role database-client-role:
-  apiVersion: rbac.authorization.k8s.io/v1
-  kind: Role
-  metadata:
-    annotations:
-      pulumi.com/patchForce: "true"
-    labels:
-      app.kubernetes.io/component: client
-    name: orders-client
-    namespace: orders
-  rules:
     - apiGroups:
         - discovery.k8s.io
       resourceNames:
@@ -1027,7 +901,7 @@ StatefulSet database-a-0:
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: 26.2.2
     labels:
       app.kubernetes.io/component: member
@@ -1049,8 +923,8 @@ StatefulSet database-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: cockroach
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1079,7 +953,7 @@ StatefulSet database-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1089,20 +963,10 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SEEDS
-                value: orders-a-0,orders-b-0,orders-c-0
-              - name: CACHE
-                value: 1024MiB
-              - name: SQL_MEMORY
-                value: 1024MiB
               - name: QUORUM_MEMBER
                 value: orders-a-0
-              - name: QUORUM_ZONE
-                value: a
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1114,7 +978,8 @@ StatefulSet database-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             livenessProbe:
               failureThreshold: 6
               httpGet:
@@ -1130,13 +995,12 @@ StatefulSet database-a-0:
               - containerPort: 8080
                 name: http
             readinessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/ready.sh
               failureThreshold: 2
+              httpGet:
+                path: /ready
+                port: 8081
               periodSeconds: 2
-              timeoutSeconds: 5
+              timeoutSeconds: 10
             resources:
               limits:
                 memory: 4Gi
@@ -1167,38 +1031,59 @@ StatefulSet database-a-0:
               - mountPath: /quorum/certificates
                 name: certificates
                 readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /quorum/data
                 name: data
                 subPath: member
-              - mountPath: /run/quorum
+              - mountPath: /run/quorum/certificates
                 name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/program/agent.js
+              - run
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"command":["env","--chdir=/quorum/data","/cockroach/cockroach","start","--certs-dir=/run/quorum/certificates","--store=/quorum/data/store","--listen-addr=0.0.0.0:26257","--advertise-addr=orders-a-0.orders.svc.cluster.local:26257","--http-addr=0.0.0.0:8080","--join=orders-a-0.orders.svc.cluster.local:26257,orders-b-0.orders.svc.cluster.local:26257,orders-c-0.orders.svc.cluster.local:26257","--locality=zone=a","--logtostderr=INFO","--cache=1024MiB","--max-sql-memory=1024MiB"],"store":"/quorum/data/store","deadSeconds":300}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
-            name: tools
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 5
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 5
+            name: agent
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -1206,14 +1091,30 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/credentials
+                name: credentials
+                readOnly: true
+              - mountPath: /quorum/certificates
+                name: certificates
+                readOnly: true
+              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                name: api
+                readOnly: true
+              - mountPath: /quorum/data
+                name: data
+                subPath: member
+              - mountPath: /run/quorum/certificates
+                name: scratch-private
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 1000
           fsGroupChangePolicy: OnRootMismatch
@@ -1229,11 +1130,18 @@ StatefulSet database-a-0:
             persistentVolumeClaim:
               claimName: orders-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
+          - name: credentials
+            secret:
+              defaultMode: 288
+              secretName: orders-credentials
           - name: certificates
             secret:
               defaultMode: 288
@@ -1266,9 +1174,6 @@ StatefulSet database-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 1Mi
             name: scratch-private
@@ -1276,3 +1181,7 @@ StatefulSet database-a-0:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests

@@ -3,6 +3,132 @@
   app.kubernetes.io/managed-by: pulumi
   app.kubernetes.io/name: mongodb
   app.kubernetes.io/part-of: quorum
+CronJob database-certificates:
+  apiVersion: batch/v1
+  kind: CronJob
+  metadata:
+    annotations:
+      pulumi.com/patchForce: "true"
+    labels:
+      app.kubernetes.io/component: certificates
+    name: orders-certificates
+    namespace: orders
+  spec:
+    concurrencyPolicy: Forbid
+    failedJobsHistoryLimit: 1
+    jobTemplate:
+      spec:
+        activeDeadlineSeconds: 1920
+        backoffLimit: 2
+        template:
+          metadata:
+            annotations:
+              consul.hashicorp.com/connect-inject: "false"
+              linkerd.io/inject: disabled
+            labels:
+              app.kubernetes.io/component: certificates
+              sidecar.istio.io/inject: "false"
+          spec:
+            automountServiceAccountToken: false
+            containers:
+              - command:
+                  - node
+                  - --no-concurrent-recompilation
+                  - --no-concurrent-sparkplug
+                  - /quorum/program/certificates.js
+                  - make
+                env:
+                  - name: QUORUM_CLUSTER
+                    value: orders
+                  - name: QUORUM_NAMESPACE
+                    value: orders
+                  - name: QUORUM_CLUSTER_DOMAIN
+                    value: cluster.local
+                  - name: QUORUM_MEMBER_DOMAIN
+                    value: orders.svc.cluster.local
+                  - name: QUORUM_DATABASE
+                    value: app
+                  - name: QUORUM_PLAN
+                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                      CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
+                  - name: QUORUM_POD_IP
+                    valueFrom:
+                      fieldRef:
+                        fieldPath: status.podIP
+                  - name: SECRET_UID
+                    value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
+                  - name: KEY_SECRET_UID
+                    value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+                  - name: QUORUM_UPDATE
+                    value: outside=
+                  - name: SHOWN_UID
+                    value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
+                image: node:24.22.2-bookworm-slim
+                imagePullPolicy: IfNotPresent
+                name: certificates
+                resources:
+                  limits:
+                    memory: 96Mi
+                  requests:
+                    cpu: 10m
+                    memory: 96Mi
+                securityContext:
+                  allowPrivilegeEscalation: false
+                  capabilities:
+                    drop:
+                      - ALL
+                  readOnlyRootFilesystem: true
+                terminationMessagePolicy: FallbackToLogsOnError
+                volumeMounts:
+                  - mountPath: /quorum/program
+                    name: program
+                    readOnly: true
+                  - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                    name: api
+                    readOnly: true
+            enableServiceLinks: false
+            restartPolicy: Never
+            securityContext:
+              fsGroup: 999
+              fsGroupChangePolicy: OnRootMismatch
+              runAsGroup: 999
+              runAsNonRoot: true
+              runAsUser: 999
+              seccompProfile:
+                type: RuntimeDefault
+            serviceAccountName: orders-certificates
+            terminationGracePeriodSeconds: 5
+            tolerations:
+              - effect: NoExecute
+                key: node.kubernetes.io/not-ready
+                operator: Exists
+                tolerationSeconds: 15
+              - effect: NoExecute
+                key: node.kubernetes.io/unreachable
+                operator: Exists
+                tolerationSeconds: 15
+            volumes:
+              - configMap:
+                  name: orders-certificates-HASH
+                name: program
+              - name: api
+                projected:
+                  sources:
+                    - serviceAccountToken:
+                        expirationSeconds: 3600
+                        path: token
+                    - configMap:
+                        items:
+                          - key: ca.crt
+                            path: ca.crt
+                        name: kube-root-ca.crt
+                    - downwardAPI:
+                        items:
+                          - fieldRef:
+                              fieldPath: metadata.namespace
+                            path: namespace
+    schedule: 17 3 * * 0
+    successfulJobsHistoryLimit: 1
 CronJob database-client:
   apiVersion: batch/v1
   kind: CronJob
@@ -45,14 +171,10 @@ CronJob database-client:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
                   - name: HOME
                     value: /tmp
-                  - name: AUTHORITY
-                    value: /quorum/certificates/ca.crt
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -77,58 +199,15 @@ CronJob database-client:
                   - mountPath: /quorum/scripts
                     name: scripts
                     readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
                   - mountPath: /quorum/credentials
                     name: credentials
                     readOnly: true
                   - mountPath: /quorum/certificates
                     name: certificates
                     readOnly: true
-                  - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                    name: api
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
                   - mountPath: /tmp
                     name: scratch-tmp
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 999
@@ -138,7 +217,6 @@ CronJob database-client:
               runAsUser: 999
               seccompProfile:
                 type: RuntimeDefault
-            serviceAccountName: orders-client
             terminationGracePeriodSeconds: 5
             tolerations:
               - effect: NoExecute
@@ -151,11 +229,8 @@ CronJob database-client:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
+                  name: orders-scripts-HASH
                 name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
               - name: credentials
                 secret:
                   defaultMode: 288
@@ -171,25 +246,6 @@ CronJob database-client:
                     - key: node.key
                       path: node.key
                   secretName: orders-certificates
-              - name: api
-                projected:
-                  sources:
-                    - serviceAccountToken:
-                        expirationSeconds: 3600
-                        path: token
-                    - configMap:
-                        items:
-                          - key: ca.crt
-                            path: ca.crt
-                        name: kube-root-ca.crt
-                    - downwardAPI:
-                        items:
-                          - fieldRef:
-                              fieldPath: metadata.namespace
-                            path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
               - emptyDir:
                   medium: Memory
                   sizeLimit: 64Mi
@@ -222,8 +278,11 @@ Job database-certificates-job:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/certificates.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/certificates.js
+              - make
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -233,38 +292,32 @@ Job database-certificates-job:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SECRET
-                value: orders-certificates
-              - name: DAYS
-                value: "3650"
-              - name: KEYS
-                value: EC
+              - name: QUORUM_PLAN
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                  CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: SECRET_UID
                 value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-              - name: KEY_SECRET
-                value: orders-ca
               - name: KEY_SECRET_UID
                 value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+              - name: QUORUM_UPDATE
+                value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-              - name: OUTSIDE
-            image: mongo:8.0.26
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -273,55 +326,13 @@ Job database-certificates-job:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -344,11 +355,8 @@ Job database-certificates-job:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
-          - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-certificates-HASH
+            name: program
           - name: api
             projected:
               sources:
@@ -365,13 +373,6 @@ Job database-certificates-job:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership:
   apiVersion: batch/v1
   kind: Job
@@ -397,8 +398,11 @@ Job database-membership:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/membership.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - membership
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -408,50 +412,28 @@ Job database-membership:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: HOME
-                value: /tmp
-              - name: AUTHORITY
-                value: /quorum/certificates/ca.crt
-              - name: REPLICA_SET
-                value: '[{"name":"orders-a-0","host":"orders-a-0.orders.svc.cluster.local:27017","zone":"a","votes":1,"priority":2},{"name":"orders-b-0","host":"orders-b-0.orders.svc.cluster.local:27017","zone":"b","votes":1,"priority":1},{"name":"orders-c-0","host":"orders-c-0.orders.svc.cluster.local:27017","zone":"c","votes":1,"priority":1}]'
-              - name: MEMBERS
-                value: orders-b-0,orders-c-0,orders-a-0
-              - name: FORMS
-                value: orders-a-0
-              - name: PRIMARY
-                value: orders-a-0
-              - name: TIMEOUT
-                value: "1800"
-              - name: ADOPT
-                value: "false"
-              - name: DELETE_CLAIMS
-                value: "true"
-              - name: FINALIZE
-              - name: MAY_LEAVE
-              - name: GIVEN_UP
+              - name: QUORUM_PLAN
+                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"members":[{"name":"orders-a-0","zone":"a","votes":1},{"name":"orders-b-0","zone":"b","votes":1},{"name":"orders-c-0","zone":"c","votes":1}]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: plan=52a28c3e842963be
+              - name: QUORUM_UPDATE
+                value: plan=0b6fb8a85a635497
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
-              - name: FORGOTTEN
               - name: CLOSING
-            image: mongo:8.0.26
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -460,11 +442,11 @@ Job database-membership:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -475,46 +457,7 @@ Job database-membership:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -537,11 +480,11 @@ Job database-membership:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             secret:
               defaultMode: 288
@@ -573,13 +516,6 @@ Job database-membership:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership-upgrade:
   apiVersion: batch/v1
   kind: Job
@@ -605,8 +541,11 @@ Job database-membership-upgrade:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/upgrade-check.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - upgrade-check
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -616,36 +555,25 @@ Job database-membership-upgrade:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: HOME
-                value: /tmp
-              - name: AUTHORITY
-                value: /quorum/certificates/ca.crt
-              - name: SERIES
-                value: "8.0"
-              - name: SOURCES
-                value: 8.0,7.0
-              - name: TIMEOUT
-                value: "300"
-              - name: MAY_BE_AWAY
+              - name: QUORUM_PLAN
+                value: '{"timeout":300,"mayBeAway":[],"own":{"series":"8.0","sources":["8.0","7.0"]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: pods=(of configuration and scripts)
-            image: mongo:8.0.26
+              - name: QUORUM_UPDATE
+                value: pods=HASH
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -654,11 +582,11 @@ Job database-membership-upgrade:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -669,46 +597,7 @@ Job database-membership-upgrade:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -731,11 +620,11 @@ Job database-membership-upgrade:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             secret:
               defaultMode: 288
@@ -767,13 +656,6 @@ Job database-membership-upgrade:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 PersistentVolumeClaim database-a-0-disk:
   apiVersion: v1
   kind: PersistentVolumeClaim
@@ -818,6 +700,15 @@ Role database-a-0-role:
         - get
         - patch
     - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
+      verbs:
+        - get
+        - patch
+    - apiGroups:
         - apps
       resourceNames:
         - orders-a-0
@@ -854,25 +745,6 @@ Role database-certificates-role:
         - configmaps
       verbs:
         - patch
-    - apiGroups:
-        - discovery.k8s.io
-      resourceNames:
-        - orders-write
-      resources:
-        - endpointslices
-      verbs:
-        - get
-Role database-client-role:
-  apiVersion: rbac.authorization.k8s.io/v1
-  kind: Role
-  metadata:
-    annotations:
-      pulumi.com/patchForce: "true"
-    labels:
-      app.kubernetes.io/component: client
-    name: orders-client
-    namespace: orders
-  rules:
     - apiGroups:
         - discovery.k8s.io
       resourceNames:
@@ -1033,7 +905,7 @@ StatefulSet database-a-0:
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: 8.0.26
     labels:
       app.kubernetes.io/component: member
@@ -1055,8 +927,8 @@ StatefulSet database-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: mongodb
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1085,7 +957,7 @@ StatefulSet database-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1095,22 +967,14 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
+              - name: QUORUM_MEMBER
+                value: orders-a-0
               - name: HOME
                 value: /tmp
               - name: GLIBC_TUNABLES
                 value: glibc.pthread.rseq=1
-              - name: AUTHORITY
-                value: /run/quorum/ca.crt
-              - name: QUORUM_MEMBER
-                value: orders-a-0
-              - name: QUORUM_HOST
-                value: orders-a-0.orders.svc.cluster.local:27017
-              - name: QUORUM_ZONE
-                value: a
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1122,29 +986,25 @@ StatefulSet database-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             livenessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/health.sh
-                  - alive
               failureThreshold: 3
               periodSeconds: 20
+              tcpSocket:
+                port: 27017
               timeoutSeconds: 5
             name: mongodb
             ports:
               - containerPort: 27017
                 name: mongodb
             readinessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/health.sh
-                  - ready
               failureThreshold: 3
+              httpGet:
+                path: /ready
+                port: 8081
               periodSeconds: 5
-              timeoutSeconds: 5
+              timeoutSeconds: 10
             resources:
               limits:
                 memory: 2Gi
@@ -1176,19 +1036,15 @@ StatefulSet database-a-0:
               - mountPath: /quorum/certificates
                 name: certificates
                 readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /quorum/data
                 name: data
                 subPath: member
-              - mountPath: /run/quorum
-                name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /run/quorum
+                name: scratch-private
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         hostAliases:
           - hostnames:
@@ -1196,22 +1052,47 @@ StatefulSet database-a-0:
             ip: 127.0.0.1
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/program/agent.js
+              - run
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
-            name: tools
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 5
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 5
+            name: agent
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -1219,14 +1100,33 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/node_modules
+                name: driver
+                readOnly: true
+              - mountPath: /quorum/credentials
+                name: credentials
+                readOnly: true
+              - mountPath: /quorum/certificates
+                name: certificates
+                readOnly: true
+              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                name: api
+                readOnly: true
+              - mountPath: /quorum/data
+                name: data
+                subPath: member
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /run/quorum
+                name: scratch-private
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 999
           fsGroupChangePolicy: OnRootMismatch
@@ -1242,11 +1142,17 @@ StatefulSet database-a-0:
             persistentVolumeClaim:
               claimName: orders-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
+          - configMap:
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             secret:
               defaultMode: 288
@@ -1279,8 +1185,9 @@ StatefulSet database-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-tmp
           - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
@@ -1288,4 +1195,4 @@ StatefulSet database-a-0:
           - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
-            name: scratch-tmp
+            name: scratch-requests

@@ -32,8 +32,11 @@ CronJob database-certificates:
             automountServiceAccountToken: false
             containers:
               - command:
-                  - bash
-                  - /quorum/scripts/certificates.sh
+                  - node
+                  - --no-concurrent-recompilation
+                  - --no-concurrent-sparkplug
+                  - /quorum/program/certificates.js
+                  - make
                 env:
                   - name: QUORUM_CLUSTER
                     value: orders
@@ -43,38 +46,32 @@ CronJob database-certificates:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: SECRET
-                    value: orders-certificates
-                  - name: DAYS
-                    value: "365"
-                  - name: KEYS
-                    value: EC
+                  - name: QUORUM_PLAN
+                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                      CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
                   - name: SECRET_UID
                     value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-                  - name: KEY_SECRET
-                    value: orders-ca
                   - name: KEY_SECRET_UID
                     value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+                  - name: QUORUM_UPDATE
+                    value: outside=
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-                  - name: OUTSIDE
-                image: mysql:9.7.4
+                image: node:24.22.2-bookworm-slim
                 imagePullPolicy: IfNotPresent
                 name: certificates
                 resources:
                   limits:
-                    memory: 64Mi
+                    memory: 96Mi
                   requests:
                     cpu: 10m
-                    memory: 64Mi
+                    memory: 96Mi
                 securityContext:
                   allowPrivilegeEscalation: false
                   capabilities:
@@ -83,55 +80,13 @@ CronJob database-certificates:
                   readOnlyRootFilesystem: true
                 terminationMessagePolicy: FallbackToLogsOnError
                 volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
+                  - mountPath: /quorum/program
+                    name: program
                     readOnly: true
                   - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                     name: api
                     readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
-                  - mountPath: /tmp
-                    name: scratch-tmp
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 999
@@ -154,11 +109,8 @@ CronJob database-certificates:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
-                name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
+                  name: orders-certificates-HASH
+                name: program
               - name: api
                 projected:
                   sources:
@@ -175,13 +127,6 @@ CronJob database-certificates:
                           - fieldRef:
                               fieldPath: metadata.namespace
                             path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
-              - emptyDir:
-                  medium: Memory
-                  sizeLimit: 64Mi
-                name: scratch-tmp
     schedule: 17 3 * * 0
     successfulJobsHistoryLimit: 1
 CronJob database-client:
@@ -226,14 +171,8 @@ CronJob database-client:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: QUORUM_AGENT_INTERVAL
-                    value: "1"
-                  - name: QUORUM_MAX_LAG
-                    value: "30"
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -258,58 +197,15 @@ CronJob database-client:
                   - mountPath: /quorum/scripts
                     name: scripts
                     readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
                   - mountPath: /quorum/credentials
                     name: credentials
                     readOnly: true
                   - mountPath: /quorum/certificates
                     name: certificates
                     readOnly: true
-                  - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                    name: api
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
                   - mountPath: /tmp
                     name: scratch-tmp
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 999
@@ -319,7 +215,6 @@ CronJob database-client:
               runAsUser: 999
               seccompProfile:
                 type: RuntimeDefault
-            serviceAccountName: orders-client
             terminationGracePeriodSeconds: 5
             tolerations:
               - effect: NoExecute
@@ -332,11 +227,8 @@ CronJob database-client:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
+                  name: orders-scripts-HASH
                 name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
               - name: credentials
                 projected:
                   defaultMode: 288
@@ -382,25 +274,6 @@ CronJob database-client:
                     - key: node.key
                       path: node.key
                   secretName: orders-certificates
-              - name: api
-                projected:
-                  sources:
-                    - serviceAccountToken:
-                        expirationSeconds: 3600
-                        path: token
-                    - configMap:
-                        items:
-                          - key: ca.crt
-                            path: ca.crt
-                        name: kube-root-ca.crt
-                    - downwardAPI:
-                        items:
-                          - fieldRef:
-                              fieldPath: metadata.namespace
-                            path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
               - emptyDir:
                   medium: Memory
                   sizeLimit: 64Mi
@@ -433,8 +306,11 @@ Job database-certificates-job:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/certificates.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/certificates.js
+              - make
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -444,38 +320,32 @@ Job database-certificates-job:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SECRET
-                value: orders-certificates
-              - name: DAYS
-                value: "365"
-              - name: KEYS
-                value: EC
+              - name: QUORUM_PLAN
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                  CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: SECRET_UID
                 value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-              - name: KEY_SECRET
-                value: orders-ca
               - name: KEY_SECRET_UID
                 value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+              - name: QUORUM_UPDATE
+                value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-              - name: OUTSIDE
-            image: mysql:9.7.4
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -484,55 +354,13 @@ Job database-certificates-job:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -555,11 +383,8 @@ Job database-certificates-job:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
-          - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-certificates-HASH
+            name: program
           - name: api
             projected:
               sources:
@@ -576,13 +401,6 @@ Job database-certificates-job:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership:
   apiVersion: batch/v1
   kind: Job
@@ -608,8 +426,11 @@ Job database-membership:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/membership.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - membership
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -619,39 +440,20 @@ Job database-membership:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_AGENT_INTERVAL
-                value: "1"
-              - name: QUORUM_MAX_LAG
-                value: "30"
-              - name: MEMBERS
-                value: orders-b-0,orders-c-0,orders-a-0
-              - name: FORMS
-                value: orders-a-0
-              - name: PRIMARY
-                value: orders-a-0
-              - name: TIMEOUT
-                value: "1800"
-              - name: ADOPT
-                value: "false"
-              - name: DELETE_CLAIMS
-                value: "true"
-              - name: MAY_LEAVE
-              - name: GIVEN_UP
+              - name: QUORUM_PLAN
+                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: plan=6baea42269b23eb2
+              - name: QUORUM_UPDATE
+                value: plan=326a3d2d3c1b77ca
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
-              - name: FORGOTTEN
               - name: CLOSING
-            image: mysql:9.7.4
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
@@ -668,11 +470,11 @@ Job database-membership:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -683,46 +485,7 @@ Job database-membership:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -745,11 +508,11 @@ Job database-membership:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             projected:
               defaultMode: 288
@@ -811,13 +574,6 @@ Job database-membership:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership-upgrade:
   apiVersion: batch/v1
   kind: Job
@@ -843,8 +599,11 @@ Job database-membership-upgrade:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/upgrade-check.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - upgrade-check
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -854,24 +613,17 @@ Job database-membership-upgrade:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_AGENT_INTERVAL
-                value: "1"
-              - name: QUORUM_MAX_LAG
-                value: "30"
-              - name: TIMEOUT
-                value: "300"
-              - name: MAY_BE_AWAY
+              - name: QUORUM_PLAN
+                value: '{"timeout":300,"mayBeAway":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: pods=(of configuration and scripts)
-            image: mysql:9.7.4
+              - name: QUORUM_UPDATE
+                value: pods=HASH
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
@@ -888,11 +640,11 @@ Job database-membership-upgrade:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -903,37 +655,46 @@ Job database-membership-upgrade:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: mysql:9.7.4
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: mysql
             resources:
               limits:
-                memory: 64Mi
+                memory: 128Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 128Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
@@ -941,8 +702,10 @@ Job database-membership-upgrade:
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         restartPolicy: Never
         securityContext:
           fsGroup: 999
@@ -965,10 +728,16 @@ Job database-membership-upgrade:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
+              name: orders-jobs-HASH
+            name: program
+          - configMap:
+              name: orders-driver-HASH
+            name: driver
+          - configMap:
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
           - name: credentials
             projected:
@@ -1032,12 +801,13 @@ Job database-membership-upgrade:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 PersistentVolumeClaim database-a-0-disk:
   apiVersion: v1
   kind: PersistentVolumeClaim
@@ -1078,6 +848,15 @@ Role database-a-0-role:
         - orders-write
       resources:
         - endpointslices
+      verbs:
+        - get
+        - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
       verbs:
         - get
         - patch
@@ -1126,25 +905,6 @@ Role database-certificates-role:
         - configmaps
       verbs:
         - patch
-    - apiGroups:
-        - discovery.k8s.io
-      resourceNames:
-        - orders-write
-      resources:
-        - endpointslices
-      verbs:
-        - get
-Role database-client-role:
-  apiVersion: rbac.authorization.k8s.io/v1
-  kind: Role
-  metadata:
-    annotations:
-      pulumi.com/patchForce: "true"
-    labels:
-      app.kubernetes.io/component: client
-    name: orders-client
-    namespace: orders
-  rules:
     - apiGroups:
         - discovery.k8s.io
       resourceNames:
@@ -1301,7 +1061,7 @@ StatefulSet database-a-0:
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: 9.7.4
     labels:
       app.kubernetes.io/component: member
@@ -1323,8 +1083,8 @@ StatefulSet database-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: mysql
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1353,7 +1113,7 @@ StatefulSet database-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1363,20 +1123,10 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_AGENT_INTERVAL
-                value: "1"
-              - name: QUORUM_MAX_LAG
-                value: "30"
               - name: QUORUM_MEMBER
                 value: orders-a-0
-              - name: QUORUM_ADDRESS
-                value: orders-a-0.orders.svc.cluster.local
-              - name: QUORUM_SERVER_ID
-                value: "3935160227"
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1388,7 +1138,8 @@ StatefulSet database-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             name: mysql
             ports:
               - containerPort: 3306
@@ -1425,12 +1176,6 @@ StatefulSet database-a-0:
               - mountPath: /quorum/certificates
                 name: certificates
                 readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /var/lib/mysql
                 name: data
                 subPath: member
@@ -1438,12 +1183,17 @@ StatefulSet database-a-0:
                 name: scratch-run
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
+        enableServiceLinks: false
+        initContainers:
           - command:
               - node
               - --max-semi-space-size=1
               - --single-threaded
               - --v8-pool-size=1
-              - /quorum/scripts/agent.js
+              - /quorum/program/agent.js
+              - run
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1453,24 +1203,10 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_AGENT_INTERVAL
-                value: "1"
-              - name: QUORUM_MAX_LAG
-                value: "30"
-              - name: QUORUM_MEMBER
-                value: orders-a-0
-              - name: QUORUM_ADDRESS
-                value: orders-a-0.orders.svc.cluster.local
-              - name: QUORUM_SERVER_ID
-                value: "3935160227"
-              - name: QUORUM_REPLICATION
-                value: group
-              - name: QUORUM_PROBE_PORT
-                value: "8081"
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/var/lib/mysql","graceSeconds":300,"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"},"serverId":3935160227,"run":"/run/mysqld"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1482,9 +1218,9 @@ StatefulSet database-a-0:
               httpGet:
                 path: /alive
                 port: 8081
-              periodSeconds: 20
+              periodSeconds: 5
               terminationGracePeriodSeconds: 1
-              timeoutSeconds: 10
+              timeoutSeconds: 5
             name: agent
             resources:
               limits:
@@ -1492,6 +1228,7 @@ StatefulSet database-a-0:
               requests:
                 cpu: 10m
                 memory: 96Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -1499,11 +1236,14 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
               - mountPath: /quorum/configuration
                 name: configuration
+                readOnly: true
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1514,9 +1254,6 @@ StatefulSet database-a-0:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /var/lib/mysql
                 name: data
                 subPath: member
@@ -1524,105 +1261,8 @@ StatefulSet database-a-0:
                 name: scratch-run
               - mountPath: /tmp
                 name: scratch-tmp
-        enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-          - command:
-              - bash
-              - /quorum/scripts/initialise.sh
-            env:
-              - name: QUORUM_CLUSTER
-                value: orders
-              - name: QUORUM_NAMESPACE
-                value: orders
-              - name: QUORUM_CLUSTER_DOMAIN
-                value: cluster.local
-              - name: QUORUM_MEMBER_DOMAIN
-                value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
-              - name: QUORUM_DATABASE
-                value: app
-              - name: QUORUM_AGENT_INTERVAL
-                value: "1"
-              - name: QUORUM_MAX_LAG
-                value: "30"
-              - name: QUORUM_MEMBER
-                value: orders-a-0
-              - name: QUORUM_ADDRESS
-                value: orders-a-0.orders.svc.cluster.local
-              - name: QUORUM_SERVER_ID
-                value: "3935160227"
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: mysql:9.7.4
-            imagePullPolicy: IfNotPresent
-            name: initialise
-            resources:
-              limits:
-                memory: 1Gi
-              requests:
-                cpu: 250m
-                memory: 1Gi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/credentials
-                name: credentials
-                readOnly: true
-              - mountPath: /quorum/certificates
-                name: certificates
-                readOnly: true
-              - mountPath: /var/lib/mysql
-                name: data
-                subPath: member
-              - mountPath: /run/mysqld
-                name: scratch-run
-              - mountPath: /tmp
-                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 999
           fsGroupChangePolicy: OnRootMismatch
@@ -1645,11 +1285,17 @@ StatefulSet database-a-0:
             persistentVolumeClaim:
               claimName: orders-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
+          - configMap:
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             projected:
               defaultMode: 288
@@ -1712,9 +1358,6 @@ StatefulSet database-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-run
@@ -1722,3 +1365,7 @@ StatefulSet database-a-0:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests

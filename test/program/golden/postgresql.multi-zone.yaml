@@ -32,8 +32,11 @@ CronJob database-certificates:
             automountServiceAccountToken: false
             containers:
               - command:
-                  - bash
-                  - /quorum/scripts/certificates.sh
+                  - node
+                  - --no-concurrent-recompilation
+                  - --no-concurrent-sparkplug
+                  - /quorum/program/certificates.js
+                  - make
                 env:
                   - name: QUORUM_CLUSTER
                     value: orders
@@ -43,38 +46,32 @@ CronJob database-certificates:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: SECRET
-                    value: orders-certificates
-                  - name: DAYS
-                    value: "365"
-                  - name: KEYS
-                    value: EC
+                  - name: QUORUM_PLAN
+                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                      CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
                   - name: SECRET_UID
                     value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-                  - name: KEY_SECRET
-                    value: orders-ca
                   - name: KEY_SECRET_UID
                     value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+                  - name: QUORUM_UPDATE
+                    value: outside=
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-                  - name: OUTSIDE
-                image: ghcr.io/zalando/spilo-18:4.1-p2
+                image: node:24.22.2-bookworm-slim
                 imagePullPolicy: IfNotPresent
                 name: certificates
                 resources:
                   limits:
-                    memory: 64Mi
+                    memory: 96Mi
                   requests:
                     cpu: 10m
-                    memory: 64Mi
+                    memory: 96Mi
                 securityContext:
                   allowPrivilegeEscalation: false
                   capabilities:
@@ -83,55 +80,13 @@ CronJob database-certificates:
                   readOnlyRootFilesystem: true
                 terminationMessagePolicy: FallbackToLogsOnError
                 volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
+                  - mountPath: /quorum/program
+                    name: program
                     readOnly: true
                   - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                     name: api
                     readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
-                  - mountPath: /tmp
-                    name: scratch-tmp
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 101
@@ -154,11 +109,8 @@ CronJob database-certificates:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
-                name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
+                  name: orders-certificates-HASH
+                name: program
               - name: api
                 projected:
                   sources:
@@ -175,13 +127,6 @@ CronJob database-certificates:
                           - fieldRef:
                               fieldPath: metadata.namespace
                             path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
-              - emptyDir:
-                  medium: Memory
-                  sizeLimit: 64Mi
-                name: scratch-tmp
     schedule: 17 3 * * 0
     successfulJobsHistoryLimit: 1
 CronJob database-client:
@@ -226,12 +171,10 @@ CronJob database-client:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: QUORUM_MAJOR
-                    value: "18"
+                  - name: QUORUM_PROGRAMS
+                    value: /usr/lib/postgresql/18/bin
                   - name: LC_ALL
                     value: C.UTF-8
                   - name: HOME
@@ -260,62 +203,19 @@ CronJob database-client:
                   - mountPath: /quorum/scripts
                     name: scripts
                     readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
                   - mountPath: /quorum/credentials
                     name: credentials
                     readOnly: true
                   - mountPath: /quorum/certificates
                     name: certificates
                     readOnly: true
-                  - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                    name: api
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
-                    readOnly: true
                   - mountPath: /tmp
                     name: scratch-tmp
                   - mountPath: /etc/passwd
-                    name: configuration
+                    name: scripts
                     readOnly: true
                     subPath: passwd
             enableServiceLinks: false
-            initContainers:
-              - command:
-                  - sh
-                  - /quorum/scripts/lay-tools.sh
-                env:
-                  - name: QUORUM_POD_IP
-                    valueFrom:
-                      fieldRef:
-                        fieldPath: status.podIP
-                image: buildpack-deps:bookworm-curl
-                imagePullPolicy: IfNotPresent
-                name: tools
-                resources:
-                  limits:
-                    memory: 64Mi
-                  requests:
-                    cpu: 10m
-                    memory: 64Mi
-                securityContext:
-                  allowPrivilegeEscalation: false
-                  capabilities:
-                    drop:
-                      - ALL
-                  readOnlyRootFilesystem: true
-                terminationMessagePolicy: FallbackToLogsOnError
-                volumeMounts:
-                  - mountPath: /quorum/scripts
-                    name: scripts
-                    readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
-                  - mountPath: /quorum/tools
-                    name: tools
             restartPolicy: Never
             securityContext:
               fsGroup: 101
@@ -325,7 +225,6 @@ CronJob database-client:
               runAsUser: 101
               seccompProfile:
                 type: RuntimeDefault
-            serviceAccountName: orders-client
             terminationGracePeriodSeconds: 5
             tolerations:
               - effect: NoExecute
@@ -338,11 +237,8 @@ CronJob database-client:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
+                  name: orders-scripts-HASH
                 name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
               - name: credentials
                 projected:
                   defaultMode: 288
@@ -392,25 +288,6 @@ CronJob database-client:
                     - key: node.key
                       path: node.key
                   secretName: orders-certificates
-              - name: api
-                projected:
-                  sources:
-                    - serviceAccountToken:
-                        expirationSeconds: 3600
-                        path: token
-                    - configMap:
-                        items:
-                          - key: ca.crt
-                            path: ca.crt
-                        name: kube-root-ca.crt
-                    - downwardAPI:
-                        items:
-                          - fieldRef:
-                              fieldPath: metadata.namespace
-                            path: namespace
-              - emptyDir:
-                  sizeLimit: 128Mi
-                name: tools
               - emptyDir:
                   medium: Memory
                   sizeLimit: 64Mi
@@ -443,8 +320,11 @@ Job database-certificates-job:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/certificates.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/certificates.js
+              - make
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -454,38 +334,32 @@ Job database-certificates-job:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SECRET
-                value: orders-certificates
-              - name: DAYS
-                value: "365"
-              - name: KEYS
-                value: EC
+              - name: QUORUM_PLAN
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
+                  CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: SECRET_UID
                 value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-              - name: KEY_SECRET
-                value: orders-ca
               - name: KEY_SECRET_UID
                 value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+              - name: QUORUM_UPDATE
+                value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-              - name: OUTSIDE
-            image: ghcr.io/zalando/spilo-18:4.1-p2
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -494,55 +368,13 @@ Job database-certificates-job:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 101
@@ -565,11 +397,8 @@ Job database-certificates-job:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
-          - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-certificates-HASH
+            name: program
           - name: api
             projected:
               sources:
@@ -586,13 +415,6 @@ Job database-certificates-job:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership:
   apiVersion: batch/v1
   kind: Job
@@ -618,8 +440,11 @@ Job database-membership:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/membership.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - membership
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -629,53 +454,28 @@ Job database-membership:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_MAJOR
-                value: "18"
-              - name: LC_ALL
-                value: C.UTF-8
-              - name: HOME
-                value: /tmp
-              - name: SETTINGS
-                value: '{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"slots":null,"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}}'
-              - name: MAX_LAG
-                value: "16777216"
-              - name: MEMBERS
-                value: orders-b-0,orders-c-0,orders-a-0
-              - name: FORMS
-                value: orders-a-0
-              - name: PRIMARY
-                value: orders-a-0
-              - name: TIMEOUT
-                value: "1800"
-              - name: ADOPT
-                value: "false"
-              - name: DELETE_CLAIMS
-                value: "true"
-              - name: MAY_LEAVE
-              - name: GIVEN_UP
+              - name: QUORUM_PLAN
+                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"patroni":{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"slots":null,"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}},"hasOrigin":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: plan=8a43ebdadc3bedd1
+              - name: QUORUM_UPDATE
+                value: plan=99bc8c483216b4ac
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
-              - name: FORGOTTEN
               - name: CLOSING
-            image: ghcr.io/zalando/spilo-18:4.1-p2
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -684,11 +484,11 @@ Job database-membership:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -699,52 +499,7 @@ Job database-membership:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
-              - mountPath: /quorum/data
-                name: scratch-data
-              - mountPath: /etc/passwd
-                name: configuration
-                readOnly: true
-                subPath: passwd
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 101
@@ -767,11 +522,11 @@ Job database-membership:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             projected:
               defaultMode: 288
@@ -837,17 +592,6 @@ Job database-membership:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 128Mi
-            name: scratch-data
 Job database-membership-upgrade:
   apiVersion: batch/v1
   kind: Job
@@ -873,8 +617,11 @@ Job database-membership-upgrade:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/upgrade-check.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - upgrade-check
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -884,28 +631,17 @@ Job database-membership-upgrade:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_MAJOR
-                value: "18"
-              - name: LC_ALL
-                value: C.UTF-8
-              - name: HOME
-                value: /tmp
-              - name: MAX_LAG
-                value: "16777216"
-              - name: TIMEOUT
-                value: "300"
-              - name: MAY_BE_AWAY
+              - name: QUORUM_PLAN
+                value: '{"timeout":300,"mayBeAway":[],"own":{"major":18,"mayLack":[]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: pods=(of configuration and scripts)
-            image: ghcr.io/zalando/spilo-18:4.1-p2
+              - name: QUORUM_UPDATE
+                value: pods=HASH
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
@@ -922,11 +658,11 @@ Job database-membership-upgrade:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/node_modules
+                name: driver
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -937,50 +673,64 @@ Job database-membership-upgrade:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /tmp
                 name: scratch-tmp
-              - mountPath: /etc/passwd
-                name: configuration
-                readOnly: true
-                subPath: passwd
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PROGRAMS
+                value: /usr/lib/postgresql/18/bin
+              - name: LC_ALL
+                value: C.UTF-8
+              - name: HOME
+                value: /tmp
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: ghcr.io/zalando/spilo-18:4.1-p2
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: postgresql
             resources:
               limits:
-                memory: 64Mi
+                memory: 128Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 128Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
+              - mountPath: /etc/passwd
+                name: scripts
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+                subPath: passwd
         restartPolicy: Never
         securityContext:
           fsGroup: 101
@@ -1003,11 +753,14 @@ Job database-membership-upgrade:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-driver-HASH
+            name: driver
+          - configMap:
+              name: orders-scripts-HASH
+            name: scripts
           - name: credentials
             projected:
               defaultMode: 288
@@ -1074,12 +827,13 @@ Job database-membership-upgrade:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 PersistentVolumeClaim database-a-0-disk:
   apiVersion: v1
   kind: PersistentVolumeClaim
@@ -1120,6 +874,15 @@ Role database-a-0-role:
         - orders-write
       resources:
         - endpointslices
+      verbs:
+        - get
+        - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
       verbs:
         - get
         - patch
@@ -1218,49 +981,6 @@ Role database-certificates-role:
         - endpointslices
       verbs:
         - get
-Role database-client-role:
-  apiVersion: rbac.authorization.k8s.io/v1
-  kind: Role
-  metadata:
-    annotations:
-      pulumi.com/patchForce: "true"
-    labels:
-      app.kubernetes.io/component: client
-    name: orders-client
-    namespace: orders
-  rules:
-    - apiGroups:
-        - discovery.k8s.io
-      resourceNames:
-        - orders-write
-      resources:
-        - endpointslices
-      verbs:
-        - get
-    - apiGroups:
-        - ""
-      resourceNames:
-        - orders-config
-        - orders-leader
-        - orders-sync
-      resources:
-        - configmaps
-      verbs:
-        - get
-    - apiGroups:
-        - ""
-      resources:
-        - configmaps
-      verbs:
-        - list
-        - watch
-    - apiGroups:
-        - ""
-      resources:
-        - pods
-      verbs:
-        - list
-        - watch
 Role database-membership-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
@@ -1426,7 +1146,7 @@ StatefulSet database-a-0:
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: "18"
     labels:
       app.kubernetes.io/component: member
@@ -1448,8 +1168,8 @@ StatefulSet database-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: postgresql
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           cluster-name: orders
@@ -1479,7 +1199,7 @@ StatefulSet database-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1489,16 +1209,14 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_MAJOR
-                value: "18"
-              - name: LC_ALL
-                value: C.UTF-8
               - name: QUORUM_MEMBER
                 value: orders-a-0
+              - name: QUORUM_PROGRAMS
+                value: /usr/lib/postgresql/18/bin
+              - name: LC_ALL
+                value: C.UTF-8
               - name: HOME
                 value: /run/quorum
               - name: QUORUM_POD_IP
@@ -1512,7 +1230,8 @@ StatefulSet database-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             livenessProbe:
               failureThreshold: 3
               httpGet:
@@ -1562,6 +1281,89 @@ StatefulSet database-a-0:
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
+              - mountPath: /quorum/certificates
+                name: certificates
+                readOnly: true
+              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                name: api
+                readOnly: true
+              - mountPath: /quorum/data
+                name: data
+                subPath: member
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /run/quorum
+                name: scratch-private
+              - mountPath: /run/postgresql
+                name: scratch-sockets
+              - mountPath: /dev/shm
+                name: scratch-shm
+              - mountPath: /quorum/run
+                name: scratch-requests
+              - mountPath: /etc/passwd
+                name: scripts
+                readOnly: true
+                subPath: passwd
+        enableServiceLinks: false
+        initContainers:
+          - command:
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/program/agent.js
+              - run
+            env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"major":18,"home":"/run/quorum","sockets":"/run/postgresql"}}'
+              - name: QUORUM_POD_IP
+                valueFrom:
+                  fieldRef:
+                    fieldPath: status.podIP
+            image: node:24.22.2-bookworm-slim
+            imagePullPolicy: IfNotPresent
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 5
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 5
+            name: agent
+            resources:
+              limits:
+                memory: 96Mi
+              requests:
+                cpu: 10m
+                memory: 96Mi
+            restartPolicy: Always
+            securityContext:
+              allowPrivilegeEscalation: false
+              capabilities:
+                drop:
+                  - ALL
+              readOnlyRootFilesystem: true
+            volumeMounts:
+              - mountPath: /quorum/configuration
+                name: configuration
+                readOnly: true
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/node_modules
+                name: driver
+                readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
                 readOnly: true
@@ -1571,58 +1373,19 @@ StatefulSet database-a-0:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /quorum/data
                 name: data
                 subPath: member
+              - mountPath: /tmp
+                name: scratch-tmp
               - mountPath: /run/quorum
                 name: scratch-private
               - mountPath: /run/postgresql
                 name: scratch-sockets
-              - mountPath: /tmp
-                name: scratch-tmp
               - mountPath: /dev/shm
                 name: scratch-shm
-              - mountPath: /etc/passwd
-                name: configuration
-                readOnly: true
-                subPath: passwd
-        enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 101
           fsGroupChangePolicy: OnRootMismatch
@@ -1638,11 +1401,17 @@ StatefulSet database-a-0:
             persistentVolumeClaim:
               claimName: orders-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
+          - configMap:
+              name: orders-driver-HASH
+            name: driver
           - name: credentials
             projected:
               defaultMode: 288
@@ -1709,8 +1478,9 @@ StatefulSet database-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-tmp
           - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
@@ -1721,9 +1491,9 @@ StatefulSet database-a-0:
             name: scratch-sockets
           - emptyDir:
               medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
-          - emptyDir:
-              medium: Memory
               sizeLimit: 256Mi
             name: scratch-shm
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests

@@ -45,12 +45,8 @@ CronJob database-client:
                     value: cluster.local
                   - name: QUORUM_MEMBER_DOMAIN
                     value: orders.svc.cluster.local
-                  - name: QUORUM_RECORD
-                    value: orders-write
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: MASTERS
-                    value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
                   - name: HOME
                     value: /tmp
                   - name: QUORUM_POD_IP
@@ -77,17 +73,12 @@ CronJob database-client:
                   - mountPath: /quorum/scripts
                     name: scripts
                     readOnly: true
-                  - mountPath: /quorum/configuration
-                    name: configuration
-                    readOnly: true
                   - mountPath: /quorum/credentials
                     name: credentials
                     readOnly: true
                   - mountPath: /quorum/certificates
                     name: certificates
                     readOnly: true
-                  - mountPath: /run/quorum
-                    name: scratch-private
                   - mountPath: /tmp
                     name: scratch-tmp
             enableServiceLinks: false
@@ -112,11 +103,8 @@ CronJob database-client:
                 tolerationSeconds: 15
             volumes:
               - configMap:
-                  name: orders-scripts
+                  name: orders-scripts-HASH
                 name: scripts
-              - configMap:
-                  name: orders-configuration
-                name: configuration
               - name: credentials
                 secret:
                   defaultMode: 288
@@ -132,10 +120,6 @@ CronJob database-client:
                     - key: node.key
                       path: node.key
                   secretName: orders-certificates
-              - emptyDir:
-                  medium: Memory
-                  sizeLimit: 64Mi
-                name: scratch-private
               - emptyDir:
                   medium: Memory
                   sizeLimit: 64Mi
@@ -168,8 +152,11 @@ Job database-certificates-job:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/certificates.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/certificates.js
+              - make
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -179,38 +166,32 @@ Job database-certificates-job:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: SECRET
-                value: orders-certificates
-              - name: DAYS
-                value: "3650"
-              - name: KEYS
-                value: RSA
+              - name: QUORUM_PLAN
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":"O=quorum,
+                  CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: SECRET_UID
                 value: 925af727-0f5e-4a3a-874b-d1ebe3495c13
-              - name: KEY_SECRET
-                value: orders-ca
               - name: KEY_SECRET_UID
                 value: cea516c0-2c00-4786-8b2c-b8ee971a5e59
+              - name: QUORUM_UPDATE
+                value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-              - name: OUTSIDE
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -219,55 +200,13 @@ Job database-certificates-job:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /tmp
-                name: scratch-tmp
         enableServiceLinks: false
-        initContainers:
-          - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
-            env:
-              - name: QUORUM_POD_IP
-                valueFrom:
-                  fieldRef:
-                    fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
-            imagePullPolicy: IfNotPresent
-            name: tools
-            resources:
-              limits:
-                memory: 64Mi
-              requests:
-                cpu: 10m
-                memory: 64Mi
-            securityContext:
-              allowPrivilegeEscalation: false
-              capabilities:
-                drop:
-                  - ALL
-              readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
-            volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
         restartPolicy: Never
         securityContext:
           fsGroup: 10001
@@ -290,11 +229,8 @@ Job database-certificates-job:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
-          - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-certificates-HASH
+            name: program
           - name: api
             projected:
               sources:
@@ -311,13 +247,6 @@ Job database-certificates-job:
                       - fieldRef:
                           fieldPath: metadata.namespace
                         path: namespace
-          - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-tmp
 Job database-membership:
   apiVersion: batch/v1
   kind: Job
@@ -343,8 +272,11 @@ Job database-membership:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/membership.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - membership
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -354,54 +286,28 @@ Job database-membership:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: MASTERS
-                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
-              - name: HOME
-                value: /tmp
-              - name: MASTER_MEMBERS
-                value: orders-master-a-0,orders-master-b-0,orders-master-c-0
-              - name: PLACEMENT
-                value: quorum.region.a:1,quorum.region.b:1,quorum.region.c:1
-              - name: REPLICATION_FACTOR
-                value: "3"
-              - name: MEMBERS
-                value: orders-b-0,orders-c-0,orders-a-0
-              - name: PLANNED
-                value: orders-master-a-0,orders-master-b-0,orders-master-c-0,orders-b-0,orders-c-0,orders-a-0
-              - name: FORMS
-                value: orders-master-a-0
-              - name: TIMEOUT
-                value: "1800"
-              - name: ADOPT
-                value: "false"
-              - name: DELETE_CLAIMS
-                value: "true"
-              - name: FINALIZE
-              - name: MAY_LEAVE
-              - name: GIVEN_UP
+              - name: QUORUM_PLAN
+                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-master-a-0","orders-master-b-0","orders-master-c-0","orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-master-a-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"placement":"quorum.region.a:1,quorum.region.b:1,quorum.region.c:1"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: plan=f8364eb6228b2412
+              - name: QUORUM_UPDATE
+                value: plan=46013ce6a96eb46c
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
-              - name: FORGOTTEN
               - name: CLOSING
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -410,11 +316,8 @@ Job database-membership:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -425,48 +328,59 @@ Job database-membership:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /run/quorum
-                name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: HOME
+                value: /tmp
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: yugabytedb/yugabyte:2026.1.0.1-b1
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: yugabytedb
             resources:
               limits:
-                memory: 64Mi
+                memory: 256Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 256Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/certificates
+                name: certificates
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         restartPolicy: Never
         securityContext:
           fsGroup: 10001
@@ -489,11 +403,11 @@ Job database-membership:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-scripts-HASH
+            name: scripts
           - name: credentials
             secret:
               defaultMode: 288
@@ -526,16 +440,13 @@ Job database-membership:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-private
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 Job database-membership-upgrade:
   apiVersion: batch/v1
   kind: Job
@@ -561,8 +472,11 @@ Job database-membership-upgrade:
         automountServiceAccountToken: false
         containers:
           - command:
-              - bash
-              - /quorum/scripts/upgrade-check.sh
+              - node
+              - --no-concurrent-recompilation
+              - --no-concurrent-sparkplug
+              - /quorum/program/jobs.js
+              - upgrade-check
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -572,34 +486,25 @@ Job database-membership-upgrade:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: MASTERS
-                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
-              - name: HOME
-                value: /tmp
-              - name: SERIES
-                value: 2026.1.0.1
-              - name: TIMEOUT
-                value: "300"
-              - name: MAY_BE_AWAY
+              - name: QUORUM_PLAN
+                value: '{"timeout":300,"mayBeAway":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"release":"2026.1.0.1"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-              - name: QUORUM_PLAN
-                value: pods=(of configuration and scripts)
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+              - name: QUORUM_UPDATE
+                value: pods=HASH
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
-            name: membership
+            name: upgrade-check
             resources:
               limits:
-                memory: 256Mi
+                memory: 128Mi
               requests:
                 cpu: 50m
-                memory: 256Mi
+                memory: 128Mi
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -608,11 +513,8 @@ Job database-membership-upgrade:
               readOnlyRootFilesystem: true
             terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/program
+                name: program
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -623,48 +525,59 @@ Job database-membership-upgrade:
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
-              - mountPath: /run/quorum
-                name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - bash
+              - /quorum/scripts/runner.sh
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: HOME
+                value: /tmp
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: yugabytedb/yugabyte:2026.1.0.1-b1
             imagePullPolicy: IfNotPresent
-            name: tools
+            name: yugabytedb
             resources:
               limits:
-                memory: 64Mi
+                memory: 256Mi
               requests:
-                cpu: 10m
-                memory: 64Mi
+                cpu: 50m
+                memory: 256Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            terminationMessagePolicy: FallbackToLogsOnError
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
                 readOnly: true
-              - mountPath: /quorum/configuration
-                name: configuration
+              - mountPath: /quorum/certificates
+                name: certificates
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         restartPolicy: Never
         securityContext:
           fsGroup: 10001
@@ -687,11 +600,11 @@ Job database-membership-upgrade:
             tolerationSeconds: 15
         volumes:
           - configMap:
-              name: orders-scripts
-            name: scripts
+              name: orders-jobs-HASH
+            name: program
           - configMap:
-              name: orders-configuration
-            name: configuration
+              name: orders-scripts-HASH
+            name: scripts
           - name: credentials
             secret:
               defaultMode: 288
@@ -724,16 +637,13 @@ Job database-membership-upgrade:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-private
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 PersistentVolumeClaim database-a-0-disk:
   apiVersion: v1
   kind: PersistentVolumeClaim
@@ -794,6 +704,15 @@ Role database-a-0-role:
         - orders-write
       resources:
         - endpointslices
+      verbs:
+        - get
+        - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
       verbs:
         - get
         - patch
@@ -862,6 +781,15 @@ Role database-master-a-0-role:
         - orders-write
       resources:
         - endpointslices
+      verbs:
+        - get
+        - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
       verbs:
         - get
         - patch
@@ -1076,7 +1004,7 @@ StatefulSet database-a-0:
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: 2026.1.0.1-b1
     labels:
       app.kubernetes.io/component: member
@@ -1098,8 +1026,8 @@ StatefulSet database-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: yugabytedb
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1128,28 +1056,7 @@ StatefulSet database-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
-              - --fs_data_dirs=/quorum/data
-              - --webserver_interface=0.0.0.0
-              - --placement_cloud=quorum
-              - --placement_region=region
-              - --placement_zone=a
-              - --memory_limit_hard_bytes=2415919104
-              - --certs_dir=/run/quorum/certificates
-              - --use_node_to_node_encryption=true
-              - --use_client_to_server_encryption=true
-              - --allow_insecure_connections=false
-              - --use_node_hostname_for_local_tserver=true
-              - --logtostderr=true
-              - --callhome_enabled=false
-              - --tserver_master_addrs=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
-              - --pgsql_proxy_bind_address=0.0.0.0:5433
-              - --ysql_enable_auth=true
-              - --ysql_hba_conf_csv=hostssl all yugabyte all md5 clientcert=verify-ca
-              - --start_cql_proxy=false
-              - --start_redis_proxy=false
-              - --yb_enable_read_committed_isolation=true
-              - --ysql_sequence_cache_minval=1
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1159,22 +1066,14 @@ StatefulSet database-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: MASTERS
-                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
               - name: QUORUM_MEMBER
                 value: orders-a-0
-              - name: QUORUM_ADDRESS
-                value: orders-a-0.orders.svc.cluster.local
-              - name: ROLE
-                value: tserver
-              - name: RPC_PORT
-                value: "9100"
               - name: HOME
-                value: /run/quorum
+                value: /tmp
+              - name: MASTERS
+                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1186,13 +1085,13 @@ StatefulSet database-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             livenessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/writable.sh
-              failureThreshold: 3
+              failureThreshold: 6
+              httpGet:
+                path: /api/v1/version
+                port: 9000
               periodSeconds: 10
               timeoutSeconds: 10
             name: yugabytedb
@@ -1206,11 +1105,10 @@ StatefulSet database-a-0:
               - containerPort: 13000
                 name: ysql-metrics
             readinessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/ready.sh
               failureThreshold: 6
+              httpGet:
+                path: /ready
+                port: 8081
               periodSeconds: 5
               timeoutSeconds: 10
             resources:
@@ -1226,12 +1124,10 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             startupProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/listens.sh
               failureThreshold: 300
               periodSeconds: 2
+              tcpSocket:
+                port: 9100
               timeoutSeconds: 10
             volumeMounts:
               - mountPath: /quorum/scripts
@@ -1246,38 +1142,59 @@ StatefulSet database-a-0:
               - mountPath: /quorum/certificates
                 name: certificates
                 readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /quorum/data
                 name: data
                 subPath: member
-              - mountPath: /run/quorum
-                name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/program/agent.js
+              - run
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=2415919104","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--tserver_master_addrs=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--pgsql_proxy_bind_address=0.0.0.0:5433","--ysql_enable_auth=true","--ysql_hba_conf_csv=hostssl
+                  all yugabyte all md5
+                  clientcert=verify-ca","--start_cql_proxy=false","--start_redis_proxy=false","--yb_enable_read_committed_isolation=true","--ysql_sequence_cache_minval=1"],"hasZonePerCopy":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
-            name: tools
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 5
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 5
+            name: agent
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -1285,14 +1202,28 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/credentials
+                name: credentials
+                readOnly: true
+              - mountPath: /quorum/certificates
+                name: certificates
+                readOnly: true
+              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                name: api
+                readOnly: true
+              - mountPath: /quorum/data
+                name: data
+                subPath: member
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 10001
           fsGroupChangePolicy: OnRootMismatch
@@ -1308,11 +1239,14 @@ StatefulSet database-a-0:
             persistentVolumeClaim:
               claimName: orders-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
           - name: credentials
             secret:
               defaultMode: 288
@@ -1345,23 +1279,20 @@ StatefulSet database-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-private
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
 StatefulSet database-master-a-0:
   apiVersion: apps/v1
   kind: StatefulSet
   metadata:
     annotations:
       pulumi.com/patchForce: "true"
-      quorum.dev/pod: (of configuration and scripts)
+      quorum.dev/pod: HASH
       quorum.dev/version: 2026.1.0.1-b1
     labels:
       app.kubernetes.io/component: member
@@ -1383,8 +1314,8 @@ StatefulSet database-master-a-0:
       metadata:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
+          kubectl.kubernetes.io/default-container: yugabytedb
           linkerd.io/inject: disabled
-          quorum.dev/checksum: (of configuration and scripts)
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-master-a-0
@@ -1413,22 +1344,7 @@ StatefulSet database-master-a-0:
         containers:
           - command:
               - bash
-              - /quorum/scripts/serve.sh
-              - --fs_data_dirs=/quorum/data
-              - --webserver_interface=0.0.0.0
-              - --placement_cloud=quorum
-              - --placement_region=region
-              - --placement_zone=a
-              - --memory_limit_hard_bytes=1825361100
-              - --certs_dir=/run/quorum/certificates
-              - --use_node_to_node_encryption=true
-              - --use_client_to_server_encryption=true
-              - --allow_insecure_connections=false
-              - --use_node_hostname_for_local_tserver=true
-              - --logtostderr=true
-              - --callhome_enabled=false
-              - --master_addresses=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
-              - --replication_factor=3
+              - /quorum/scripts/start.sh
             env:
               - name: QUORUM_CLUSTER
                 value: orders
@@ -1438,22 +1354,14 @@ StatefulSet database-master-a-0:
                 value: cluster.local
               - name: QUORUM_MEMBER_DOMAIN
                 value: orders.svc.cluster.local
-              - name: QUORUM_RECORD
-                value: orders-write
               - name: QUORUM_DATABASE
                 value: app
-              - name: MASTERS
-                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
               - name: QUORUM_MEMBER
                 value: orders-master-a-0
-              - name: QUORUM_ADDRESS
-                value: orders-master-a-0.orders.svc.cluster.local
-              - name: ROLE
-                value: master
-              - name: RPC_PORT
-                value: "7100"
               - name: HOME
-                value: /run/quorum
+                value: /tmp
+              - name: MASTERS
+                value: orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1465,13 +1373,13 @@ StatefulSet database-master-a-0:
                 exec:
                   command:
                     - bash
-                    - /quorum/scripts/before-stop.sh
+                    - /quorum/scripts/ask.sh
+                    - stop
             livenessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/writable.sh
-              failureThreshold: 3
+              failureThreshold: 6
+              httpGet:
+                path: /api/v1/version
+                port: 7000
               periodSeconds: 10
               timeoutSeconds: 10
             name: yugabytedb
@@ -1481,11 +1389,10 @@ StatefulSet database-master-a-0:
               - containerPort: 7000
                 name: master-http
             readinessProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/ready.sh
               failureThreshold: 6
+              httpGet:
+                path: /ready
+                port: 8081
               periodSeconds: 5
               timeoutSeconds: 10
             resources:
@@ -1501,12 +1408,10 @@ StatefulSet database-master-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             startupProbe:
-              exec:
-                command:
-                  - bash
-                  - /quorum/scripts/listens.sh
               failureThreshold: 300
               periodSeconds: 2
+              tcpSocket:
+                port: 7100
               timeoutSeconds: 10
             volumeMounts:
               - mountPath: /quorum/scripts
@@ -1518,38 +1423,57 @@ StatefulSet database-master-a-0:
               - mountPath: /quorum/certificates
                 name: certificates
                 readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
-                readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
-                readOnly: true
               - mountPath: /quorum/data
                 name: data
                 subPath: member
-              - mountPath: /run/quorum
-                name: scratch-private
               - mountPath: /tmp
                 name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         enableServiceLinks: false
         initContainers:
           - command:
-              - sh
-              - /quorum/scripts/lay-tools.sh
+              - node
+              - --max-semi-space-size=1
+              - --single-threaded
+              - --v8-pool-size=1
+              - /quorum/program/agent.js
+              - run
             env:
+              - name: QUORUM_CLUSTER
+                value: orders
+              - name: QUORUM_NAMESPACE
+                value: orders
+              - name: QUORUM_CLUSTER_DOMAIN
+                value: cluster.local
+              - name: QUORUM_MEMBER_DOMAIN
+                value: orders.svc.cluster.local
+              - name: QUORUM_DATABASE
+                value: app
+              - name: QUORUM_PLAN
+                value: '{"member":"orders-master-a-0","role":"master","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=1825361100","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--master_addresses=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--replication_factor=3"],"hasZonePerCopy":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: buildpack-deps:bookworm-curl
+            image: node:24.22.2-bookworm-slim
             imagePullPolicy: IfNotPresent
-            name: tools
+            livenessProbe:
+              failureThreshold: 4
+              httpGet:
+                path: /alive
+                port: 8081
+              periodSeconds: 5
+              terminationGracePeriodSeconds: 1
+              timeoutSeconds: 5
+            name: agent
             resources:
               limits:
-                memory: 64Mi
+                memory: 96Mi
               requests:
                 cpu: 10m
-                memory: 64Mi
+                memory: 96Mi
+            restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
               capabilities:
@@ -1557,14 +1481,28 @@ StatefulSet database-master-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             volumeMounts:
-              - mountPath: /quorum/scripts
-                name: scripts
-                readOnly: true
               - mountPath: /quorum/configuration
                 name: configuration
                 readOnly: true
-              - mountPath: /quorum/tools
-                name: tools
+              - mountPath: /quorum/program
+                name: program
+                readOnly: true
+              - mountPath: /quorum/credentials
+                name: credentials
+                readOnly: true
+              - mountPath: /quorum/certificates
+                name: certificates
+                readOnly: true
+              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+                name: api
+                readOnly: true
+              - mountPath: /quorum/data
+                name: data
+                subPath: member
+              - mountPath: /tmp
+                name: scratch-tmp
+              - mountPath: /quorum/run
+                name: scratch-requests
         securityContext:
           fsGroup: 10001
           fsGroupChangePolicy: OnRootMismatch
@@ -1580,11 +1518,18 @@ StatefulSet database-master-a-0:
             persistentVolumeClaim:
               claimName: orders-master-a-0
           - configMap:
-              name: orders-scripts
+              name: orders-scripts-HASH
             name: scripts
           - configMap:
-              name: orders-configuration
+              name: orders-configuration-HASH
             name: configuration
+          - configMap:
+              name: orders-agent-HASH
+            name: program
+          - name: credentials
+            secret:
+              defaultMode: 288
+              secretName: orders-credentials
           - name: certificates
             secret:
               defaultMode: 288
@@ -1613,13 +1558,10 @@ StatefulSet database-master-a-0:
                           fieldPath: metadata.namespace
                         path: namespace
           - emptyDir:
-              sizeLimit: 128Mi
-            name: tools
-          - emptyDir:
-              medium: Memory
-              sizeLimit: 64Mi
-            name: scratch-private
-          - emptyDir:
               medium: Memory
               sizeLimit: 64Mi
             name: scratch-tmp
+          - emptyDir:
+              medium: Memory
+              sizeLimit: 64Mi
+            name: scratch-requests
