@@ -103,7 +103,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         args: DatabaseClusterArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        const { keys, wording, spec, engine } = checkArguments(name, args, opts);
+        const { keys, wording, spec } = checkArguments(name, args, opts);
         skipUnreadStacks();
         declareDatabase({ spec, wording });
         const kubernetes = args.kubernetes ?? inheritedPlatform(name, opts);

@@ -11,7 +11,7 @@ import { brotliCompressSync } from "zlib";
 /** The root of the checkout, or of the package's compiled code. */
 const ROOT = path.resolve(__dirname, "../..");
 
-/** The drivers. Each is a file of its own, which an engine's programs share. So Pulumi's state has it only once. */
+/** The drivers. Each is a file of its own, which an engine's programs share. So it is in only one ConfigMap. */
 export const DRIVERS = ["mysql2", "pg", "mongodb"] as const;
 export type Driver = (typeof DRIVERS)[number];
 
@@ -88,6 +88,8 @@ function build(source: string): Built {
             : {
                   stdin: { contents: `module.exports = require("${source}")`, resolveDir: ROOT },
                   external: UNUSED,
+                  // These tables of international domain names are a third of mongodb. Its URL parser needs them only for schemes like http.
+                  alias: { tr46: "node:url" },
               }),
         bundle: true,
         platform: "node",
@@ -124,7 +126,7 @@ function licenceOf(folder: string): string {
     return lines.map((line) => `// ${line}\n`).join("");
 }
 
-/** Pulumi's state has each ConfigMap twice, and compressed code takes a third of the room. */
+/** Pulumi's state has each ConfigMap three times, and compressed code takes a third of the room. */
 function compressed(code: string): string {
     const bytes = `Buffer.from("${brotliCompressSync(code).toString("base64")}", "base64")`;
     return `// Quorum's code for pods and the licences of its packages, compressed with Brotli.

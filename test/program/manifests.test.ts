@@ -105,7 +105,8 @@ test("another engine changes what belongs to the engine, and nothing else of the
             runProgram({ config: { name: "orders", engine, ...MULTI_ZONE } }),
         ),
     );
-    const urns = ({ resources }: RunResult) => new Set(resources.map(({ urn }) => withoutHashes(urn)));
+    const urns = ({ resources }: RunResult) =>
+        new Set(resources.map(({ urn }) => withoutHashes(urn)));
     const only = (one: RunResult, other: RunResult) =>
         [...urns(one)]
             .filter((urn) => !urns(other).has(urn))

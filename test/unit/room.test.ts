@@ -350,6 +350,7 @@ test("a joining member needs a place too, and a growing disk needs a class that 
 
 test("a sidecar takes room on its node, and an init container that has ended takes none", () => {
     const initContainers = [{ name: "setup" }, { name: "agent", restartPolicy: "Always" }];
-    const found = runningContainers({ spec: { containers: [{ name: "server" }], initContainers } });
+    const pod: unknown = { spec: { containers: [{ name: "server" }], initContainers } };
+    const found = runningContainers(pod as Parameters<typeof runningContainers>[0]);
     expect(found.map(({ name }) => name)).toEqual(["server", "agent"]);
 });

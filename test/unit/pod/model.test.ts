@@ -150,7 +150,10 @@ test.each<{
         change: ["agent/turns.ts", "absent !== undefined", "false"],
         found: /takes the turn while \w has it/,
     },
-])("the model finds a planted defect: $defect", async ({ change, found, faults = USUAL, updates }) => {
-    const { violation } = await explore(await withDefect(...change), TO_FIND, faults, updates);
-    expect(violation).toMatch(found);
-});
+])(
+    "the model finds a planted defect: $defect",
+    async ({ change, found, faults = USUAL, updates }) => {
+        const { violation } = await explore(await withDefect(...change), TO_FIND, faults, updates);
+        expect(violation).toMatch(found);
+    },
+);

@@ -28,7 +28,9 @@ function sceneWith(kind: "group" | "async" = "group", record: object = FORMED, f
             return Promise.resolve(`${commands.push(command)}`);
         },
     };
-    const scene = new MysqlScene(kind, record, { tools: () => Promise.resolve(tools as unknown as Tools) });
+    const scene = new MysqlScene(kind, record, {
+        tools: () => Promise.resolve(tools as unknown as Tools),
+    });
     return Object.assign(scene, { commands });
 }
 

@@ -1,11 +1,6 @@
 // Finds writes to a database in a server's binary log. The database's owner can open a read-only database, write, and close it again.
 
-import {
-    formatTransactions,
-    includes,
-    lacking,
-    parseTransactions,
-} from "../../transactions";
+import { formatTransactions, includes, lacking, parseTransactions } from "../../transactions";
 import { quoted, seriesOf } from "../servers";
 import type { Session } from "./session";
 import { executedBy } from "./snapshot";

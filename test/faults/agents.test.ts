@@ -1,0 +1,97 @@
+// The agents of the real engines: what they use at rest, and that a healthy database goes on without them.
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { describe, expect, test } from "vitest";
+import { eventually, processesOf, restartsOf, signalPod } from "../cluster/kubernetes.js";
+import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
+import { unless } from "../cluster/skipped.js";
+import { mongodb, mysqlGroup, postgresql } from "../cluster/subjects.js";
+import { openTrial } from "../cluster/trial.js";
+import { compare, Workload } from "../cluster/workload.js";
+
+const SUBJECTS = [
+    postgresql,
+    mysqlGroup,
+    { ...mongodb, client: mongodbClient(`agents-${mongodb.cluster}`) },
+];
+
+/** Node.js names its process in one of these ways, depending on its release. */
+const AGENT = "node|MainThread";
+const REST_SECONDS = 30;
+
+/** The processor time of a process in milliseconds: fields 14 and 15 of its `stat`, in hundredths of a second. */
+function millisecondsOf(pid: number): number {
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
+    return 10 * (Number(fields[13]) + Number(fields[14]));
+}
+
+/** The memory of a process in MiB, without the mapped files of Node.js, which all agents of a node share. */
+const mebibytesOf = (pid: number): number =>
+    Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))![1]) / 1024;
+
+for (const subject of SUBJECTS) {
+    describe(subject.title, unless(subject.lack), () => {
+        const { engine, image, container, config } = subject;
+        const trial = openTrial({
+            cluster: `agents-${subject.cluster}`,
+            container,
+            images: [engine],
+            config: { engine, image, ...config },
+        });
+        const { name, namespace } = trial;
+        const pods = async () => [...(await namespace.members()).values()];
+
+        test("an agent at rest uses at most 10 mCPU and 50 MiB", async () => {
+            await trial.up();
+            // Node.js compiles an agent's loops in their first rounds.
+            await sleep(REST_SECONDS * 1000);
+            const agents = await Promise.all((await pods()).map((pod) => processesOf(pod, AGENT)));
+            const before = agents.flat().map((pid) => [pid, millisecondsOf(pid)] as const);
+            await sleep(REST_SECONDS * 1000);
+            const used = before.map(([pid, spent]) => ({
+                millicores: (millisecondsOf(pid) - spent) / REST_SECONDS,
+                mebibytes: mebibytesOf(pid),
+            }));
+            console.log(subject.title, used);
+            expect(used).toHaveLength(3);
+            expect(Math.max(...used.map(({ millicores }) => millicores))).toBeLessThanOrEqual(10);
+            expect(Math.max(...used.map(({ mebibytes }) => mebibytes))).toBeLessThanOrEqual(50);
+        });
+
+        test.each([
+            ["hang", "STOP"],
+            ["die", "KILL"],
+        ] as const)(
+            "no write fails and no server restarts while all agents %s",
+            async (_, signal) => {
+                const client = subject.client(
+                    await namespace.secret(`${name}-credentials`, "app-password"),
+                );
+                const hosts = {
+                    write: await namespace.serviceIp(name),
+                    read: await namespace.serviceIp(`${name}-read`),
+                };
+                await client.prepare(hosts.write);
+                const wanted = (await pods()).map((pod) => ({
+                    [container]: 0,
+                    agent: restartsOf(pod)["agent"]! + 1,
+                }));
+                const report = await Workload.during(client, hosts, async () => {
+                    for (const pod of await pods()) await signalPod(pod, AGENT, signal);
+                    await eventually("new agents", 120, async () =>
+                        (await pods()).every(
+                            (pod, at) => restartsOf(pod)["agent"] === wanted[at]!.agent,
+                        ),
+                    );
+                    await namespace.ready(3);
+                });
+                expect((await pods()).map(restartsOf)).toEqual(wanted);
+                expect(report.failures).toEqual([]);
+                expect(await compare(client, hosts.write, report.ids)).toEqual({
+                    lost: [],
+                    doubled: [],
+                });
+            },
+        );
+    });
+}
