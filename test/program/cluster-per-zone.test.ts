@@ -135,7 +135,13 @@ describe("each Kubernetes cluster", () => {
             objects(first)
                 .filter((each) => zoneOf(each) === zone && kindOf(each) === kind)
                 .map(({ inputs }) => valueAt(inputs, ["metadata", "name"]) as string)
-                .filter((name) => !/-[abc](-|$)|^orders-(remotes|reached|certificates)$/.test(name))
+                .map(withoutHashes)
+                .filter(
+                    (name) =>
+                        !/-[abc](-|$)|^orders-(remotes|reached|reports|certificates|jobs)(-HASH)?$/.test(
+                            name,
+                        ),
+                )
                 .sort();
         for (const kind of ["Namespace", "ConfigMap", "EndpointSlice", "NetworkPolicy"]) {
             expect([kind, names("b", kind)]).toEqual([kind, names("a", kind)]);
@@ -177,27 +183,20 @@ describe("each Kubernetes cluster", () => {
 describe("the record", () => {
     const dataOf = (secret: string) =>
         withoutSecrets(valueAt(named(first, "Secret", secret).inputs, ["stringData"]) ?? {});
-    const mountsOf = (registration: Registration, container: number) =>
+    const mountsOf = (registration: Registration, kind = "containers") =>
         (
-            valueAt(registration.inputs, [
-                "spec",
-                "template",
-                "spec",
-                "containers",
-                container,
-                "volumeMounts",
-            ]) as { mountPath: string }[]
+            valueAt(registration.inputs, ["spec", "template", "spec", kind, 0, "volumeMounts"]) as {
+                mountPath: string;
+            }[]
         ).map(({ mountPath }) => mountPath);
 
     test("is reached through a Secret by members of the other clusters, and only by them", () => {
-        // Both containers need the Secret. The server's container uses it before it stops, to ask whether the whole database is being
-        // removed.
-        for (const container of [0, 1]) {
-            const mountedIn = (member: string) =>
-                mountsOf(named(first, "StatefulSet", `database-${member}`), container);
-            expect(mountedIn("b-0")).toContain("/quorum/record-access");
-            expect(mountedIn("a-0")).not.toContain("/quorum/record-access");
-        }
+        const mountedIn = (member: string, kind: string) =>
+            mountsOf(named(first, "StatefulSet", `database-${member}`), kind);
+        // The agent needs the Secret, and the server does not.
+        expect(mountedIn("b-0", "initContainers")).toContain("/quorum/record-access");
+        expect(mountedIn("b-0", "containers")).not.toContain("/quorum/record-access");
+        expect(mountedIn("a-0", "initContainers")).not.toContain("/quorum/record-access");
         expect(dataOf("database-b-record-access")).toEqual({
             server: "https://10.0.0.1:6443",
             token: "an account's token",
@@ -211,6 +210,12 @@ describe("the record", () => {
                 resourceNames: ["orders-write"],
                 verbs: ["get", "patch"],
             },
+            {
+                apiGroups: [""],
+                resources: ["configmaps"],
+                resourceNames: ["orders-reports"],
+                verbs: ["get", "patch"],
+            },
             // For the question whether the whole database is being removed.
             {
                 apiGroups: ["batch"],
@@ -222,10 +227,8 @@ describe("the record", () => {
     });
 
     test("has jobs that reach the other clusters only for certificates and to remove members", () => {
-        expect(mountsOf(named(first, "Job", "database-membership"), 0)).toContain(
-            "/quorum/remotes",
-        );
-        expect(mountsOf(named(first, "Job", "database-membership-upgrade"), 0)).not.toContain(
+        expect(mountsOf(named(first, "Job", "database-membership"))).toContain("/quorum/remotes");
+        expect(mountsOf(named(first, "Job", "database-membership-upgrade"))).not.toContain(
             "/quorum/remotes",
         );
         expect(dataOf("database-remotes")).toEqual(
@@ -265,13 +268,12 @@ describe("the record", () => {
 
 test("members reach one another by names in the user's DNS", () => {
     const { inputs } = named(first, "StatefulSet", "database-b-0");
-    const env = valueAt(inputs, ["spec", "template", "spec", "containers", 1, "env"]) as {
+    const env = valueAt(inputs, ["spec", "template", "spec", "initContainers", 0, "env"]) as {
         name: string;
         value?: string;
     }[];
     const valueOf = (name: string) => env.find((each) => each.name === name)?.value;
     expect(valueOf("QUORUM_MEMBER_DOMAIN")).toBe("db.example.com");
-    expect(valueOf("QUORUM_ADDRESS")).toBe("orders-b-0.db.example.com");
 });
 
 test("the job for certificates follows the Secret of each zone, so that it fills a new one", () => {
@@ -321,8 +323,10 @@ describe("an update", () => {
         const next = await preview(config, first);
         expect(errorsOf(next)).toEqual([]);
         const taken = effectiveSteps(planBetween(first, next)).filter(
-            ({ type, operation }) =>
-                /replace|delete/.test(operation) && type !== "kubernetes:batch/v1:Job",
+            ({ type, operation, name }) =>
+                /replace|delete/.test(operation) &&
+                type !== "kubernetes:batch/v1:Job" &&
+                !withoutHashes(name).endsWith("-HASH"),
         );
         expect(taken.map(({ operation, name }) => `${operation} ${name}`)).toEqual([]);
     });
