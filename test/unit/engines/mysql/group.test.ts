@@ -21,7 +21,9 @@ const placeOf = (isPrimary: boolean, ...states: GroupState[]): Place => ({
 const OUT = placeOf(false, "OFFLINE");
 const SECONDARY = placeOf(false, "ONLINE", "ONLINE", "ONLINE");
 const PRIMARY = placeOf(true, "ONLINE", "ONLINE", "ONLINE");
-const ONLINE: Server = { ...SERVER, state: "ONLINE", view: ["a", "b", "c"] };
+const ONLINE: Server = { ...SERVER, state: "ONLINE", view: ["b", "c"] };
+/** It has member a in its group. */
+const WITH_A: Server = { ...ONLINE, view: ["a", "b", "c"] };
 const LEADS = { primary: "a", address: "address of a" };
 const NEWCOMER = { members: ["b", "c"] };
 
@@ -88,6 +90,12 @@ describe("a member that is out of its group", () => {
             expect(done(decide({ place }))).toEqual([JOIN]);
         },
     );
+
+    test("does not join while the group still has its previous server", () => {
+        expect(told(decide({ c: WITH_A }))).toEqual([
+            '"waits until the group has expelled its previous server"',
+        ]);
+    });
 
     test("joins a group of which only a leaving member is left", () => {
         expect(
@@ -332,7 +340,14 @@ describe("seeding", () => {
     test("an online newcomer enters the record, and forgets its return and its seed", () => {
         const record = { ...NEWCOMER, returning: { d: "3", a: "7" } };
         expect(
-            done(decide({ place: SECONDARY, record, marker: { is: "seeded", for: `${ID}7` } })),
+            done(
+                decide({
+                    place: SECONDARY,
+                    record,
+                    b: WITH_A,
+                    marker: { is: "seeded", for: `${ID}7` },
+                }),
+            ),
         ).toEqual([
             "write the record {'members':['b','c','a'],'returning':{'d':'3'}}",
             "mark the disk {'is':'none'}",

@@ -198,10 +198,16 @@ function join(seen: GroupSeen, survey: Survey, remembered: Memory): Decision {
     const [discarding, memory] = repair(seen, survey, remembered);
     if (discarding.length > 0) return { steps: discarding, memory };
     const { steps, isDone } = seed(seen, survey, { isDonor: isOnline });
-    const joining: Step[] = [
-        say(`${seen.self} joins the group`),
-        { do: "join the group", name: seen.record.clusterId, seeds: knownOf(seen) },
-    ];
+    // The group expels a crashed server only after 5 s. A join before that fails after 90 s [measured: MySQL 9.7.4].
+    const isListed = [...survey.others.values()].some(
+        (other) => isOnline(other) && other.view.includes(seen.self),
+    );
+    const joining: Step[] = isListed
+        ? [say("waits until the group has expelled its previous server")]
+        : [
+              say(`${seen.self} joins the group`),
+              { do: "join the group", name: seen.record.clusterId, seeds: knownOf(seen) },
+          ];
     return { steps: isDone ? [...steps, ...joining] : steps, memory };
 }
 
