@@ -1,6 +1,8 @@
 // An imitation of nodes, for a real API server: it reports members as ready and jobs as complete, and runs nothing. Tests with it show
 // what Pulumi and the program do, and nothing about a database.
 import { setTimeout } from "node:timers/promises";
+import type { MembershipPlan } from "../../components/pod/plans.js";
+import { annotationsOf } from "../../components/pod/record.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
 
@@ -242,15 +244,15 @@ export class ScriptedCluster {
             );
         }
         if (component !== "membership") return true;
-        const members = spec!.template.spec.containers[0]!.env.find(
-            (each) => each.name === "MEMBERS",
-        )!.value!;
+        const { env } = spec!.template.spec.containers[0]!;
+        const plan = env.find((each) => each.name === "QUORUM_PLAN")!.value!;
+        const { members } = JSON.parse(plan) as MembershipPlan;
         const present = await this.names("statefulsets", namespace);
-        if (!members.split(",").every((member) => present.includes(member))) return false;
+        if (!members.every((member) => present.includes(member))) return false;
         const record = (await this.list("endpointslices", namespace)).find(
             ({ metadata }) => metadata.annotations?.["quorum.dev/plan"],
         );
-        const annotations = { "quorum.dev/cluster-id": "imitated", "quorum.dev/members": members };
+        const annotations = annotationsOf({ clusterId: "imitated", members });
         await this.patch("endpointslices", record!.metadata, { metadata: { annotations } });
         return true;
     }

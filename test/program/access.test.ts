@@ -235,9 +235,12 @@ test("the members' certificate has the fixed addresses and the names outside, an
             inputsOf(result, "kubernetes:batch/v1:Job", "database-certificates-job"),
             "spec.template.spec.containers[0].env",
         ) as { name: string; value: string }[];
-    const told = (result: RunResult) => jobOf(result).find(({ name }) => name === "OUTSIDE")!.value;
+    const told = (result: RunResult) =>
+        jobOf(result)
+            .find(({ name }) => name === "QUORUM_UPDATE")!
+            .value!.replace("outside=", "");
     const shut = await runProgram({ config: cockroachdb });
-    expect(told(shut)).toBeUndefined();
+    expect(told(shut)).toBe("");
     const access = JSON.stringify({
         members: {
             ...MEMBERS,

@@ -109,9 +109,10 @@ test("a member that was to form the cluster stays chosen if its pod gets a node 
     const scene = new Scene({ forming: D, planned: [A, B, C] });
     scene.api.put("pods", `${D}-0`, { spec: {} });
     scene.api.before = ({ method }) => {
-        if (method !== "PATCH") return;
+        if (method !== "PATCH") return undefined;
         scene.api.put("pods", `${D}-0`, { spec: { nodeName: "node" } });
         scene.api.setRecord({ full: [D] });
+        return undefined;
     };
     expect((await run(scene, {})).output).toContain(`== form the cluster on ${D}`);
 });

@@ -243,9 +243,10 @@ function five({
         },
     );
     imitation.scene.api.before = ({ method, kind, name }) => {
-        if (method !== "DELETE" || kind !== "pods") return;
+        if (method !== "DELETE" || kind !== "pods") return undefined;
         stopped.add(name.slice(0, -2));
         imitation.commands.push(`restart ${name.slice(0, -2)}`);
+        return undefined;
     };
     return imitation;
 }
