@@ -86,7 +86,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
      * Mount the Secret `<cluster>-binding` there.
      */
     public readonly connection: pulumi.Output<string>;
-    /** Command lines for a client, for the state of the members, for a port-forward, and for backups. */
+    /** Calls of the command `quorum`: for a client, the status, a port-forward, and backups. */
     public readonly commands: pulumi.Output<Record<string, string>>;
     /** Outputs of the add-ons, by the add-on's name. */
     public readonly addons: AddonOutputs;
@@ -103,7 +103,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         args: DatabaseClusterArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        const { keys, wording, spec, engine } = checkArguments(name, args, opts);
+        const { keys, wording, spec } = checkArguments(name, args, opts);
         skipUnreadStacks();
         declareDatabase({ spec, wording });
         const kubernetes = args.kubernetes ?? inheritedPlatform(name, opts);
@@ -169,10 +169,7 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         this.memberDetails = output((all) => all.memberDetails);
         this.endpoints = output((all) => all.endpoints);
         this.credentials = output((all) => all.credentials);
-        this.binding = parts(
-            [...BINDING, ...(engine.certificates ? ["ca"] : [])],
-            ({ binding }) => binding,
-        ) as BindingOutputs;
+        this.binding = parts([...BINDING, "ca"], ({ binding }) => binding) as BindingOutputs;
         this.connection = output((all) => all.connection);
         this.commands = output((all) => all.commands);
         this.addons = Object.fromEntries(

@@ -17,7 +17,6 @@ export interface List {
 /** The quick ones first. CONTRIBUTING.md says what each one tests. */
 export const LISTS: readonly List[] = [
     { name: "unit", folders: ["test/unit", "sandbox/test/unit"], minutes: 2 },
-    { name: "scripts", folders: ["test/scripts"], minutes: 2 },
     {
         name: "program",
         folders: ["test/program", "sandbox/test/program", "sandbox/test/stand-ins"],
@@ -77,8 +76,7 @@ export const SHORT = {
      */
     others: [
         ...some("engines", "mysql-group postgresql mongodb"),
-        ...some("scripts", "static-checks procedure postgresql-election superseded turns"),
-        ...some("program", "manifests refusals admission-policy"),
+        ...some("program", "static-checks manifests refusals admission-policy"),
         ...some("library", "entries"),
         ...some("backup", "archive"),
     ],

@@ -1,29 +1,21 @@
-// The pods that back up and restore. Each has the program (engines/archive) in one container, and the database's own tools in another. Only
+// The pods that back up and restore. Each has the program (pod/backup) in one container, and the database's own tools in another. Only
 // the program may read Secrets, so the keys of the object store are in no container of the database's image.
 
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
-import { ARCHIVE_FILE, runnerScript } from "../engines/archive/bundle";
-import { partBytes } from "../engines/archive/store";
-import {
-    FOLDERS,
-    guestRole,
-    NODE_FLAGS,
-    type Reference,
-    type Role,
-    type Task,
-} from "../engines/archive/task";
-import type { AccessRule, ContainerPlan } from "../engines/engine";
+import { partBytes } from "../pod/backup/store";
+import { FOLDERS, readerRole, type Reference, type Role, type Task } from "../pod/backup/task";
+import { asVariable, running } from "../engines/containers";
+import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
-import { planHash } from "../objects/job";
 import {
     container,
-    LAST_WORDS,
+    LOGS_ON_ERROR,
     LOST_NODE,
     placement,
     podMetadata,
@@ -45,24 +37,8 @@ const PROGRAM_MEMORY = 512 * MIB;
 /** The time limit of a job, in seconds. */
 export const LONGEST_SECONDS = 24 * 3600;
 
-/** The command line of the program. */
-const programCommand = (role: Role, ...flags: readonly string[]) => [
-    "node",
-    ...flags,
-    `${FOLDERS.program}/${ARCHIVE_FILE}`,
-    role,
-];
-
-/** The command line by which a person asks the program in a Deployment. */
-export const askingCommand = (
-    { namespace }: Pick<Reference, "namespace">,
-    deployment: string,
-    role: Role,
-): string =>
-    `kubectl --namespace ${namespace} exec deployment/${deployment} --container ${PROGRAM} -- ${programCommand(role).join(" ")}`;
-
 /** What the pods of the add-on, or of the origin, have in common. */
-export interface Crew {
+export interface ArchivePods {
     readonly cluster: Cluster;
     /** Value of the label `app.kubernetes.io/component`. */
     readonly component: string;
@@ -70,26 +46,6 @@ export interface Crew {
     readonly account: Account;
     /** The UID of the cluster record. */
     readonly record: pulumi.Input<string>;
-    readonly program: Program;
-}
-
-interface Program {
-    readonly configMap: k8s.core.v1.ConfigMap;
-    readonly checksum: string;
-}
-
-export function registerProgram(cluster: Cluster, component: string): Program {
-    const name = `${cluster.spec.name}-${component}-program`;
-    const data = { [ARCHIVE_FILE]: cluster.engine.backup!.program(), "runner.sh": runnerScript() };
-    const metadata = cluster.metadata(name, component);
-    return {
-        configMap: new k8s.core.v1.ConfigMap(
-            cluster.named(name),
-            { metadata, data },
-            cluster.options,
-        ),
-        checksum: planHash(data),
-    };
 }
 
 const reading = (resource: string, names: readonly string[], apiGroup = ""): AccessRule => ({
@@ -99,7 +55,7 @@ const reading = (resource: string, names: readonly string[], apiGroup = ""): Acc
     verbs: ["get"],
 });
 
-/** What a pod reads to connect to a cluster (engines/archive/cluster.ts). */
+/** What a pod reads to connect to a cluster (pod/backup/cluster.ts). */
 export function clientAccess(cluster: Reference): AccessRule[] {
     const { credentials, certificates, reached, record } = objectNames(cluster);
     return [
@@ -109,14 +65,14 @@ export function clientAccess(cluster: Reference): AccessRule[] {
     ];
 }
 
-/** Gives the crew's account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
-export function registerGuest(
-    { cluster, component, account }: Pick<Crew, "cluster" | "component" | "account">,
+/** Gives the pods' account rights in a namespace that may be another one than the cluster's. Secrets there must consent. */
+export function registerReaderRole(
+    { cluster, component, account }: Pick<ArchivePods, "cluster" | "component" | "account">,
     namespace: string,
     rules: (role: string) => readonly AccessRule[],
 ): pulumi.Resource {
     const own = `${cluster.spec.name}-${component}`;
-    const name = guestRole({ namespace: cluster.spec.namespace, name: own });
+    const name = readerRole({ namespace: cluster.spec.namespace, name: own });
     const reader = cluster.spec.namespace;
     const { labels, ...rest } = cluster.metadata(name, component);
     // By this label the namespace's owner finds all rights of one reader (docs/secrets.md).
@@ -132,13 +88,13 @@ export function registerGuest(
     return registerRole(cluster, `${own}-guest`, metadata, account, granted, hooks);
 }
 
-/** Lets the crew's account read a Secret of the user. */
+/** Lets the pods' account read a Secret of the user. */
 export const registerSecretAccess = (
-    crew: Pick<Crew, "cluster" | "component" | "account">,
+    pods: Pick<ArchivePods, "cluster" | "component" | "account">,
     secret: Reference | undefined,
 ): pulumi.Resource[] =>
     secret
-        ? [registerGuest(crew, secret.namespace, () => [reading("secrets", [secret.name])])]
+        ? [registerReaderRole(pods, secret.namespace, () => [reading("secrets", [secret.name])])]
         : [];
 
 export interface ArchivePod {
@@ -151,14 +107,16 @@ export interface ArchivePod {
     readonly spec?: Partial<PodSpec>;
 }
 
-export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1.PodTemplateSpec {
-    const { cluster, component, account, program, task } = crew;
+export function archivePod(
+    pods: ArchivePods,
+    pod: ArchivePod,
+): k8s.types.input.core.v1.PodTemplateSpec {
+    const { cluster, component, account, task } = pods;
     const { engine, spec } = cluster;
     const { own, tools } = plansOf(cluster, pod.role);
-    const shared = [
-        { name: "program", mountPath: FOLDERS.program, readOnly: true },
-        ...(pod.work ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }] : []),
-    ];
+    const shared = pod.work
+        ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }]
+        : [];
     const rclone = { name: "rclone", mountPath: FOLDERS.rclone };
     const hasStore = task.backup !== undefined || task.origin?.from === "archive";
     const usesStore = hasStore && !["check", "first-check"].includes(pod.role);
@@ -168,7 +126,9 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
         ...(usesStore
             ? [
                   {
-                      ...mounting(container(cluster, LAY_RCLONE, spec.rcloneImage), [rclone]),
+                      ...mounting(container(cluster, { ...COPY_RCLONE, image: spec.rcloneImage }), [
+                          rclone,
+                      ]),
                       resources: resources(spec, SMALL, COPY_MEMORY),
                   },
               ]
@@ -180,7 +140,6 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
             spec,
             { ...cluster.labels(component), "quorum.dev/task": pod.role },
             {
-                "quorum.dev/checksum": program.checksum,
                 "kubectl.kubernetes.io/default-container": PROGRAM,
             },
         ),
@@ -196,14 +155,13 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
             containers: [
                 {
                     ...main,
-                    ...LAST_WORDS,
+                    ...LOGS_ON_ERROR,
                     resources: resources(spec, PROGRAM_REQUESTS, `${Math.ceil(limit / MIB)}Mi`),
-                    env: [...(main.env as []), ...environmentOf(crew)],
+                    env: [...(main.env as []), ...environmentOf(pods)],
                 },
             ],
             volumes: [
-                ...volumes(cluster, [own, tools]),
-                { name: "program", configMap: { name: program.configMap.metadata.name } },
+                ...volumes(cluster, pod.work ? [own, tools] : [own]),
                 { name: "rclone", emptyDir: {} },
                 ...(pod.work ? [{ name: "work", ...pod.work }] : []),
             ],
@@ -213,7 +171,7 @@ export function archivePod(crew: Crew, pod: ArchivePod): k8s.types.input.core.v1
 }
 
 /** The official image of Node.js has no certificates of public CAs, so they come along. */
-const LAY_RCLONE: ContainerPlan = {
+const COPY_RCLONE: ContainerPlan = {
     name: "rclone",
     command: [
         "sh",
@@ -222,10 +180,7 @@ const LAY_RCLONE: ContainerPlan = {
     ],
 };
 
-function plansOf(
-    { engine, facts, spec }: Cluster,
-    role: Role,
-): Record<"own" | "tools", ContainerPlan> {
+function plansOf({ engine, facts }: Cluster, role: Role): Record<"own" | "tools", ContainerPlan> {
     const { dumps } = engine.backup!;
     // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
     const isApart = role === "verify" && !dumps?.isDirect;
@@ -234,8 +189,7 @@ function plansOf(
     return {
         own: {
             name: PROGRAM,
-            image: spec.agentImage,
-            command: programCommand(role, ...NODE_FLAGS),
+            ...running(facts, "backup", role),
             env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
             api: true,
             scratch,
@@ -243,7 +197,8 @@ function plansOf(
         tools: {
             ...tools,
             name: engine.container,
-            command: ["bash", `${FOLDERS.program}/runner.sh`],
+            command: script("runner.sh"),
+            isSidecar: true,
             env: { ...tools.env, HOME: FOLDERS.run, TMPDIR: FOLDERS.run },
             scratch: { ...tools.scratch, ...scratch },
         },
@@ -257,7 +212,6 @@ const toolsContainer = (
     mounts: readonly k8s.types.input.core.v1.VolumeMount[],
 ): Container => ({
     ...mounting(container(cluster, plan), mounts),
-    restartPolicy: "Always",
     resources: resources(
         cluster.spec,
         cluster.engine.backup!.requests,
@@ -273,7 +227,7 @@ const mounting = (
     volumeMounts: [...(plain.volumeMounts as []), ...mounts],
 });
 
-function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
+function environmentOf({ cluster: { engine, spec }, task, record }: ArchivePods) {
     const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
     const stored = engine.choices.settings?.stored ?? {};
     const cluster = {
@@ -285,8 +239,7 @@ function environmentOf({ cluster: { engine, spec }, task, record }: Crew) {
         database,
         settings: Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored)),
     };
-    // Kubernetes would expand what follows a `$`.
-    const text = JSON.stringify({ cluster, ...task } satisfies Task).replaceAll("$", "\\u0024");
+    const text = asVariable({ cluster, ...task } satisfies Task);
     return [
         { name: "QUORUM_TASK", value: text },
         { name: "QUORUM_ARCHIVE", value: record },

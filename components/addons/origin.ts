@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
 import { HOST_LABEL, oneMemberSelector } from "../plan/names";
 import { ANY_ZONE } from "../plan/topology";
-import { originStatus, type OriginTask, type Reference } from "../engines/archive/task";
+import { originStatus, type OriginTask, type Reference } from "../pod/backup/task";
 import type { Running } from "../running/running";
 import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "../objects/account";
@@ -16,16 +16,15 @@ import { registerArchiveJob, registerStatus, scratchOf } from "./archive-workloa
 import {
     type ArchivePod,
     clientAccess,
-    type Crew,
-    registerGuest,
-    registerProgram,
+    type ArchivePods,
+    registerReaderRole,
     registerSecretAccess,
 } from "./archive-pod";
-import type { Served } from "./instances";
+import type { AddOnArgs } from "./instances";
 
 const COMPONENT = "origin";
 
-type OriginArgs = Omit<Served, "database">;
+type OriginArgs = Omit<AddOnArgs, "database">;
 
 /** Registers the origin, unless the cluster has none or has its data. */
 export function registerOrigin(
@@ -34,7 +33,7 @@ export function registerOrigin(
     args: OriginArgs,
 ): Origin | undefined {
     const origin = originOf(cluster.spec, cluster.facts.members);
-    const isFormed = found?.record?.["cluster-id"] !== undefined;
+    const isFormed = Boolean(found?.record?.clusterId);
     const hasData = found?.reached !== undefined || (isFormed && !cluster.engine.backup?.dumps);
     return origin && !hasData ? new Origin(cluster, origin, args) : undefined;
 }
@@ -50,11 +49,11 @@ class Origin extends pulumi.ComponentResource {
         super("quorum:index:Origin", database.named(name), {}, { parent: database.parent });
         const cluster = database.below(this);
         const { dumps } = cluster.engine.backup!;
-        const crew = registerCrew(cluster, origin, record);
+        const pods = registerPods(cluster, origin, record);
         const pod: ArchivePod = dumps ? { role: "find" } : onFirstDisk(cluster);
-        this.first = registerArchiveJob(crew, name, pod, connection);
+        this.first = registerArchiveJob(pods, name, pod, connection);
         this.registerLoad = (formed) => {
-            const late = { ...crew, cluster: crew.cluster.after([this.first, ...formed]) };
+            const late = { ...pods, cluster: pods.cluster.after([this.first, ...formed]) };
             const loading: ArchivePod = { role: "load", work: scratchOf(cluster) };
             return dumps ? [registerArchiveJob(late, `${name}-load`, loading, connection)] : [];
         };
@@ -62,34 +61,40 @@ class Origin extends pulumi.ComponentResource {
     }
 }
 
-function registerCrew(cluster: Cluster, origin: OriginTask, record: Crew["record"]): Crew {
+function registerPods(
+    cluster: Cluster,
+    origin: OriginTask,
+    record: ArchivePods["record"],
+): ArchivePods {
     const metadata = cluster.metadata(originStatus(cluster.spec).name, COMPONENT);
     const status = cluster.engine.backup!.dumps ? [registerStatus(cluster, metadata)] : [];
     const account = registerAccount(cluster, metadata, [
         ...clientAccess(cluster.spec),
         ...status.map(({ access }) => access),
     ]);
-    const guest = { cluster, component: COMPONENT, account };
+    const reader = { cluster, component: COMPONENT, account };
     const access =
         origin.from === "cluster"
-            ? [registerCopyAccess(guest, origin.cluster)]
+            ? [registerCopyAccess(reader, origin.cluster)]
             : registerSecretAccess(
-                  guest,
+                  reader,
                   origin.from === "archive" ? origin.store.secret : origin.secret,
               );
     const needed = [...account.dependencies, ...access, ...status.map(({ resource }) => resource)];
     return {
-        ...guest,
+        ...reader,
         cluster: cluster.after(needed),
         task: { origin },
         record,
-        program: registerProgram(cluster, COMPONENT),
     };
 }
 
 /** Lets the job connect to the original. The job ends its own access when it has the copy. */
-const registerCopyAccess = (guest: Parameters<typeof registerGuest>[0], original: Reference) =>
-    registerGuest(guest, original.namespace, (role) => [
+const registerCopyAccess = (
+    reader: Parameters<typeof registerReaderRole>[0],
+    original: Reference,
+) =>
+    registerReaderRole(reader, original.namespace, (role) => [
         ...clientAccess(original),
         {
             apiGroup: "rbac.authorization.k8s.io",

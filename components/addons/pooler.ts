@@ -1,12 +1,14 @@
-// The add-on pooler: PgBouncer in front of PostgreSQL. Clients keep their connections when the primary changes. Quorum's scripts pause
-// PgBouncer before a planned switchover (engines/postgresql/scripts/pooler.sh), and the new primary resumes it.
+// The add-on pooler: PgBouncer in front of PostgreSQL. Clients keep their connections when the primary changes. Agents and jobs pause
+// PgBouncer before a planned switchover (engines/postgresql/pod/pooler.ts), and the new primary resumes it.
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
-import { type ContainerPlan, script } from "../engines/engine";
+import { running } from "../engines/containers";
+import type { ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
+import { clusterEnvironment } from "../engines/shared";
 import type { Cluster } from "../objects/cluster";
 import { container, RESTRICTED, volumes } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
@@ -23,8 +25,8 @@ import {
 /** The port for clients: PostgreSQL's own. */
 const PORT = 5432;
 /**
- * PgBouncer cannot send reads and writes of one database to different hosts. So each has a process of its own. pooler.sh repeats these
- * ports.
+ * PgBouncer cannot send reads and writes of one database to different hosts. So each has a process of its own. PostgreSQL's
+ * programs have the same ports (`POOLER_PORTS`).
  */
 const PROCESSES = [
     { name: "writes", port: 6432, suffix: "" },
@@ -109,7 +111,8 @@ function registerPooler(cluster: Cluster, database: readonly pulumi.Resource[]):
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
     const users: ContainerPlan = {
         name: "users",
-        command: script("pooler-users.sh", USERS, spec.database),
+        ...running(cluster.facts, "agent", "pooler-users", USERS),
+        env: clusterEnvironment(cluster.facts),
         credentials: true,
         scratch: { [SCRATCH]: PRIVATE },
     };

@@ -4,7 +4,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { memberSelector, objectNames, oneMemberSelector } from "../plan/names";
-import { entranceOf, externalName, isOpen, outsideOf } from "../plan/outside";
+import { exposedService, externalName, isOpen, outsideOf } from "../plan/outside";
 import { MAIN_ROLE, type Member, type Role } from "../plan/topology";
 import { type ClientService, endpointName, type Port } from "../engines/engine";
 import type { Cluster } from "./cluster";
@@ -13,7 +13,7 @@ import { registerNetworkPolicy, registerWayOut } from "./network-policy";
 /** Access in Pulumi's tree. */
 export class Access extends pulumi.ComponentResource {
     /** The objects that members need before they start. */
-    public readonly foundation: readonly pulumi.Resource[];
+    public readonly base: readonly pulumi.Resource[];
     /** Addresses of the clients' Services outside of Kubernetes, by the endpoint's name; empty unless `access.clients` is open. */
     public readonly endpoints: Readonly<Record<string, pulumi.Output<string>>>;
     /** Addresses of the members outside of Kubernetes; empty unless `access.members` is open. */
@@ -48,7 +48,7 @@ export class Access extends pulumi.ComponentResource {
                     outsideOf(registerExternalService(cluster.ofMember(member), member)),
                 ]),
         );
-        this.foundation = [registerWayOut(cluster), peers, ...services];
+        this.base = [registerWayOut(cluster), peers, ...services];
         this.registerOutputs();
     }
 }
@@ -112,13 +112,13 @@ function registerClientService(
     const { clients } = spec.access;
     const name = `${spec.name}${plan.suffix}`;
     const address = clients.addresses[endpointName(plan)];
-    const entrance = entranceOf(spec, clients, { peerRanges: [] }, { address });
+    const exposed = exposedService(spec, clients, { peerRanges: [] }, { address });
     return new k8s.core.v1.Service(
         named(`${name}-clients`),
         {
-            metadata: { ...metadata(name, "client"), annotations: entrance.annotations },
+            metadata: { ...metadata(name, "client"), annotations: exposed.annotations },
             spec: {
-                ...entrance.spec,
+                ...exposed.spec,
                 ports: servicePorts(plan.ports),
                 ...(target.kind !== "leader" && {
                     selector: {
@@ -149,15 +149,15 @@ function registerExternalService(
         ...(address !== undefined && { address }),
         ...(hostname !== undefined && { hostname }),
     };
-    const entrance = entranceOf(spec, spec.access.members, surroundings, fixed);
+    const exposed = exposedService(spec, spec.access.members, surroundings, fixed);
     const ports = engine.ports(spec);
     const carriesPeers = spec.layout === "cluster-per-zone";
     return new k8s.core.v1.Service(
         named(name),
         {
-            metadata: { ...metadata(name), annotations: entrance.annotations },
+            metadata: { ...metadata(name), annotations: exposed.annotations },
             spec: {
-                ...entrance.spec,
+                ...exposed.spec,
                 ...(carriesPeers && { publishNotReadyAddresses: true }),
                 selector: oneMemberSelector(spec, member),
                 ports: servicePorts(

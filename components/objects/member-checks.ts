@@ -13,11 +13,10 @@ import { POD_ANNOTATION, type Running } from "../running/running";
 import { knowsHooks, revealed, valueIfKnown } from "../running/update";
 import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
-import { forgottenBy } from "../rules/reality";
 import type { Cluster } from "./cluster";
-import { hasRun } from "./job";
+import { hasRun, ofUpdate } from "./job";
 import type { MemberResource } from "./member";
-import { membershipHash } from "./membership";
+import { membershipHash, membershipPlan } from "./membership";
 
 type Job = k8s.batch.v1.Job;
 
@@ -28,8 +27,8 @@ const WHOLE_UPDATE = "Run it without --target, --exclude and --continue-on-error
 export interface MemberChecksArgs {
     readonly guard: Guard;
 
-    /** The check before a restart, if the engine has one. */
-    readonly check: Job | undefined;
+    /** The check before a restart. */
+    readonly check: Job;
 }
 
 /** The hooks of the members' StatefulSets. They see the inputs after all transforms. */
@@ -41,7 +40,7 @@ export function memberHooks(
     const { spec, facts, files, connection } = cluster;
     let rerun: Promise<void> | undefined;
     const checkAgain = async () => {
-        if (!check || !connection || pulumi.runtime.isDryRun()) return;
+        if (!connection || pulumi.runtime.isDryRun()) return;
         const name = (await valueIfKnown(check.metadata.name))!;
         const failure = await rerunJob(connection, { namespace: spec.namespace, name });
         if (failure)
@@ -62,7 +61,7 @@ export function memberHooks(
             !isDeepStrictEqual(asKnown(at(oldInputs, path)), at(inputs, path));
         checkIdentity(cluster, member, inputs);
         if (differs("metadata", "annotations", POD_ANNOTATION)) {
-            if (check && !(await hasRun(check, { QUORUM_PLAN: `pods=${files.roles}` }))) {
+            if (!(await hasRun(check, ofUpdate("pods", files.roles)))) {
                 throw new Refusal(
                     `${spec.name}: this update would restart ${member} without the check before it. ${WHOLE_UPDATE}`,
                 );
@@ -85,7 +84,7 @@ export function reachedHooks(
     if (!knowsHooks()) return undefined;
     const { spec, files } = cluster;
     const hook = guard.hook("reached", async () => {
-        if (!(await hasRun(job, { QUORUM_PLAN: `plan=${membershipHash(cluster)}` }))) {
+        if (!(await hasRun(job, ofUpdate("plan", membershipHash(cluster))))) {
             throw new Refusal(
                 `${spec.name}: this update leaves the membership job out, so it is not complete. ${WHOLE_UPDATE}`,
             );
@@ -103,6 +102,33 @@ export function reachedHooks(
         }
     });
     return { beforeUpdate: [hook] };
+}
+
+/**
+ * A killed update may have changed a StatefulSet without storing that. If the change is taken back, Pulumi sees nothing to do for that
+ * member, and would delete the files that its pod mounts.
+ *
+ * @throws Refusal, which stops Pulumi before its deletions.
+ */
+export async function checkStoredPods(
+    { spec, files }: Pick<Cluster, "spec" | "files">,
+    members: readonly Pick<MemberResource, "member" | "statefulSet">[],
+    { running, look }: { running: Running | undefined; look: () => Promise<Running | undefined> },
+): Promise<void> {
+    if (!running?.members.some(({ name, pod }) => pod !== files.pods[name])) return;
+    const stored = new Map<string, unknown>();
+    for (const { member, statefulSet } of members) {
+        const metadata = await valueIfKnown(statefulSet.metadata).catch(() => undefined);
+        stored.set(member.name, at(metadata, ["annotations", POD_ANNOTATION]));
+    }
+    const other = (await look())?.members.find(
+        ({ name, pod }) => pod !== undefined && (stored.get(name) ?? pod) !== pod,
+    );
+    if (!other) return;
+    throw new Refusal(
+        `${spec.name}: ${other.name} has another pod than Pulumi's state says, perhaps from an update that was killed. So this update ` +
+            "deletes nothing. Run pulumi up --refresh.",
+    );
 }
 
 /** Refuses a transform that makes a StatefulSet another member, gives it another disk, or lets all members restart at once. */
@@ -169,8 +195,8 @@ export class MembershipWatch {
         if (!running || changed.length === 0)
             return { started: Promise.resolve(), ended: Promise.resolve() };
         const variables = {
-            QUORUM_PLAN: `plan=${membershipHash(cluster)}`,
-            FORGOTTEN: forgottenBy(running, spec).join(","),
+            ...ofUpdate("plan", membershipHash(cluster)),
+            QUORUM_PLAN: membershipPlan(cluster, running),
         };
         const ended = hasRun(job, variables).then((isDone) => {
             if (isDone) return;

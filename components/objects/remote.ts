@@ -5,11 +5,12 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { homeOf, type Member } from "../plan/topology";
+import { memberAccess } from "../engines/shared";
 import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
 import { copyCredentials } from "./credentials";
-import { registerFiles } from "./files";
+import { registerFiles } from "./config-maps";
 import type { Holder } from "./lock";
 import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
@@ -25,7 +26,7 @@ export interface Place {
     readonly cluster: Cluster;
     readonly access: Access;
     /** What members need there before they start, in addition to what all members need. */
-    readonly foundation: readonly pulumi.Resource[];
+    readonly base: readonly pulumi.Resource[];
 }
 
 export const placeOf = (member: Member, places: readonly Place[]): Place =>
@@ -35,7 +36,7 @@ export const placeOf = (member: Member, places: readonly Place[]): Place =>
 export class RemoteCluster extends pulumi.ComponentResource implements Place {
     public readonly cluster: Cluster;
     public readonly access: Access;
-    public readonly foundation: readonly pulumi.Resource[];
+    public readonly base: readonly pulumi.Resource[];
     /** The account with which the jobs access this Kubernetes cluster. */
     public readonly token: AccountToken;
     /** The Secrets that the job for certificates fills. */
@@ -48,13 +49,13 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         credentials: Passwords,
         holder: Holder,
     ) {
-        const { engine, spec, parent } = home;
+        const { spec, parent } = home;
         const onZone = clusters[zone]!.options;
-        const keeper = spec.adopt ? clusters[zone]!.keeper?.() : undefined;
+        const adoptingProvider = spec.adopt ? clusters[zone]!.adoptingProvider?.() : undefined;
         const name = home.named(`${spec.name}-${zone}`);
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);
-        const parts = { ...home, parent: this, dependsOn: [], zone, keeper };
+        const parts = { ...home, parent: this, dependsOn: [], zone, adoptingProvider };
         const cluster = inNamespace(clusterOf(parts), holder);
         const { named, metadata, options } = cluster;
         const access = new Access(cluster);
@@ -72,7 +73,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
             },
             options,
         );
-        const certificates = engine.certificates && [
+        const certificates = [
             new k8s.core.v1.Secret(
                 named(names.certificates),
                 { metadata: metadata(names.certificates, "certificates"), type: "Opaque" },
@@ -81,13 +82,13 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         ];
         this.cluster = cluster;
         this.access = access;
-        this.certificates = certificates ?? [];
+        this.certificates = certificates;
         this.token = registerJobsToken(cluster);
-        this.foundation = [
+        this.base = [
             copyCredentials(cluster, credentials),
             ...registerFiles(cluster),
             ...registerMirror(cluster.below(access)),
-            ...access.foundation,
+            ...access.base,
             ...this.certificates,
             recordAccess,
         ];
@@ -97,12 +98,10 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
 
 /** Registers the account of the jobs. They copy certificates there, and remove members. */
 function registerJobsToken(cluster: Cluster): AccountToken {
-    const { engine, spec } = cluster;
+    const { spec } = cluster;
     const { certificates, membership } = objectNames(spec);
     return registerToken(cluster, cluster.metadata(membership, "membership"), [
-        ...(engine.certificates
-            ? [{ apiGroup: "", resource: "secrets", names: [certificates], verbs: ["patch"] }]
-            : []),
+        { apiGroup: "", resource: "secrets", names: [certificates], verbs: ["patch"] },
         ...retiringAccess(cluster),
     ]);
 }
@@ -112,18 +111,18 @@ export function registerRemoteClusters(
     home: Cluster,
     credentials: Passwords,
     { kubernetes, holder }: { readonly kubernetes: Platform; readonly holder: Holder },
-): { clusters: RemoteCluster[]; foundation: pulumi.Resource[] } {
+): { clusters: RemoteCluster[]; base: pulumi.Resource[] } {
     const { facts } = home;
     // These include zones without members, where the membership job removes what retired members have left.
     const zones = facts.remoteZones;
     if (zones.length === 0) {
-        return { clusters: [], foundation: [] };
+        return { clusters: [], base: [] };
     }
     const clusters = kubernetes.clusters!;
     const remotes = zones.map(
         (zone) => new RemoteCluster(home, zone, clusters, credentials, holder),
     );
-    return { clusters: remotes, foundation: [registerRemotes(home, remotes, clusters)] };
+    return { clusters: remotes, base: [registerRemotes(home, remotes, clusters)] };
 }
 
 /** An account beside the cluster record, with which the members of a zone access the record. */
@@ -132,9 +131,9 @@ function registerRecordToken(home: Cluster, zone: string): AccountToken {
     const name = `${objectNames(spec).recordAccess}-${zone}`;
     const someone = facts.members.find((each) => each.zone === zone) ?? facts.first;
     // Members read StatefulSets in their own Kubernetes cluster.
-    const rules = engine
-        .memberAccess(facts, someone)
-        .filter(({ resource }) => resource !== "statefulsets");
+    const rules = memberAccess(engine, facts, someone).filter(
+        ({ resource }) => resource !== "statefulsets",
+    );
     return registerToken(home, home.metadata(name, "member"), rules);
 }
 

@@ -4,9 +4,12 @@ import { MongoClient, type Timestamp } from "mongodb";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished } from "vitest";
-import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
-import { Runner } from "../../components/engines/archive/runner.js";
-import { dumper, refuseUnbuiltIndexes } from "../../components/engines/mongodb/archive/dumper.js";
+import type { Dump } from "../../components/pod/backup/dumps/dumper.js";
+import { Runner } from "../../components/pod/runner.js";
+import {
+    dumper,
+    refuseUnbuiltIndexes,
+} from "../../components/engines/mongodb/pod/backup/dumper.js";
 import { freePort } from "../../sandbox/cluster/bare-control-plane.js";
 import { mongodb, mongodbPrograms } from "../../sandbox/images/mongodb.js";
 import { programDirectory } from "../../sandbox/places.js";
@@ -24,7 +27,7 @@ async function openServer() {
     const QUORUM_PROGRAMS = mongodbPrograms()
         .map((folder) => root + folder)
         .join(":");
-    const tools = execa("bash", [`${programDirectory}/components/engines/archive/runner.sh`], {
+    const tools = execa("bash", [`${programDirectory}/components/pod/scripts/runner.sh`], {
         env: { QUORUM_RUN: home, HOME: home, QUORUM_PROGRAMS },
         detached: true,
         reject: false,
@@ -96,10 +99,10 @@ test("a dump fails if it has an index whose build runs or has failed, and the ne
     await eventually("the build to start", 60, () => people.indexExists("mail_1"));
     await mongodump("--oplog", `--out=${folder}`);
     const refusal = "the index mail_1 of app.people is being built, or its build has failed";
-    await expect(refuseUnbuiltIndexes(dump, uri, start)).rejects.toThrow(refusal);
+    await expect(refuseUnbuiltIndexes(dump, { uri }, start)).rejects.toThrow(refusal);
     await hold("off");
     expect(await build).toContain("E11000");
-    await expect(refuseUnbuiltIndexes(dump, uri, start)).rejects.toThrow(refusal);
+    await expect(refuseUnbuiltIndexes(dump, { uri }, start)).rejects.toThrow(refusal);
     await mongodump("--oplog", `--out=${folder}`);
-    await refuseUnbuiltIndexes(dump, uri, start);
+    await refuseUnbuiltIndexes(dump, { uri }, start);
 });

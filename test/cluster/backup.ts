@@ -1,12 +1,11 @@
 // What the tests of backups share: stacks with the add-on, their SQL, and the archive's status.
-import { execa } from "execa";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import pg from "pg";
-import { readStatus, type Status } from "../../components/engines/archive/status.js";
+import { readStatus, type Status } from "../../components/pod/backup/status.js";
 import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../sandbox/index.js";
-import { binary } from "../../sandbox/tools.js";
-import type { Subject } from "./conformance.js";
+import { quorum } from "./command.js";
+import type { Subject } from "./subject.js";
 import { eventually, Namespace } from "./kubernetes.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";
@@ -161,8 +160,11 @@ export class Database {
     /** Runs statements as the superuser, on one member. */
     public asSuperuser(member: string, statements: string): Promise<string> {
         const { engine, container } = this.subject;
-        const client = engine === "mysql" ? "sql.sh; sql_local" : "patroni.sh; sql_here";
-        const script = `source /quorum/scripts/${client} <<<"$0"`;
+        const plain =
+            engine === "mysql"
+                ? "--batch --skip-column-names"
+                : "--no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1";
+        const script = `bash /quorum/scripts/client.sh --admin ${plain} <<<"$0"`;
         return this.namespace.inside(member, container, "bash", "-c", script, statements);
     }
 
@@ -190,14 +192,10 @@ export class Database {
         return (Date.now() - start) / 1000;
     }
 
-    /** Runs a command line of the outputs. */
+    /** Runs a command line of the outputs. Resolves to what it prints, also if it fails. */
     public async command(name: string): Promise<string> {
         const { commands } = (await this.stack.outputs()) as { commands: Record<string, string> };
-        const PATH = `${path.dirname(binary("kubernetes", "kubectl"))}:${process.env["PATH"]!}`;
-        const { stdout } = await execa("sh", ["-c", commands[name]!], {
-            env: { PATH, KUBECONFIG: kubeconfigPath() },
-        });
-        return stdout;
+        return (await quorum(commands[name]!.split(" ").slice(1))).all;
     }
 
     /** The objects of the archive, as paths on this machine. */

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { eventually } from "../cluster/kubernetes.js";
 import { releaseOf, usedPlace } from "../cluster/place.js";
-import { inOrder, openTrial, refusesOldDisks, restartRefused } from "../cluster/trial.js";
+import { inOrder, openTrial, refusesOldDisks } from "../cluster/trial.js";
 
 const OLD = "2025.2.3.0-b149";
 const NEW = "2026.1.0.1-b1";
@@ -29,10 +29,7 @@ const { namespace } = trial;
 const leaver = trial.member("a", 1);
 
 const admin = (command: string): Promise<string> =>
-    trial.inside(
-        trial.member("b"),
-        ...["bash", "-c", `source /quorum/scripts/yugabyte.sh; admin ${command}`],
-    );
+    trial.inside(trial.member("b"), "bash", "/quorum/scripts/yb-admin.sh", command);
 
 test("a cluster of the previous series is created and upgraded, masters first", async () => {
     await trial.up();
@@ -87,7 +84,7 @@ test("an upgrade is finalized once every member runs it", async () => {
 
 test("an upgrade is not started while a member is dead", async () => {
     await whileDead(async () => {
-        await trial.refused(at(NEXT), restartRefused(dead));
+        await trial.refused(at(NEXT), `REFUSED: ${dead} is away`);
     });
     await trial.takeBack();
 });

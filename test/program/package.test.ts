@@ -16,7 +16,7 @@ import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { specSchema } from "../../components/specification/spec.js";
-import type { Part } from "../../describe-keys.js";
+import type { Part } from "../../scripts/describe-keys.js";
 import { runProgram } from "../../sandbox/pulumi-engine/index.js";
 import { installPackage } from "../library/package.js";
 
@@ -38,6 +38,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
         "LICENSE",
         "PulumiPlugin.yaml",
         "README.md",
+        "cli/quorum.cjs",
         "package.json",
     ]);
     // Users build this image.
@@ -46,7 +47,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
     const built = packed.filter((path) => path.startsWith("dist/") && !path.startsWith(image));
     const kinds = new Set(built.map((path) => path.replace(/^.*?(?=(\.d)?\.\w+$)/, "")));
     expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".py", ".sh", ".sql", ".txt"]);
-    expect(packed).toContain("dist/components/engines/mysql/scripts/serve.sh");
+    expect(packed).toContain("dist/components/engines/mysql/pod/scripts/serve.sh");
     // quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
 });

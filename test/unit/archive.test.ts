@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, describe, expect, test } from "vitest";
-import { reportOn } from "../../components/engines/archive/audit.js";
+import { reportOn } from "../../components/pod/backup/audit.js";
 import {
     type Base,
     type Catalogue,
@@ -25,32 +25,28 @@ import {
     rangesOf,
     timeAt,
     wayTo,
-} from "../../components/engines/archive/catalogue.js";
-import { sealed, unsealed } from "../../components/engines/archive/checksums.js";
-import {
-    chooseDump,
-    type Load,
-    mustChoose,
-} from "../../components/engines/archive/dumps/origin.js";
-import { reportOf as reportOfDumps } from "../../components/engines/archive/dumps/status.js";
-import { expiredPaths, keptBases } from "../../components/engines/archive/expiry.js";
-import { readPiece, writePiece } from "../../components/engines/archive/pieces.js";
+} from "../../components/pod/backup/catalogue.js";
+import { sealed, unsealed } from "../../components/pod/backup/checksums.js";
+import { chooseDump, type Load, mustChoose } from "../../components/pod/backup/dumps/origin.js";
+import { alarmsOf as alarmsOfDumps } from "../../components/pod/backup/dumps/status.js";
+import { expiredPaths, keptBases } from "../../components/pod/backup/expiry.js";
+import { readPiece, writePiece } from "../../components/pod/backup/pieces.js";
 import {
     alarmsOf,
     type DamageReport,
     LISTED_DAMAGE,
     readStatus,
     type Status,
-} from "../../components/engines/archive/status.js";
-import { decryptedBytes, partBytes } from "../../components/engines/archive/store.js";
+} from "../../components/pod/backup/status.js";
+import { decryptedBytes, partBytes } from "../../components/pod/backup/store.js";
 import {
     describeDamage,
     type Evidence,
     surveyOf,
     type Survey,
     wayToEnd as wayWithPositions,
-} from "../../components/engines/archive/survey.js";
-import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/engines/archive/time.js";
+} from "../../components/pod/backup/survey.js";
+import { DAY, formatTime, HOUR, MINUTE, parseTime } from "../../components/pod/backup/time.js";
 
 /** Pieces of a chain, numbered from 0, that reach these times. `undefined` is a missing one. */
 const chainOf = (chain: number, ...times: readonly (number | undefined)[]) =>
@@ -446,7 +442,7 @@ describe("alarms", () => {
         ],
         [
             { receiver: { ...receiver, lastBase: { time: now - 3 * DAY, bytes: 1 } } },
-            /^The newest base backup is 3 days old: take one with .*cronjob\/orders-backup-base$/,
+            /^The newest base backup is 3 days old: take one with quorum backup orders --namespace shop$/,
         ],
         [
             { receiver, base: { archive: "a", failure: trouble } },
@@ -598,7 +594,7 @@ describe("dumps", () => {
     });
 
     test("an old dump raises an alarm, and the time since the last one does not", () => {
-        const report = (age: number) => {
+        const alarms = (age: number) => {
             const [now, time] = [DAY + age, DAY];
             const summary = { ranges: [{ from: time, to: time }], lastBase: { time, bytes: 1 } };
             const receiver = {
@@ -612,12 +608,14 @@ describe("dumps", () => {
             };
             const periods = { base: 24 * 3600, verification: 7 * 24 * 3600 };
             const cluster = { namespace: "shop", name: "orders" };
-            return reportOfDumps(
+            return alarmsOfDumps(
                 { receiver: { ...receiver, ...summary } },
                 { cluster, periods, now },
             );
         };
-        expect(report(23 * HOUR)).not.toContain("ALARM");
-        expect(report(3 * DAY)).toMatch(/^ALARM: The newest dump is 3 days old: take one with/m);
+        expect(alarms(23 * HOUR)).toEqual([]);
+        expect(alarms(3 * DAY)).toEqual([
+            expect.stringMatching(/^The newest dump is 3 days old: take one with/),
+        ]);
     });
 });

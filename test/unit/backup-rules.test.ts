@@ -1,6 +1,6 @@
 // What preview accepts, refuses and announces about `backup` and `origin`.
 import { describe, expect, test } from "vitest";
-import { DAY, HOUR, now } from "../../components/engines/archive/time.js";
+import { DAY, HOUR, now } from "../../components/pod/backup/time.js";
 import { periodOf } from "../../components/plan/backup.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges } from "../../components/rules/changes.js";
@@ -194,7 +194,7 @@ describe("an upgrade", () => {
         expect(upgraded(23 * HOUR)).toEqual([]);
         expect(upgraded(DAY + HOUR)).toEqual([
             expect.stringMatching(
-                /^refused: the newest base backup is 25 h old.*cronjob\/orders-backup-base\. backup:9\.7\.5$/,
+                /^refused: the newest base backup is 25 h old.*quorum backup orders --namespace \w+\. backup:9\.7\.5$/,
             ),
         ]);
         expect(upgraded()).toEqual([expect.stringMatching(/^refused: the archive has no base/)]);

@@ -1,10 +1,10 @@
 // The dumps of CockroachDB and YugabyteDB, against transcripts of the real programs. The tests show which statements are sent and how the
 // answers are read. They do not prove that the databases accept the statements.
 import { describe, expect, test } from "vitest";
-import type { Dump } from "../../components/engines/archive/dumps/dumper.js";
-import type { Login } from "../../components/engines/archive/store.js";
-import { dumper, urlOf } from "../../components/engines/cockroachdb/archive/dumper.js";
-import { newRoles } from "../../components/engines/yugabytedb/archive/dumper.js";
+import type { Dump } from "../../components/pod/backup/dumps/dumper.js";
+import type { Login } from "../../components/pod/backup/store.js";
+import { dumper, urlOf } from "../../components/engines/cockroachdb/pod/backup/dumper.js";
+import { newRoles } from "../../components/engines/yugabytedb/pod/backup/dumper.js";
 import { transcript } from "../../sandbox/simulators/transcripts.js";
 
 const bodyOf = (name: string): string => transcript(name).split("\n").slice(4).join("\n");
@@ -30,6 +30,8 @@ describe("CockroachDB", () => {
             [/^/, ""],
         ];
         const run = (command: readonly string[], { input = "" } = {}) => {
+            if (command[0] === "install") return Promise.resolve("");
+            expect(command).toContain("--host=orders.shop:26257");
             expect(command.join(" ")).not.toContain("AWS");
             sent.push(input.replaceAll(urlOf(login), "URL"));
             const [, answer] = answers.find(([pattern]) => pattern.test(input))!;
@@ -37,7 +39,7 @@ describe("CockroachDB", () => {
         };
         const dump = {
             runner: { run },
-            cluster: { database: "app", version },
+            cluster: { database: "app", version, writeHost: "orders.shop" },
             files: () => Promise.resolve(login),
         } as unknown as Dump;
         return { dump, sent };

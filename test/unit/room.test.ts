@@ -1,12 +1,17 @@
 // The nodes and storage of Kubernetes, and what follows from them: places for members if a configuration names no zones, and refusals
 // of clusters that would only wait.
 import { describe, expect, test } from "vitest";
-import type { Inventory, InventoryNode } from "../../components/running/inventory.js";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
+import {
+    type Inventory,
+    type InventoryNode,
+    runningContainers,
+} from "../../components/running/inventory.js";
 import { inConfiguration } from "../../components/index.js";
 import { remarksOn } from "../../components/rules/guard.js";
 import { acceptPlaced } from "../../components/rules/places.js";
 import type { Running } from "../../components/running/running.js";
-import type { ClusterSpecInput } from "../../components/specification/spec.js";
+import { type ClusterSpecInput, ENGINE_NAMES } from "../../components/specification/spec.js";
 import { GIB, MIB } from "../../components/specification/quantity.js";
 
 const node = (name: string, zone?: string, over: Partial<InventoryNode> = {}): InventoryNode => ({
@@ -97,7 +102,7 @@ describe("a configuration without zones", () => {
         const reached = { stack: "", asked: orders, specification: spec };
         expect(placed({ ...kubernetes(cloud), reached })).toEqual(placed(laptop));
         // The first update did not complete.
-        const record = { zones: "", spread: "preferred" };
+        const record = { ...EMPTY_RECORD, zones: [], spread: "preferred" };
         expect(placed({ ...kubernetes(cloud), record })).toEqual(placed(laptop));
     });
 
@@ -154,10 +159,10 @@ describe("a new cluster without a place is refused", () => {
             "Take fewer members (pulumi config set quorum:replicas 1), or ask for less (quorum:resources.memory, quorum:resources.cpu), or add nodes.",
         ],
         [
-            "on a node whose kubelet refuses MySQL's pods",
+            "on a node whose kubelet has no sidecars",
             {},
             kubernetes([...cloud, node("old", "a", { release: "1.28" })]),
-            "Kubernetes 1.28 is too old: MySQL needs 1.29 or newer, on every node.",
+            "Kubernetes 1.28 is too old: Quorum needs 1.29 or newer, on every node.",
         ],
         [
             "with less memory than an engine's minimum",
@@ -276,6 +281,13 @@ describe("a new cluster without a place is refused", () => {
         expect(first).toContain(message);
     });
 
+    test.each(ENGINE_NAMES)("%s on a Kubernetes without sidecars, with no override", (engine) => {
+        const input = { ...orders, engine, allowChanges: ["room:kubernetes-1.28"] };
+        const on = (release: string) => said(kubernetes(cloud, { release }), input).join();
+        expect(on("1.28")).toMatch(/error: .*Kubernetes 1.28 is too old/s);
+        expect(on("1.29")).not.toContain("too old");
+    });
+
     test("but not if nodes are added on demand, or if it is allowed", () => {
         const input = { ...orders, zones: ["a"] };
         const few = [node("x", "a")];
@@ -303,7 +315,7 @@ test("a joining member needs a place too, and a growing disk needs a class that 
     const names = ["orders-a-0", "orders-b-0", "orders-c-0"];
     const running: Running = {
         ...kubernetes(cloud),
-        record: { "cluster-id": "7" },
+        record: { ...EMPTY_RECORD, clusterId: "7" },
         members: names.map((name) => ({
             name,
             image: spec.image,
@@ -331,7 +343,14 @@ test("a joining member needs a place too, and a growing disk needs a class that 
     expect(change({ maxUnavailable: 1 })).toBe("");
     // The update may have no job.
     expect(change({}, [{ name: "team", left: { "limits.memory": 100 * MIB } }])).toBe(
-        "orders: ResourceQuota team of namespace orders leaves limits.memory 100Mi, and the jobs of an update need limits.memory 256Mi: " +
+        "orders: ResourceQuota team of namespace orders leaves limits.memory 100Mi, and the jobs of an update need limits.memory 384Mi: " +
             "an update that runs one waits until you raise the quota.",
     );
+});
+
+test("a sidecar takes room on its node, and an init container that has ended takes none", () => {
+    const initContainers = [{ name: "setup" }, { name: "agent", restartPolicy: "Always" }];
+    const pod: unknown = { spec: { containers: [{ name: "server" }], initContainers } };
+    const found = runningContainers(pod as Parameters<typeof runningContainers>[0]);
+    expect(found.map(({ name }) => name)).toEqual(["server", "agent"]);
 });

@@ -1,9 +1,9 @@
 // The cloud in which `make verify-gke` creates its resources: Google's (google.ts), or the sandbox's stand-in for it (stand-in.ts). The
 // command works in the same way on both.
-import type { Subject } from "../cluster/conformance.js";
+import type { Subject } from "../cluster/subject.js";
 import type { List } from "../verify/list.js";
 import type { Remedy } from "../verify/verification.js";
-import type { Workplace } from "../verify/workplace.js";
+import type { Workspace } from "../verify/workspace.js";
 
 /** Name of the database. The names of all created resources contain it. */
 export const NAME = "quorum-verify";
@@ -16,7 +16,7 @@ export const ENGINES = ["postgresql", "mysql"] as const;
 export type CloudEngine = (typeof ENGINES)[number];
 
 /** A cloud. Each project has a directory of its own. */
-export interface GoogleCloud extends Workplace {
+export interface GoogleCloud extends Workspace {
     /** Name of the cloud in the output. */
     readonly title: string;
     readonly project: string;

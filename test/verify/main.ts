@@ -10,7 +10,7 @@ import {
     SANDBOX,
     specOf,
     subjectOf,
-    workplaceOf,
+    workspaceOf,
     type ClusterTrial,
     type Found,
 } from "./cluster.js";
@@ -20,7 +20,7 @@ import { promisesOf } from "./promises.js";
 import { isLeftBehind, removeAll } from "./removal.js";
 import { IN_SANDBOX, NAME } from "./subjects.js";
 import { plainly, Refusal, verify, type Wishes } from "./verification.js";
-import { kubeconfigOf, kubectlOf } from "./workplace.js";
+import { kubeconfigOf, kubectlOf } from "./workspace.js";
 
 /** The options from make. An option that was not given is empty. */
 interface Options extends Wishes {
@@ -84,7 +84,7 @@ async function announcement(
 }
 
 function imagesOf(trial: ClusterTrial): Needed[] {
-    const { engine, image, toolsImage, agentImage, version } = specOf(trial);
+    const { image, agentImage, version } = specOf(trial);
     const { title } = subjectOf(trial);
     return [
         {
@@ -96,19 +96,10 @@ function imagesOf(trial: ClusterTrial): Needed[] {
             instead: "IMAGE=... names another one",
         },
         {
-            image: toolsImage,
-            what: "which provides curl and openssl for the members",
-            instead: "CONFIG='{toolsImage: ...}' names another one",
+            image: agentImage,
+            what: "which runs the agent beside each server, and the jobs",
+            instead: "CONFIG='{agentImage: ...}' names another one",
         },
-        ...(engine === "mysql"
-            ? [
-                  {
-                      image: agentImage,
-                      what: "which runs the agent beside each server",
-                      instead: "CONFIG='{agentImage: ...}' names another one",
-                  },
-              ]
-            : []),
         {
             image: trial.clientImage,
             what: "which runs the client",
@@ -145,13 +136,13 @@ async function main(options: Options): Promise<void> {
         ...(options.image !== "" && { image: options.image }),
     };
     const lists = listsOf(trial);
-    const workplace = workplaceOf(trial);
-    const kubectl = kubectlOf(workplace);
+    const workspace = workspaceOf(trial);
+    const kubectl = kubectlOf(workspace);
     const subject = subjectOf(trial);
     const command = `make verify ENGINE=${engine}${isSandbox ? " CLUSTER=sandbox" : ""}`;
     await verify(
         {
-            workplace,
+            workspace,
             trial,
             lists,
             namespace: NAME,
@@ -159,7 +150,7 @@ async function main(options: Options): Promise<void> {
             announcement: () => announcement(trial, found, lists),
             start: async (report) => {
                 const text = await found.start(engine, report);
-                writeFileSync(kubeconfigOf(workplace), text, { mode: 0o600 });
+                writeFileSync(kubeconfigOf(workspace), text, { mode: 0o600 });
             },
             isLeftBehind: () => isLeftBehind(kubectl),
             // The sandbox builds its own images.
@@ -167,7 +158,7 @@ async function main(options: Options): Promise<void> {
                 lacks: (end) =>
                     missingImages(kubectl, imagesOf(trial), specOf(trial).imagePullPolicy, end),
             }),
-            removeAll: () => removeAll(workplace, kubectl),
+            removeAll: () => removeAll(workspace, kubectl),
             removal: `${command} REMOVE=1`,
             consequence: "stays until it is removed",
             page: {

@@ -7,9 +7,9 @@ import type { Problem } from "../../specification/problems";
 import type { CompleteSpec } from "../../specification/spec";
 import { periodOf } from "../../plan/backup";
 import { engineOf } from "../../engines";
-import { runNow } from "../../engines/archive/status";
-import { backupNames, urlOf } from "../../engines/archive/task";
-import { DAY, formatDuration, now, SECOND } from "../../engines/archive/time";
+import { quorumCommand } from "../../plan/commands";
+import { urlOf } from "../../pod/backup/task";
+import { DAY, formatDuration, now, SECOND } from "../../pod/backup/time";
 import type { Engine } from "../../engines/engine";
 import { announced, changeOf, found, type Rule, type RulesOf } from "../rule";
 import type { AddOn } from "./addon";
@@ -114,7 +114,7 @@ export const recentBaseRule: Rule = (old, wanted, { running }) => {
         age > DAY &&
             changeOf(key, [old, wanted], {
                 severity: "refused",
-                reason: `${state}, and an upgrade needs one of the last day. Take one first: ${runNow(wanted, backupNames(wanted.name).base)}.`,
+                reason: `${state}, and an upgrade needs one of the last day. Take one first: ${quorumCommand("backup", wanted)}.`,
                 override: allowance("backup", wanted[key]),
             }),
     );

@@ -3,13 +3,13 @@ import { randomInt, randomUUID } from "node:crypto";
 import dns from "node:dns";
 import driver from "mysql2/promise";
 import { vi } from "vitest";
-import type { Cluster } from "../../../components/engines/archive/cluster.js";
-import type { Source } from "../../../components/engines/archive/migration/source.js";
-import type { ServerOrigin } from "../../../components/engines/archive/task.js";
-import type { Sql } from "../../../components/engines/mysql/agent/connection.js";
-import { tendEvents } from "../../../components/engines/mysql/agent/events.js";
-import { layOriginAuthority } from "../../../components/engines/mysql/agent/origin.js";
-import { MysqlLink } from "../../../components/engines/mysql/archive/migration/link.js";
+import type { Cluster } from "../../../components/pod/backup/cluster.js";
+import type { Source } from "../../../components/pod/backup/migration/source.js";
+import type { ServerOrigin } from "../../../components/pod/backup/task.js";
+import type { Sql } from "../../../components/engines/mysql/pod/connection.js";
+import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
+import { layOriginAuthority } from "../../../components/engines/mysql/pod/agent/origin.js";
+import { MysqlLink } from "../../../components/engines/mysql/pod/backup/migration/link.js";
 import { engineOf } from "../../../components/engines/index.js";
 import { eventually } from "../../cluster/kubernetes.js";
 import { type Container, succeeded } from "../../servers/container.js";
@@ -133,7 +133,7 @@ export class Move {
     public async doChores(): Promise<void> {
         const connection = await this.connect("new");
         const sql = (async (statement) => (await connection.query(statement))[0]) as Sql;
-        await layOriginAuthority(sql, { folders: { run: this.run } } as never);
+        await layOriginAuthority(sql, this.run);
         await tendEvents(sql, "a", () => undefined);
         await connection.end();
     }

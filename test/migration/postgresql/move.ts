@@ -1,7 +1,7 @@
 // A migration of PostgreSQL on the bench: an old server, the origin job, one member, and the follower.
 import { randomUUID } from "node:crypto";
 import pg from "pg";
-import type { ServerOrigin } from "../../../components/engines/archive/task.js";
+import type { ServerOrigin } from "../../../components/pod/backup/task.js";
 import { engineOf } from "../../../components/engines/index.js";
 import { type Container, succeeded } from "../../servers/container.js";
 import { type Bench, LocalCluster } from "../../servers/pods.js";
@@ -55,8 +55,8 @@ export class Move {
         return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
     }
 
-    public async status(): Promise<string> {
-        return succeeded(await this.cluster.runPod("following", { origin: this.origin }));
+    public status(): Promise<string> {
+        return Promise.resolve(this.cluster.migration(this.origin));
     }
 
     /** Runs statements in the database as the superuser, who needs the server's socket. */

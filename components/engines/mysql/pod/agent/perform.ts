@@ -1,0 +1,127 @@
+// The statements of the steps that change the member's server.
+
+import { TimeLimitError } from "../../../../pod/wait";
+import { literal, runAll, type Sql } from "../connection";
+import { markOpened } from "../marks";
+import { SQL_PORT } from "../plans";
+import { placeOf } from "../queries";
+import {
+    authorityFile,
+    catchUp,
+    closeForWrites,
+    groupSettings,
+    makePrimary,
+    recoveryAccount,
+    replicationAccount,
+    startGroup,
+} from "../statements";
+import type { Step } from "./decide/steps";
+import { forgetUuid } from "./disk";
+import type { OwnServer } from "./own-server";
+
+/** The steps that need a connection to the server. */
+export type ServerStep = Exclude<
+    Step,
+    { do: "say" | "write the record" | "mark the disk" | "restart" }
+>;
+
+/** The steps after which the server has the password for replication. */
+export const GIVES_PASSWORD: readonly Step["do"][] = [
+    "start the group",
+    "join the group",
+    "renew the password",
+    "follow",
+];
+
+/** Seconds after which a handover hangs. */
+const HAND_OVER_SECONDS = 15;
+const CATCH_UP_SECONDS = 20;
+
+/** A server that was expelled, or that imports data, must stop that before it enters a group. */
+const BEFORE_GROUP = [
+    "STOP GROUP_REPLICATION",
+    "STOP REPLICA",
+    "SET GLOBAL offline_mode=OFF",
+    "SET GLOBAL group_replication_bootstrap_group=OFF",
+];
+
+export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promise<void> {
+    const { pod, name, plan } = own.member;
+    const run = (...statements: string[]) => runAll(sql, statements);
+    switch (step.do) {
+        case "copy":
+            return copy(sql, own, pod.hostOf(step.donor));
+        case "open for writes":
+            return openForWrites(sql, plan.own.isGroup);
+        case "close for writes":
+            return closeForWrites(sql);
+        case "start the group":
+            await markOpened(sql);
+            await run(...BEFORE_GROUP);
+            return startGroup(sql, pod, name, step.name);
+        case "join the group": {
+            const seeds = step.seeds.map((seed) => `${pod.hostOf(seed)}:${SQL_PORT}`).join(",");
+            return run(
+                ...BEFORE_GROUP,
+                ...groupSettings(pod, name, step.name),
+                `SET GLOBAL group_replication_group_seeds='${seeds}'`,
+                recoveryAccount(pod),
+                "START GROUP_REPLICATION",
+            );
+        }
+        case "leave the group":
+            return run("STOP GROUP_REPLICATION");
+        case "hand over":
+            return handOver(sql, step.id, HAND_OVER_SECONDS).catch((error: unknown) => {
+                if (!(error instanceof TimeLimitError)) throw error;
+                own.restart("its disk is full, and it cannot hand over");
+            });
+        case "renew the password":
+            return run(recoveryAccount(pod));
+        case "follow":
+            return run(
+                "STOP REPLICA",
+                `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${pod.hostOf(step.primary)}', SOURCE_PORT=${SQL_PORT}, ${replicationAccount(pod)},
+                    SOURCE_SSL=1, SOURCE_SSL_CA=${authorityFile(pod)}, SOURCE_SSL_VERIFY_SERVER_CERT=1, SOURCE_AUTO_POSITION=1,
+                    SOURCE_CONNECT_RETRY=2, SOURCE_RETRY_COUNT=0, SOURCE_HEARTBEAT_PERIOD=2 FOR CHANNEL ''`,
+                "START REPLICA FOR CHANNEL ''",
+            );
+        case "resume replication":
+            return run("START REPLICA FOR CHANNEL ''");
+        case "apply the relay log":
+            return run("START REPLICA SQL_THREAD FOR CHANNEL ''");
+        case "stop replication":
+            return run("STOP REPLICA", ...(step.forGood ? ["RESET REPLICA ALL"] : []));
+        case "catch up":
+            return catchUp(sql, step.to, CATCH_UP_SECONDS);
+    }
+}
+
+async function copy(sql: Sql, { member: { pod, plan } }: OwnServer, host: string): Promise<void> {
+    // A former primary would use the GTIDs of its lost transactions again, and a member that still has them would skip the new ones.
+    if (!plan.own.isGroup) await forgetUuid(plan.disk);
+    await runAll(sql, [
+        ...(plan.own.isGroup ? ["STOP GROUP_REPLICATION"] : []),
+        "SET GLOBAL super_read_only=OFF",
+        "STOP REPLICA",
+        "RESET REPLICA ALL",
+        `SET GLOBAL clone_valid_donor_list='${host}:${SQL_PORT}', GLOBAL clone_ssl_ca=${authorityFile(pod)}`,
+        `CLONE INSTANCE FROM clone@'${host}':${SQL_PORT} IDENTIFIED BY ${literal(pod.password("clone-password"))} REQUIRE SSL`,
+    ]);
+}
+
+async function openForWrites(sql: Sql, isGroup: boolean): Promise<void> {
+    if (isGroup && !(await placeOf(sql)).isPrimary) throw new Error("no longer leads");
+    await markOpened(sql);
+    // Only the default channel is stopped: another one may import data (docs/import.md).
+    if (!isGroup)
+        await runAll(sql, ["STOP REPLICA FOR CHANNEL ''", "RESET REPLICA ALL FOR CHANNEL ''"]);
+    await sql("SET GLOBAL read_only=OFF");
+}
+
+/** Makes the server with this UUID the primary of the group, in place of the own one. */
+export async function handOver(sql: Sql, id: string, seconds: number): Promise<void> {
+    // A channel that imports data (docs/import.md) would block the handover.
+    await sql("STOP REPLICA", seconds);
+    await sql(makePrimary(id), seconds);
+}

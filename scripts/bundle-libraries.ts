@@ -1,0 +1,122 @@
+// Puts two libraries into the package, each as one file. The Kubernetes client is 850 ES modules, and loading them costs every preview more
+// than a second. As one file, zod loads in half of the time (make bench ARGS=preview).
+
+import { buildSync, transformSync } from "esbuild";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { basename, dirname, join, relative } from "node:path";
+
+const CLIENT = "@kubernetes/client-node";
+const IMPORT = `import("${CLIENT}")`;
+const BUNDLE = "kubernetes-client.js";
+
+/** The two forms of use: `const { A, B } = await import(CLIENT)` and `(await import(CLIENT)).A`. */
+const USE = new RegExp(
+    `(?:\\{([\\w\\s,]+)\\} = await )?import\\("${CLIENT}"\\)(?:\\)\\.(\\w+))?`,
+    "g",
+);
+
+/** Writes the bundle and its licences into a folder of compiled files, and makes these files load the bundle. */
+export function bundleClient(folder: string): void {
+    const [names, words] = [new Set<string>(), new Set<string>()];
+    for (const file of readdirSync(folder).filter((name) => name.endsWith(".js"))) {
+        const code = readFileSync(join(folder, file), "utf8");
+        code.match(/\w+/g)!.forEach((word) => words.add(word));
+        for (const [, several, one] of code.matchAll(USE)) {
+            const used = (several ?? one)?.match(/\w+/g);
+            if (!used) throw new Error(`${file} must name the parts of ${CLIENT} that it imports.`);
+            used.forEach((name) => names.add(name));
+        }
+        writeFileSync(join(folder, file), code.replaceAll(IMPORT, `require("./${BUNDLE}")`));
+    }
+    names.delete("KubeConfig");
+    // The client's index would add WebSockets and tar.
+    writeBundle(
+        join(folder, BUNDLE),
+        CLIENT,
+        `export { KubeConfig } from "${CLIENT}/dist/config.js";
+        export { ${[...names].join()} } from "${CLIENT}/dist/gen/index.js";`,
+        (code) => withOnlyRequests(code, words),
+    );
+}
+
+/** Removes the methods for all other requests, which are two thirds of the client. A bundler removes no methods. */
+function withOnlyRequests(code: string, used: ReadonlySet<string>): string {
+    const requests = new Set(code.match(/(?<=^ {2})\w+(?=WithHttpInfo\()/gm));
+    const methods = /^ {2}(?:async )?(\w+?)(?:WithHttpInfo)?\(.*\{\n(?: {4}.*\n)* {2}\}\n/gm;
+    return code.replaceAll(methods, (method, name: string) =>
+        requests.has(name) && !used.has(name) ? "" : method,
+    );
+}
+
+/** Writes zod and its licence into a folder, and makes the compiled files in and below that folder load it. */
+export function bundleZod(folder: string): void {
+    const bundle = join(folder, "zod.js");
+    const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+    for (const file of names
+        .filter((name) => name.endsWith(".js"))
+        .map((name) => join(folder, name))) {
+        const path = `./${relative(dirname(file), bundle)}`;
+        writeFileSync(
+            file,
+            readFileSync(file, "utf8").replace('require("zod")', `require("${path}")`),
+        );
+    }
+    writeBundle(bundle, "zod", 'export { z } from "zod";');
+}
+
+/** Writes the command `quorum` with its libraries, and their licences, into a folder. */
+export async function bundleCommand(folder: string): Promise<void> {
+    const { bundle } = createRequire(__filename)("../cli/bundle.cjs") as {
+        bundle: () => Promise<{ code: string; files: string[] }>;
+    };
+    const { code, files } = await bundle();
+    writeFileSync(join(folder, "quorum.js"), code);
+    writeFileSync(join(folder, "quorum-licences.txt"), licencesOf(files));
+}
+
+function writeBundle(
+    outfile: string,
+    library: string,
+    contents: string,
+    prune = (code: string) => code,
+): void {
+    const licences = outfile.replace(/\.js$/, "-licences.txt");
+    const { metafile, outputFiles } = buildSync({
+        stdin: { contents, resolveDir: __dirname },
+        write: false,
+        // node-fetch needs this package only where Node.js has no URL.
+        alias: { "whatwg-url": "url" },
+        bundle: true,
+        metafile: true,
+        platform: "node",
+        format: "cjs",
+        target: "es2022",
+        logLevel: "error",
+    });
+    const banner = `// Parts of ${library} and its dependencies, bundled. See ${basename(licences)}.`;
+    writeFileSync(
+        outfile,
+        transformSync(prune(outputFiles[0]!.text), { banner, minifyWhitespace: true }).code,
+    );
+    writeFileSync(licences, licencesOf(Object.keys(metafile.inputs)));
+}
+
+/** The licence of each package that one of the files belongs to. */
+function licencesOf(files: readonly string[]): string {
+    const folders = files.flatMap(
+        (file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
+    );
+    const texts = [...new Set(folders)].sort().map((folder) => {
+        const read = (file: string) => readFileSync(join(folder, file), "utf8");
+        const { name, version, license, author } = JSON.parse(read("package.json")) as Record<
+            "name" | "version" | "license",
+            string
+        > & { author?: unknown };
+        const found = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
+        // Some packages name their licence only in package.json.
+        const text = found.map(read).join("\n") || `Author: ${JSON.stringify(author)}\n`;
+        return `==== ${name} ${version} (${license})\n\n${text}`;
+    });
+    return texts.join("\n");
+}
