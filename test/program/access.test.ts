@@ -238,7 +238,7 @@ test("the members' certificate has the fixed addresses and the names outside, an
     const told = (result: RunResult) =>
         jobOf(result)
             .find(({ name }) => name === "QUORUM_UPDATE")!
-            .value!.replace("outside=", "");
+            .value.replace("outside=", "");
     const shut = await runProgram({ config: cockroachdb });
     expect(told(shut)).toBe("");
     const access = JSON.stringify({
