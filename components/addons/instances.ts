@@ -2,10 +2,10 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
-import { createHash } from "crypto";
 import type { AddonName, ClusterSpec } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
+import { hashOf } from "../engines/bundle";
 import type { Cluster } from "../objects/cluster";
 import {
     inZones,
@@ -70,7 +70,7 @@ export function registerConfigMap(
             { metadata: cluster.metadata(name, kind), data },
             cluster.options,
         ),
-        checksum: createHash("sha256").update(JSON.stringify(data)).digest("hex"),
+        checksum: hashOf(JSON.stringify(data)),
     };
 }
 

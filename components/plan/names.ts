@@ -10,7 +10,7 @@ type Named = Pick<ClusterSpec, "name" | "namespace" | "engine" | "clusterDomain"
  * Labels of all objects of a cluster, including those without a namespace. `kubectl get all` lists only some kinds: volumes,
  * StorageClasses, admission policies, roles and others must be named explicitly.
  */
-export function clusterLabels(spec: Named): Record<string, string> {
+export function clusterLabels(spec: Record<"name" | "engine", string>): Record<string, string> {
     return {
         "app.kubernetes.io/name": spec.engine,
         "app.kubernetes.io/instance": spec.name,

@@ -4,6 +4,7 @@
 //   node agent.js show-passwords ENGINE   prints the Secret with the passwords, from this pod's files
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
+import { clusterLabels } from "../../plan/names";
 import { messageOf } from "../log";
 import { AGENT_PORT, type AgentPlan } from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
@@ -99,12 +100,7 @@ function secretOf({ cluster, names, paths }: Pod, engine: string): object {
         metadata: {
             name: names.credentials,
             namespace: cluster.namespace,
-            labels: {
-                "app.kubernetes.io/name": engine,
-                "app.kubernetes.io/instance": cluster.name,
-                "app.kubernetes.io/part-of": "quorum",
-                "app.kubernetes.io/managed-by": "pulumi",
-            },
+            labels: clusterLabels({ name: cluster.name, engine }),
         },
         data: Object.fromEntries(keys.map((key) => [key, readFileSync(pathOf(key), "base64")])),
     };
