@@ -1,7 +1,9 @@
 // The lock on the sandboxes: only one command at a time changes them.
 
 import { withLock } from "../lock.js";
-import { cacheDirectory } from "../places.js";
+
+/** Network namespaces and control groups belong to the machine, so runs with different caches or states need the same lock. */
+const LOCK = "/run/quorum-sandbox/lock";
 
 /** Called with the current step. */
 export type Step = (what: string) => void;
@@ -11,7 +13,7 @@ export async function underLock<T>(
     work: () => Promise<T>,
     step: Step = () => undefined,
 ): Promise<T> {
-    return withLock(cacheDirectory("sandbox.lock"), work, (pid) =>
+    return withLock(LOCK, work, (pid) =>
         step(`wait for another command on the sandbox (pid ${pid})`),
     );
 }
