@@ -39,14 +39,14 @@ export function registerServerCertificates(
     const secrets = registerSecrets(cluster, metadata, keySecret);
     const server: WantedCertificate = {
         file: "server",
-        subject: `CN=${subject}`,
+        subject: { commonName: subject },
         usages: ["server"],
         names: LOOPBACK,
         services: serviceNames,
     };
     const client: WantedCertificate = {
         file: "client",
-        subject: `O=quorum, CN=${subject}-client`,
+        subject: { organization: "quorum", commonName: `${subject}-client` },
         usages: ["client"],
     };
     const ready = cluster.after([...secrets.resources, ...services]);

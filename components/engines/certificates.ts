@@ -35,13 +35,13 @@ export function membersCertificates(
     const short = `${name}.${namespace}`;
     const node: WantedCertificate = {
         file: "node",
-        subject: `O=quorum, CN=${commonName ?? name}`,
+        subject: { organization: "quorum", commonName: commonName ?? name },
         usages: ["server", "client"],
         names: [`*.${namespace}.svc.${clusterDomain}`, name, short, `${short}.svc`, ...LOOPBACK],
     };
     const users = (user === undefined ? [] : [user]).map((each): WantedCertificate => ({
         file: `client.${each}`,
-        subject: `O=quorum, CN=${each}`,
+        subject: { organization: "quorum", commonName: each },
         usages: ["client"],
     }));
     return {

@@ -77,11 +77,16 @@ export interface KinePlan<Own = unknown> extends JobPlan<Own> {
     readonly schema: string;
 }
 
+/** The distinguished name of a certificate. */
+export interface Subject {
+    readonly organization?: string;
+    readonly commonName: string;
+}
+
 /** A certificate that is stored as `FILE.crt` and `FILE.key`. */
 export interface WantedCertificate {
     readonly file: string;
-    /** The distinguished name, for example `O=quorum, CN=orders`. */
-    readonly subject: string;
+    readonly subject: Subject;
     readonly usages: readonly ("server" | "client")[];
     /** DNS names and IP addresses. */
     readonly names?: readonly string[];

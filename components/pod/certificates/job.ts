@@ -80,7 +80,7 @@ async function ensureAuthority(job: CertificatesJob, store: Store, keyStore: Sto
             );
         }
         await job.step("make a CA");
-        const made = await authority.newAuthority(job.plan.authority, job.plan.keys);
+        const made = authority.newAuthority(job.plan.authority, job.plan.keys);
         store.changed["ca.crt"] = keyStore.changed["ca.crt"] = made.certificate;
         keyStore.changed["ca.key"] = made.key;
         return;
@@ -89,7 +89,7 @@ async function ensureAuthority(job: CertificatesJob, store: Store, keyStore: Sto
     job.log(`the CA exists, and is valid until ${end}`);
     if (store.file("ca.crt") === undefined) store.changed["ca.crt"] = certificate;
     if (key === undefined || !authority.endsSoon(certificate, authority.AUTHORITY_DAYS)) return;
-    const renewed = await authority.renewedAuthority(signerOf(store, keyStore, "ca", "ends soon"));
+    const renewed = authority.renewedAuthority(signerOf(store, keyStore, "ca", "ends soon"));
     store.changed["ca.crt"] = keyStore.changed["ca.crt"] = renewed;
     job.log(`clients that have a copy of ca.crt need the new one before ${end}`);
 }
@@ -145,7 +145,7 @@ async function ensureCertificate(
     }
     const signer = signerOf(store, keyStore, wanted.file, flaw);
     await job.step(`make ${file}, which ${flaw}`);
-    const made = await authority.issue(signer, wanted, job.plan);
+    const made = authority.issue(signer, wanted, job.plan);
     Object.assign(store.changed, { [file]: made.certificate, [keyFile]: made.key });
 }
 

@@ -27,11 +27,15 @@ const PLAN: CertificatesPlan = {
     certificates: [
         {
             file: "node",
-            subject: "O=quorum, CN=orders",
+            subject: { organization: "quorum", commonName: "orders" },
             usages: ["server", "client"],
             names: [MEMBERS, "127.0.0.1"],
         },
-        { file: "client.root", subject: "O=quorum, CN=root", usages: ["client"] },
+        {
+            file: "client.root",
+            subject: { organization: "quorum", commonName: "root" },
+            usages: ["client"],
+        },
     ],
     ofMembers: { areReloaded: false },
 };
@@ -304,7 +308,12 @@ describe("a CA", () => {
 test("the certificate of an add-on follows the address of its Service", async () => {
     const scene = new Secrets();
     const certificates = [
-        { file: "server", subject: "CN=pool", usages: ["server"], services: ["pool"] } as const,
+        {
+            file: "server",
+            subject: { commonName: "pool" },
+            usages: ["server"],
+            services: ["pool"],
+        } as const,
     ];
     await scene.run({ certificates });
     expect(namesIn(scene.files()["server.crt"])).toEqual([

@@ -258,17 +258,14 @@ describe("a member that is told to stop", () => {
 });
 
 test("requests verify the node's certificate, and an answer that is cut off is none", async () => {
-    const [authority, foreign] = [
-        await newAuthority("orders", "EC"),
-        await newAuthority("other", "EC"),
-    ];
+    const [authority, foreign] = [newAuthority("orders", "EC"), newAuthority("other", "EC")];
     const wanted = {
         file: "node",
-        subject: "CN=node",
+        subject: { commonName: "node" },
         usages: ["server"],
         names: ["127.0.0.1"],
     } as const;
-    const { certificate: cert, key } = await issue(authority, wanted, { keys: "EC", days: 1 });
+    const { certificate: cert, key } = issue(authority, wanted, { keys: "EC", days: 1 });
     let isCut = false;
     const server = createServer({ cert, key }, (_, response) => {
         if (isCut) response.write(`${vars(0)}\n`, () => response.destroy());
