@@ -1,5 +1,6 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
+import { POD_ANNOTATION } from "../../components/plan/description";
 import { objectNames } from "../../components/plan/names";
 import { formatBytes } from "../../components/pod/backup/catalogue";
 import { STALE_SECONDS } from "../../components/pod/report";
@@ -11,6 +12,8 @@ import type { Problem } from "./status";
 
 /** How long a server that was ready may be silent, in seconds. */
 const SILENCE_SECONDS = 30;
+/** An update goes on to the next member within this many seconds after the previous one is ready. */
+const PAUSE_SECONDS = 120;
 /** The share of a disk from which it is nearly full. */
 const NEARLY_FULL = 0.9;
 
@@ -34,6 +37,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentServer(situation, member)),
         ...running.map((member) => silentAgent(situation, member)),
         ...failedJobs(situation),
+        interruptedUpdate(situation),
         ...members.map((member) => diskProblem(situation, member, "nearly full")),
         ...running.map(cordoned),
     ];
@@ -187,6 +191,27 @@ function failedJobs(situation: Situation): Problem[] {
             remedy: `Correct that, and run pulumi up. Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
         };
     });
+}
+
+/** An update that has changed no member yet may be waiting for its check, so only one that has changed some of them counts. */
+function interruptedUpdate(situation: Situation): Problem | undefined {
+    const members = situation.members.filter(({ podHash, statefulSet }) => podHash && statefulSet);
+    const previous = members.filter(
+        ({ podHash, statefulSet }) =>
+            statefulSet!.metadata.annotations?.[POD_ANNOTATION] !== podHash,
+    );
+    const isAtRest = members.every(({ pod }) => {
+        const ready = conditionOf(pod, "Ready");
+        return (
+            ready?.status === "True" &&
+            secondsSince(situation, ready.lastTransitionTime) > PAUSE_SECONDS
+        );
+    });
+    if (!isAtRest || previous.length === 0 || previous.length === members.length) return undefined;
+    return {
+        what: `An update has stopped before it has restarted ${previous.map(({ name }) => name).join(", ")}`,
+        remedy: `Continue it: ${REFRESH}`,
+    };
 }
 
 function cordoned({ name, node }: Member): Problem | undefined {

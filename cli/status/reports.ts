@@ -42,7 +42,9 @@ const DESCRIPTION: z.ZodType<Description> = z.object({
     consolePort: z.int().optional(),
     followsRecord: z.boolean(),
     services: z.array(name),
-    members: z.array(z.object({ name, role: name, zone: text, isRemote: z.boolean() })),
+    members: z.array(
+        z.object({ name, role: name, zone: text, isRemote: z.boolean(), podHash: name.optional() }),
+    ),
     disks: z.object({ canGrow: z.boolean(), isBoundAtOnce: z.boolean() }),
     backup: z
         .object({

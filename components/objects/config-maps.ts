@@ -48,7 +48,7 @@ export function registerReports(cluster: Cluster): pulumi.Resource {
     );
 }
 
-export function descriptionOf({ engine, facts }: Pick<Cluster, "engine" | "facts">): Description {
+function descriptionOf({ engine, facts, files }: Cluster): Description {
     const { spec } = facts;
     const { backup, origin, database, clusterDomain } = spec;
     const write = engine.services[0]!;
@@ -68,6 +68,7 @@ export function descriptionOf({ engine, facts }: Pick<Cluster, "engine" | "facts
             role,
             zone,
             isRemote: facts.isRemote({ zone }),
+            podHash: files.pods[name],
         })),
         disks: { canGrow: cannotGrow === undefined, isBoundAtOnce: bindsAtOnce },
         backup: backup && {

@@ -2,10 +2,11 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { POD_ANNOTATION } from "../plan/description";
 import { oneMemberSelector } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { memberAccess } from "../engines/shared";
-import { POD_ANNOTATION, VERSION_ANNOTATION } from "../running/running";
+import { VERSION_ANNOTATION } from "../running/running";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import type { Disk, Storage } from "./disk";

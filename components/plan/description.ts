@@ -2,6 +2,8 @@
 // annotation of the ConfigMap with the members' reports.
 
 export const DESCRIPTION_ANNOTATION = "quorum.dev/description";
+/** Annotation of a member's StatefulSet: a hash of the pod that Pulumi wants. */
+export const POD_ANNOTATION = "quorum.dev/pod";
 
 export interface Description {
     /** The engine's name for people. */
@@ -38,4 +40,6 @@ export interface DescribedMember {
     readonly zone: string;
     /** Whether its pod is in another Kubernetes cluster (layout `cluster-per-zone`). */
     readonly isRemote: boolean;
+    /** The value of {@link POD_ANNOTATION} when the newest update has reached the member. */
+    readonly podHash?: string | undefined;
 }

@@ -12,6 +12,7 @@ import type {
     V1StatefulSet,
 } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
+import { POD_ANNOTATION } from "../plan/description";
 import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
@@ -150,8 +151,6 @@ export interface RunningClaim {
     readonly isLeaving: boolean;
 }
 
-/** Annotation of a member's StatefulSet: a hash of the pod that Pulumi wants. */
-export const POD_ANNOTATION = "quorum.dev/pod";
 /** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
 export const VERSION_ANNOTATION = "quorum.dev/version";
 

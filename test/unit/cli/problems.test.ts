@@ -250,6 +250,11 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "Copy it",
     ],
     [
+        `An update has stopped before it has restarted ${A}`,
+        (s) => (s.of(A).podHash = "previous"),
+        "pulumi up --refresh",
+    ],
+    [
         "The membership job has failed: Job has reached the specified backoff limit",
         (s) => (s.more.jobs = [job("new", 10, "Failed"), job("old", 99, "Complete")]),
         "logs job/new",
@@ -342,4 +347,14 @@ test("causes come first, and warnings about the future last", () => {
         `${C} is away`,
         `The disk of ${A} is nearly full`,
     ]);
+});
+
+test("an update that is under way needs nobody", () => {
+    const beforeItsFirstMember = after((s) => s.members.map((m) => (m.podHash = "previous")));
+    expect(beforeItsFirstMember.problems).toEqual([]);
+    const betweenTwoMembers = after((s) => {
+        s.of(A).podHash = "previous";
+        s.of(B).has("Ready", "True", 20);
+    });
+    expect(betweenTwoMembers.problems).toEqual([]);
 });

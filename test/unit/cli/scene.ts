@@ -50,6 +50,8 @@ export class TestMember {
     public container = running("postgresql");
     public agent = running("agent");
     public isRemote = false;
+    /** The hash of the pod in its StatefulSet. */
+    public podHash = "newest";
     public server: Observation | undefined;
     public report: Partial<Report> | undefined = {};
 
@@ -168,8 +170,11 @@ export class Scene {
             pods: local.filter(({ hasPod }) => hasPod).map(({ pod }) => pod),
             statefulSets: local
                 .filter(({ replicas }) => replicas !== undefined)
-                .map(({ name, labels, replicas }) => ({
-                    metadata: metadata(name, labels),
+                .map(({ name, labels, replicas, podHash }) => ({
+                    metadata: {
+                        ...metadata(name, labels),
+                        annotations: { "quorum.dev/pod": podHash },
+                    },
                     spec: { replicas, template },
                 })),
             claims: local
@@ -197,6 +202,7 @@ export class Scene {
                 role,
                 zone: labels["quorum.dev/zone"],
                 isRemote,
+                podHash: "newest",
             })),
             disks: { canGrow: true, isBoundAtOnce: false },
             ...this.description,
