@@ -113,7 +113,7 @@ export function archivePod(
 ): k8s.types.input.core.v1.PodTemplateSpec {
     const { cluster, component, account, task } = pods;
     const { engine, spec } = cluster;
-    const { own, tools } = plansOf(cluster, pod.role);
+    const { own, tools } = archiveContainers(cluster, pod.role);
     const shared = pod.work
         ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }]
         : [];
@@ -180,7 +180,11 @@ const COPY_RCLONE: ContainerPlan = {
     ],
 };
 
-function plansOf({ engine, facts }: Cluster, role: Role): Record<"own" | "tools", ContainerPlan> {
+/** The container of the program, and that of the database's tools. */
+export function archiveContainers(
+    { engine, facts }: Pick<Cluster, "engine" | "facts">,
+    role: Role,
+): Record<"own" | "tools", ContainerPlan> {
     const { dumps } = engine.backup!;
     // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
     const isApart = role === "verify" && !dumps?.isDirect;
@@ -192,6 +196,8 @@ function plansOf({ engine, facts }: Cluster, role: Role): Record<"own" | "tools"
             ...running(facts, "backup", role),
             env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
             api: true,
+            // The origin job prepares the first member's disk with the members' settings.
+            configuration: role === "origin",
             scratch,
         },
         tools: {

@@ -4,9 +4,13 @@ import { randomInt, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { archiveContainers } from "../../components/addons/archive-pod.js";
 import { bundleOf } from "../../components/engines/bundle.js";
-import { running } from "../../components/engines/containers.js";
-import { type Engine, type ProgramName, script } from "../../components/engines/engine.js";
+import type {
+    ContainerPlan as PodContainer,
+    Engine,
+    ProgramName,
+} from "../../components/engines/engine.js";
 import { scriptsOf, sourceOf } from "../../components/engines/files.js";
 import { describe, type Progress } from "../../components/pod/backup/migration/progress.js";
 import {
@@ -153,20 +157,16 @@ export class LocalCluster {
     /** Starts a pod of the backup program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
         const { bench, engine, spec } = this;
+        const plans = archiveContainers(this, role);
         const shared = {
-            ...this.files,
             [FOLDERS.run]: bench.newFolder(),
             [FOLDERS.work]: role === "origin" ? this.disk : bench.newFolder(),
         };
         const tools = await bench.start({
             image: recipeFor(engine.name)!,
-            command: script("runner.sh"),
-            mounts: shared,
-            env: {
-                ...engine.backup!.tools(this.facts).env,
-                HOME: FOLDERS.run,
-                TMPDIR: FOLDERS.run,
-            },
+            command: plans.tools.command,
+            mounts: { ...shared, ...this.filesOf(plans.tools) },
+            env: { ...plans.tools.env },
         });
         const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
         const stored = engine.choices.settings?.stored ?? {};
@@ -175,9 +175,10 @@ export class LocalCluster {
         const api = await bench.apiAccess();
         const program = await bench.start({
             image: node,
-            command: running(this.facts, "backup", role).command,
+            command: plans.own.command,
             mounts: {
                 ...shared,
+                ...this.filesOf(plans.own),
                 ...this.programMounts("backup"),
                 ...api.mounts,
                 [FOLDERS.rclone]: await this.rcloneFolder(),
@@ -208,6 +209,17 @@ export class LocalCluster {
     /** Runs a pod of the program to its end. */
     public async runPod(role: Role, task: Omit<Task, "cluster">): Promise<Ending> {
         return (await this.startPod(role, task)).ended;
+    }
+
+    /** Those of {@link files} that a container has in a real pod. */
+    private filesOf({ image, configuration }: PodContainer): Record<string, string> {
+        const lacking: string[] = [
+            ...(image ? [PATHS.scripts] : []),
+            ...(configuration ? [] : [PATHS.configuration]),
+        ];
+        return Object.fromEntries(
+            Object.entries(this.files).filter(([path]) => !lacking.includes(path)),
+        );
     }
 
     private async rcloneFolder(): Promise<string> {

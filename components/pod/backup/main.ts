@@ -1,14 +1,14 @@
-// The program of the pods that back up and restore. Each engine's archive/main.ts calls it, and bundle.ts bundles that.
+// The program of the pods that back up and restore. Each engine's backup/main.ts calls it.
 //
-//   node archive.js receive       archives the log until it is stopped
-//   node archive.js base          takes a base backup
-//   node archive.js extra-base    takes a base backup, and waits until the receiver ends its pod
-//   node archive.js verify        restores a random time, and checks the result
-//   node archive.js origin        fills the first member's disk of a new cluster
-//   node archive.js check         prints the status, and fails if a bound is passed
-//   node archive.js first-check   waits until the archive can be restored
-//   node archive.js follow        keeps the replication from an origin running, compares both sides, and does the cutover
-//   node archive.js await-follower   waits until that replication runs, or asks for the cutover and waits for it
+//   node backup.js receive       archives the log until it is stopped
+//   node backup.js base          takes a base backup
+//   node backup.js extra-base    takes a base backup, and waits until the receiver ends its pod
+//   node backup.js verify        restores a random time, and checks the result
+//   node backup.js origin        fills the first member's disk of a new cluster
+//   node backup.js check         prints the status, and fails if a bound is passed
+//   node backup.js first-check   waits until the archive can be restored
+//   node backup.js follow        keeps the replication from an origin running, compares both sides, and does the cutover
+//   node backup.js await-follower   waits until that replication runs, or asks for the cutover and waits for it
 
 import { takeBase } from "./base";
 import type { OpenDatabase } from "./database";

@@ -1,9 +1,9 @@
 // The program for engines whose log is not archived. The vendor's own tool makes a dump on a schedule, and a new cluster can load one. The
 // store, the catalogue, the expiry and the alarms are those of ../main.ts, with dumps in place of base backups.
 //
-//   node archive.js watch   keeps the status current, and has the first dump taken
-//   node archive.js find    checks the origin before a new cluster is formed
-//   node archive.js load    loads the origin's dump into that cluster
+//   node backup.js watch   keeps the status current, and has the first dump taken
+//   node backup.js find    checks the origin before a new cluster is formed
+//   node backup.js load    loads the origin's dump into that cluster
 //
 // The roles base, extra-base, verify, check and first-check are as in ../main.ts.
 

@@ -16,6 +16,7 @@ import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
 import { formatTime, type Time } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
 import { SESSION_OPTIONS } from "../session-options";
+import { PATHS } from "../../../../pod/paths";
 import { verifierOf } from "../accounts";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
@@ -24,7 +25,7 @@ import { FOLLOWER } from "./migration/roles";
 import * as wal from "./wal";
 
 /** Patroni's configuration for a new cluster (postgresql.ts). */
-export const FORM = "/quorum/configuration/form.yml";
+export const FORM = `${PATHS.configuration}/form.yml`;
 
 export const socketOf = (database: string): string =>
     `host=${FOLDERS.run} user=postgres dbname=${database}`;
