@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
+import type { CertificatesPlan } from "../../components/pod/plans.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { LOCAL_STORAGE } from "../cluster/stack.js";
 import { mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
@@ -125,7 +126,15 @@ describe.each(ENGINES.filter(({ cluster }) => ROTATED.includes(cluster)))(
             const [old] = await serials();
             expect(await serials()).toEqual([old, old, old]);
 
-            const container = { name: "certificates", env: [{ name: "DAYS", value: "2000" }] };
+            const variable = 'containers[0].env[?(@.name=="QUORUM_PLAN")].value';
+            const plan = JSON.parse(
+                await namespace.kubectl(
+                    ...["get", "cronjob", `${cluster}-certificates`, "--output"],
+                    `jsonpath={.spec.jobTemplate.spec.template.spec.${variable}}`,
+                ),
+            ) as CertificatesPlan;
+            const value = JSON.stringify({ ...plan, days: 2000 } satisfies CertificatesPlan);
+            const container = { name: "certificates", env: [{ name: "QUORUM_PLAN", value }] };
             const template = { spec: { containers: [container] } };
             const renewing = { schedule: "* * * * *", jobTemplate: { spec: { template } } };
             const patch = (spec: object) =>
