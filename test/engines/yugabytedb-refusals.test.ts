@@ -84,7 +84,9 @@ test("an upgrade is finalized once every member runs it", async () => {
 
 test("an upgrade is not started while a member is dead", async () => {
     await whileDead(async () => {
-        await trial.refused(at(NEXT), `REFUSED: ${dead} is away`);
+        // The plan refuses if Kubernetes has noticed the failure, and otherwise the job. Both also name the master of that zone.
+        const refusal = `${dead} (is|are) down, and the restart of|REFUSED: .*${dead} is away`;
+        await trial.refused(at(NEXT), new RegExp(refusal));
     });
     await trial.takeBack();
 });
