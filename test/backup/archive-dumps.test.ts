@@ -1,6 +1,6 @@
 // What the engines with dumps share, on a real store with encryption. No database runs: the dump is a file with the time of its start.
 // test/backup/backup-dumps.test.ts has a real MongoDB.
-import { buildSync } from "esbuild";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { IS_LONG } from "../long.js";
 import { postgresql } from "../../components/engines/postgresql/postgresql.js";
@@ -13,23 +13,8 @@ import {
 } from "../servers/archives.js";
 import { Bench, LocalCluster } from "../servers/pods.js";
 
-const PROGRAM = `
-import { main } from "../../components/pod/backup/dumps/main";
-const show = ({ runner, folder }) => runner.run(["cat", folder + "/dump"]);
-main({
-    make: ({ runner, folder }) => runner.run(["sh", "-c", "date +%s >" + folder + "/dump"]),
-    check: (dump) => show(dump).then(() => "read"),
-    load: async (dump) => console.log("loaded", await show(dump)),
-});`;
-
-const program = () =>
-    buildSync({
-        stdin: { contents: PROGRAM, resolveDir: import.meta.dirname },
-        bundle: true,
-        platform: "node",
-        write: false,
-    }).outputFiles[0]!.text;
-const engine = { ...postgresql, backup: { ...postgresql.backup!, program } };
+/** Only the image of the tools' container is PostgreSQL's. */
+const engine = { ...postgresql, folder: join(import.meta.dirname, "time-dumper") };
 
 describe.runIf(IS_LONG)("an archive of two dumps", () => {
     let bench: Bench;

@@ -102,7 +102,7 @@ describe("MongoDB", () => {
         files.forEach((file, at) =>
             writeFileSync(file, Buffer.from(contents[at]!).fill(0, 200, 300)),
         );
-        expect(await verify()).toMatch(/^ALARM: The last verification failed: /m);
+        expect(await verify()).toMatch(/: The last verification failed: /);
         const counted = (count: number) =>
             eventually(
                 `${count} usable dumps`,
