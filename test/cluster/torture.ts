@@ -264,13 +264,18 @@ export class Victim {
 
     /** Condition 1: runs updates until there is nothing to do. Resolves to their number. */
     private async converge(): Promise<number> {
+        let options: string[] = [];
         for (let attempt = 1; ; attempt++) {
             // Members that are down recover by themselves. Until then, no update may restart another member.
             await this.namespace.settled();
-            const { exitCode, output } = await this.stack.up(this.config);
+            const { exitCode, output } = await this.stack.up(this.config, ...options);
             if (exitCode === 0 && /Resources:\s+\d+ unchanged/.test(output)) {
                 return attempt;
             }
+            // A killed update has changed a member without storing that, and its change was taken back. The refusal asks for a refresh.
+            options = output.includes("has another pod than Pulumi's state says")
+                ? ["--refresh"]
+                : [];
             if (attempt === MOST_UPDATES) {
                 throw new Error(
                     `1: after ${attempt} updates there is still something to do\n${output}`,
@@ -325,8 +330,8 @@ const NOTICE_SECONDS = 6;
 const SLOW_SECONDS = 300;
 const JOBS = "app.kubernetes.io/component=membership";
 /**
- * Limit for the updates after a fault. Two are enough, one that continues and one without a change, unless faults of other databases
- * disturb them.
+ * Limit for the updates after a fault. Two are enough, one that continues and one without a change, unless one asks for a refresh, or
+ * faults of other databases disturb them.
  */
 const MOST_UPDATES = 6;
 
