@@ -222,7 +222,10 @@ describe("the report of a member", () => {
         });
     });
 
-    const TABLES = /CONCAT\(table_schema/;
+    const [SUMS, TABLES] = [
+        /GROUP BY bucket/,
+        /AS text FROM information_schema.tables.* IN \(7\)/s,
+    ];
     const named = (...names: string[]) => names.map((text) => ({ text }));
     test.each<[string, (imitation: MysqlScene["imitation"]) => unknown, string[]]>([
         [
@@ -240,15 +243,25 @@ describe("the report of a member", () => {
         ],
         [
             "the tables that only the primary has",
-            (servers) => servers.on(A, TABLES, named("quorum.cluster")),
+            (servers) => servers.on(A, SUMS, []).on(A, TABLES, named("quorum.cluster")),
             [
                 `${A} lacks what the primary has: app.customer. These tables would be lost if it became the primary`,
             ],
         ],
-        ["no tables while it is behind", (servers) => servers.on(A, TABLES, []), []],
+        [
+            "no tables while it is behind",
+            (servers) => servers.on(A, SUMS, []).on(A, TABLES, []),
+            [],
+        ],
+        [
+            "no tables, and reads no names, while their checksums are equal",
+            (servers) => servers.on(A, TABLES, named("quorum.cluster")),
+            [],
+        ],
     ])("names %s", async (_, harm, expected) => {
         const scene = sceneWith("group", { ...FORMED, primary: B });
         scene.settings = { ...scene.settings, values: { max_connections: "400" } };
+        scene.imitation.on("*", SUMS, [{ bucket: 7, total: "1031" }]);
         harm(scene.imitation.on("*", TABLES, named("quorum.cluster", "app.customer")));
         const own = scene.ownServer();
         const problems = await inspect(await own.held(), own, scene.api.record);

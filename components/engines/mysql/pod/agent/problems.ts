@@ -114,25 +114,40 @@ const idleEvents: Check = async (sql, own, { primary }) => {
     );
 };
 
-const TABLES = `SELECT CONCAT(table_schema, '.', table_name) AS text FROM information_schema.tables
-WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+const TABLE_NAME = "CONCAT(table_schema, '.', table_name)";
+const USER_TABLES = `FROM information_schema.tables
+    WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+/** The agent has no memory for the names of all tables. So they are divided into buckets, and only those of a few buckets are read. */
+const BUCKET = `CRC32(${TABLE_NAME}) % 1024`;
+const BUCKET_SUMS = `SELECT ${BUCKET} AS bucket, SUM(CRC32(${TABLE_NAME})) AS total ${USER_TABLES} GROUP BY bucket`;
+
+async function bucketSums(sql: Sql): Promise<Map<number, number>> {
+    const rows = await sql<Record<"bucket" | "total", string | number>>(BUCKET_SUMS);
+    return new Map(rows.map(({ bucket, total }) => [Number(bucket), Number(total)]));
+}
 
 /**
- * A table that only the primary has was created without the binary log, and would be lost with the primary. Tables are compared only if
- * this member has all transactions of the primary. Otherwise the query returns nothing, not even quorum.cluster, which every member has.
+ * A table that only the primary has was created without the binary log, and would be lost with the primary. Names are compared only if this
+ * member has all transactions of the primary. Otherwise the query returns nothing, not even quorum.cluster, which every member has.
  */
 const missingTables: Check = async (sql, { member, servers }, { primary }) => {
     if (primary === member.name) return [];
+    const [wanted, found] = [await servers.ask(primary, bucketSums), await bucketSums(sql)];
+    const buckets = [...wanted.keys()]
+        .filter((bucket) => wanted.get(bucket) !== found.get(bucket))
+        .slice(0, MOST_NAMES);
+    if (buckets.length === 0) return [];
+    const names = `SELECT ${TABLE_NAME} AS text ${USER_TABLES} AND (table_schema = 'quorum' OR ${BUCKET} IN (${buckets.join()}))`;
     const [tables, { executed }] = await servers.ask(
         primary,
-        async (other) => [await textsOf(other, TABLES), await serverOf(other)] as const,
+        async (other) => [await textsOf(other, names), await serverOf(other)] as const,
     );
     const hasAll = `GTID_SUBSET(${literal(formatTransactions(executed))}, @@global.gtid_executed)`;
-    const here = new Set(await textsOf(sql, `${TABLES} AND ${hasAll}`));
+    const here = new Set(await textsOf(sql, `${names} AND ${hasAll}`));
     const lacking = tables.filter((table) => !here.has(table));
     if (here.size === 0 || lacking.length === 0) return [];
     // A table may have been dropped since the primary's answer.
-    const still = new Set(await servers.ask(primary, (other) => textsOf(other, TABLES)));
+    const still = new Set(await servers.ask(primary, (other) => textsOf(other, names)));
     const missing = lacking.filter((table) => still.has(table)).slice(0, MOST_NAMES);
     const what = `${member.name} lacks what the primary has: ${missing.join(" ")}. These tables would be lost if it became the primary`;
     return missing.length === 0 ? [] : [problem(what, `Before that, ${COPY_AGAIN}`)];
