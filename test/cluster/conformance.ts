@@ -56,7 +56,7 @@ export function conformance(
     /** Number of members after the tests of scaling. */
     const count = (notCore ?? noRoom) === undefined ? scale.again : 3;
     describe(subject.title, unless(subject.lack), () => {
-        const guest = { cluster: subject.cluster, images: [engine] };
+        const placed = { cluster: subject.cluster, images: [engine] };
         const namespace = place.namespaceOf(subject.cluster);
         const member = (letter: string) => memberOf(place, subject.cluster, letter);
         const rows: Row[] = [];
@@ -132,12 +132,12 @@ export function conformance(
         };
 
         beforeAll(async () => {
-            stack = await place.open(guest);
+            stack = await place.open(placed);
         });
 
         afterAll(async ({}, suite) => {
             await place.keep(subject, { suite, rows, isWhole: extent === "whole" });
-            await place.leave(stack, guest);
+            await place.leave(stack, placed);
         });
 
         test("a cluster is formed; what is written through `write` is read through `read` and on every member", async () => {

@@ -18,7 +18,7 @@ export interface Seen {
 }
 
 /** A database cluster that needs a place: its name, and its images. */
-export interface Guest {
+export interface PlacedCluster {
     readonly cluster: string;
     readonly images: readonly string[];
 }
@@ -55,7 +55,7 @@ export interface Place {
     readonly room?: number;
     /** Configurations that change machines and disks while the database runs. Left out if the stack does not create them. */
     readonly machines?: { readonly larger: Config; readonly largerDisks: Config };
-    open(guest: Guest): Promise<Stack>;
+    open(placed: PlacedCluster): Promise<Stack>;
     namespaceOf(cluster: string): Namespace;
     /** Called after the cluster was created or recreated, because the address of its Kubernetes may have changed. */
     reached?(stack: Stack): Promise<void>;
@@ -74,7 +74,7 @@ export interface Place {
     /** Prints and stores the results of a run. */
     keep(subject: Subject, seen: Seen): Promise<void>;
     /** Removes a cluster and its stack, unless the process that started the tests does that. */
-    leave(stack: Stack, guest: Guest): Promise<void>;
+    leave(stack: Stack, placed: PlacedCluster): Promise<void>;
 }
 
 /** The zones as the tests name them, in the order of the place's zones. */

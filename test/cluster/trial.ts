@@ -1,12 +1,12 @@
 // A database cluster for tests of refusals. A refusal ends the update with a sentence, and changes nothing.
 import { afterAll, beforeAll, expect } from "vitest";
 import type { Namespace } from "./kubernetes.js";
-import { memberOf, onlyInSandbox, usedPlace, type Guest } from "./place.js";
+import { memberOf, onlyInSandbox, usedPlace, type PlacedCluster } from "./place.js";
 import { testUnless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
 
 /** The cluster of a trial. */
-export interface TrialSubject extends Guest {
+export interface TrialSubject extends PlacedCluster {
     /** The database's container. */
     readonly container: string;
     readonly config: Config;
@@ -28,16 +28,16 @@ export class Trial {
         this.config = { name: this.name, zones, ...subject.config, ...config };
     }
 
-    private get guest(): Guest {
+    private get placed(): PlacedCluster {
         return { cluster: this.name, images: this.subject.images };
     }
 
     public async open(): Promise<void> {
-        this.stack = await this.place.open(this.guest);
+        this.stack = await this.place.open(this.placed);
     }
 
     public async close(): Promise<void> {
-        await this.place.leave(this.stack, this.guest);
+        await this.place.leave(this.stack, this.placed);
     }
 
     /** Name of the member with this zone and index in the sandbox. */

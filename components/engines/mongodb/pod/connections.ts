@@ -11,7 +11,7 @@ export interface Target {
     /** Default: `admin`. */
     readonly database?: string;
     /** Whether the command is sent without a login. Default: it is sent as the user `quorum`. */
-    readonly isGuest?: boolean;
+    readonly isAnonymous?: boolean;
     /** The name for which the server's certificate must be valid. Default: the member's host name. */
     readonly certifiedAs?: string;
 }
@@ -36,12 +36,12 @@ const OPTIONS: MongoClientOptions = {
 /** `authorities` returns the certificates that are trusted now. */
 export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
     const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
-    const open = ({ member, isGuest, certifiedAs }: Target) => {
+    const open = ({ member, isAnonymous, certifiedAs }: Target) => {
         const client = new MongoClient(`mongodb://${pod.hostOf(member)}:${PORT}`, {
             ...OPTIONS,
             ca: authorities(),
             ...(certifiedAs !== undefined && { servername: certifiedAs }),
-            ...(!isGuest && {
+            ...(!isAnonymous && {
                 auth: { username: "quorum", password: pod.password("admin-password") },
             }),
         });
@@ -53,7 +53,7 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         return { client, opened: within(COMMAND_SECONDS, opened) };
     };
     return async (target, command) => {
-        const key = [target.member, target.isGuest, target.certifiedAs].join();
+        const key = [target.member, target.isAnonymous, target.certifiedAs].join();
         const entry = clients.get(key) ?? open(target);
         clients.set(key, entry);
         const drop = (error: unknown): never => {

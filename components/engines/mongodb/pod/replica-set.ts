@@ -44,7 +44,7 @@ export class ReplicaSet {
     }
 
     public hello(member: string): Promise<Hello> {
-        return this.run({ member, isGuest: true }, { hello: 1 });
+        return this.run({ member, isAnonymous: true }, { hello: 1 });
     }
 
     /** Resolves to `undefined` if the member does not answer. */

@@ -10,7 +10,7 @@ import { ORDERS, Scene } from "../../pod/scene.js";
 
 /** The port is fixed, so the member has an address of its own in the loopback network: its name is that address's first number. */
 const [MEMBER, DOMAIN] = ["127", `27.0.${(process.pid % 250) + 1}`];
-const GUEST = { member: MEMBER, isGuest: true };
+const ANONYMOUS = { member: MEMBER, isAnonymous: true };
 const onLinux = test.runIf(process.platform === "linux");
 
 async function open(...names: string[]) {
@@ -43,21 +43,21 @@ onLinux(
     "a connection stays open, also after a refusal, and is opened again after the server has restarted",
     async () => {
         const { send, sockets, listen, close } = await open(OWN);
-        await send(GUEST, { hello: 1 });
+        await send(ANONYMOUS, { hello: 1 });
         const { length } = sockets;
-        await expect(send(GUEST, { buildInfo: 1 })).rejects.toMatchObject({
+        await expect(send(ANONYMOUS, { buildInfo: 1 })).rejects.toMatchObject({
             name: "MongoServerError",
             code: 18,
         });
-        await send(GUEST, { hello: 1 });
+        await send(ANONYMOUS, { hello: 1 });
         expect(sockets).toHaveLength(length);
         close();
-        await expect(send(GUEST, { hello: 1 })).rejects.toThrow();
-        await expect(send(GUEST, { hello: 1 })).rejects.toMatchObject({
+        await expect(send(ANONYMOUS, { hello: 1 })).rejects.toThrow();
+        await expect(send(ANONYMOUS, { hello: 1 })).rejects.toMatchObject({
             name: "MongoNetworkError",
         });
         await listen();
-        expect(await send(GUEST, { hello: 1 })).toMatchObject({ isWritablePrimary: true });
+        expect(await send(ANONYMOUS, { hello: 1 })).toMatchObject({ isWritablePrimary: true });
     },
 );
 
@@ -66,7 +66,7 @@ onLinux("a server gets no command without a certificate of the CA for its name",
     await expect(send({ member: MEMBER }, { hello: 1 })).rejects.toThrow(
         "does not match certificate's altnames",
     );
-    const outside = { ...GUEST, certifiedAs: "outside.example.com" };
+    const outside = { ...ANONYMOUS, certifiedAs: "outside.example.com" };
     const other = readFileSync(new Authority(scene.folder("other")).file("ca.crt"), "utf8");
     await expect(sender(scene.pod, () => [other])(outside, { hello: 1 })).rejects.toThrow(
         /certificate/,

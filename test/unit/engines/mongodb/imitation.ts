@@ -204,8 +204,8 @@ export class ImitatedSet {
             this.states[member] = "PRIMARY";
             return {};
         },
-        createUser: (command, { isGuest }) => {
-            if (isGuest && this.users.length > 0) return serverError(13, "requires authentication");
+        createUser: (command, { isAnonymous }) => {
+            if (isAnonymous && this.users.length > 0) return serverError(13, "requires authentication");
             this.users.push(command);
             return {};
         },

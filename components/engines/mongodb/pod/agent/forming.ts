@@ -27,7 +27,7 @@ async function initiate({ member, set }: Server): Promise<string | undefined> {
     const { name, pod, plan } = member;
     /** Unauthorized: an earlier attempt has created the first user. */
     const once = (command: Record<string, unknown>, codeIfDone: number, text: string) =>
-        set.run({ member: name, isGuest: true }, command).then(
+        set.run({ member: name, isAnonymous: true }, command).then(
             () => member.log(text),
             (error: unknown) => {
                 if (!hasCode(error, codeIfDone, CODES.Unauthorized)) throw error;

@@ -162,7 +162,7 @@ async function nameOutside(job: SetJob, primary: Primary): Promise<void> {
     for (const member of outsideDomain === undefined ? [] : job.plan.members) {
         const certifiedAs = `${member}.${outsideDomain!}`;
         await job.retry(`${member} has no certificate for ${certifiedAs}`, () =>
-            primary.set.run({ member, isGuest: true, certifiedAs }, { hello: 1 }),
+            primary.set.run({ member, isAnonymous: true, certifiedAs }, { hello: 1 }),
         );
     }
     await primary.change(
