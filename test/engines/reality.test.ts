@@ -64,6 +64,22 @@ test("an application can use named time zones, triggers, functions, and tables w
     }
 });
 
+test("the agent's command show-passwords prints the Secret with the passwords", async () => {
+    const { namespace } = trial;
+    const { data, metadata } = await namespace.get<{ data: object; metadata: { labels: object } }>(
+        "secret",
+        "real-credentials",
+    );
+    const command = ["node", "/quorum/program/agent.js", "show-passwords", engine];
+    expect(JSON.parse(await namespace.inside(trial.member("a"), "agent", ...command))).toEqual({
+        apiVersion: "v1",
+        kind: "Secret",
+        type: "Opaque",
+        metadata: { name: "real-credentials", namespace: "real", labels: metadata.labels },
+        data,
+    });
+});
+
 changedByHand(trial);
 
 test("`--target` does not bypass a refusal", async () => {
