@@ -205,7 +205,8 @@ export class ImitatedSet {
             return {};
         },
         createUser: (command, { isAnonymous }) => {
-            if (isAnonymous && this.users.length > 0) return serverError(13, "requires authentication");
+            if (isAnonymous && this.users.length > 0)
+                return serverError(13, "requires authentication");
             this.users.push(command);
             return {};
         },
