@@ -66,7 +66,7 @@ function registerBackup(
     // The receiver needs no right to create a job for a base out of turn: it scales this Deployment, and nothing else.
     const extra = registerDeployment(pods, names.extraBase, 0, { role: "extra-base", work });
     const receiving = { ...pods, cluster: pods.cluster.after([extra]) };
-    const { name, pod } = keeperOf(cluster);
+    const { name, pod } = permanentPodOf(cluster);
     const receiver = registerDeployment(receiving, name, 1, pod);
     const waiting = { ...pods, cluster: pods.cluster.after([receiver]) };
     const first = registerArchiveJob(
@@ -92,7 +92,7 @@ function registerBackup(
 }
 
 /** The pod that always runs, and keeps the status. */
-function keeperOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } {
+function permanentPodOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } {
     const names = backupNames(spec.name);
     return engine.backup!.dumps
         ? { name: names.watcher, pod: { role: "watch" } }

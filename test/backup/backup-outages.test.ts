@@ -57,7 +57,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const storage = { ...(database.config["storage"] as object), size: "1Gi" };
         succeeded(await database.up({ addons: ["backup"], backup, storage }));
         await database.ask(NUMBERED);
-        writers.start(await database.door(), 2, 100);
+        writers.start(await database.connector(), 2, 100);
     });
 
     afterAll(async () => {

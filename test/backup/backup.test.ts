@@ -46,7 +46,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
 
     test("a failover makes no gap in the archive", async () => {
         const { namespace, name } = original;
-        writers.start(await original.door());
+        writers.start(await original.connector());
         const leader = await subject.leader(namespace);
         if (subject.engine === "mysql") {
             // A GTID with a tag has another format in the log.

@@ -100,7 +100,7 @@ export class Database {
             await Stack.open(`test-${name}`, kubeconfigPath()),
         );
         await clear(database.stack, database.namespace);
-        await database.removeGuests();
+        await database.removeReaderRoles();
         rmSync(path.join(bucketDirectory(), name), { recursive: true, force: true });
         return database;
     }
@@ -128,10 +128,10 @@ export class Database {
             "--cascade=orphan",
         );
         await discard(this.stack, this.namespace);
-        await this.removeGuests();
+        await this.removeReaderRoles();
     }
 
-    private async removeGuests(): Promise<void> {
+    private async removeReaderRoles(): Promise<void> {
         const own = `--selector=app.kubernetes.io/instance=${this.name}`;
         await kubectl(["delete", "roles,rolebindings", own, "--all-namespaces"]);
     }
@@ -141,13 +141,13 @@ export class Database {
     }
 
     /** Returns a function that connects to the primary as the application's user. */
-    public async door(): Promise<() => Promise<Sql>> {
+    public async connector(): Promise<() => Promise<Sql>> {
         const [host, password] = [await this.namespace.serviceIp(this.name), await this.password()];
         return () => connect(this.subject.engine, host, password);
     }
 
     public async ask(...statements: readonly string[]): Promise<string[][]> {
-        const sql = await (await this.door())();
+        const sql = await (await this.connector())();
         try {
             let rows: string[][] = [];
             for (const statement of statements) rows = await sql.ask(statement);
@@ -230,9 +230,11 @@ export class Writers {
 
     public constructor(private next = 1) {}
 
-    public start(door: () => Promise<Sql>, clients = 3, pause = 40): void {
+    public start(connector: () => Promise<Sql>, clients = 3, pause = 40): void {
         this.isStopped = false;
-        this.running = Promise.all(Array.from({ length: clients }, () => this.write(door, pause)));
+        this.running = Promise.all(
+            Array.from({ length: clients }, () => this.write(connector, pause)),
+        );
     }
 
     public async stop(): Promise<void> {
@@ -256,13 +258,13 @@ export class Writers {
         };
     }
 
-    private async write(door: () => Promise<Sql>, pause: number): Promise<void> {
+    private async write(connector: () => Promise<Sql>, pause: number): Promise<void> {
         let sql: Sql | undefined;
         while (!this.isStopped) {
             const write: Write = { id: this.next++, sent: Date.now() };
             this.writes.push(write);
             try {
-                sql ??= await door();
+                sql ??= await connector();
                 const late = sleep(TIMEOUT).then(() => Promise.reject(new Error("no answer")));
                 await Promise.race([
                     sql.ask(`INSERT INTO numbered VALUES (${write.id}, repeat('x', 200))`),

@@ -23,8 +23,8 @@ import { alarmsOf, rowsOf } from "./status";
 
 export function main(open: OpenDatabase): void {
     const openPod = async (): Promise<Pod> => {
-        const place = await openTask();
-        return { ...place, database: open(place.runner, place.task.cluster, place.folder) };
+        const context = await openTask();
+        return { ...context, database: open(context.runner, context.task.cluster, context.folder) };
     };
     runRole({
         ...statusRoles({ alarmsOf, rowsOf }),

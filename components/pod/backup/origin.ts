@@ -46,8 +46,8 @@ export async function fillDisk(pod: Pod): Promise<void> {
             memberIds: undefined,
         },
     ]);
-    const isFilled = existsSync(target) && readTextIfAny(MARK) === mark;
-    if (isFilled || (await cluster.record()).clusterId !== "") {
+    const hasThisOrigin = existsSync(target) && readTextIfAny(MARK) === mark;
+    if (hasThisOrigin || (await cluster.record()).clusterId !== "") {
         log("the cluster has its data already");
     } else if (existsSync(target) || (await cluster.record()).forming !== "") {
         throw new Refused(
@@ -71,9 +71,9 @@ export async function fillDisk(pod: Pod): Promise<void> {
 }
 
 /** `reached` says which writes the data has. */
-type Filled = Opened & { readonly reached?: string };
+type OpenedOrigin = Opened & { readonly reached?: string };
 
-async function openOrigin(pod: Pod, origin: OriginTask): Promise<Filled> {
+async function openOrigin(pod: Pod, origin: OriginTask): Promise<OpenedOrigin> {
     switch (origin.from) {
         case "archive":
             return fromArchive(pod, origin);
@@ -122,7 +122,10 @@ export function refuseOtherKind(
 }
 
 /** Each object that turns out to be damaged leads to a new plan: an older base backup may reach the same time. */
-async function fromArchive(pod: Pod, origin: OriginTask & { from: "archive" }): Promise<Filled> {
+async function fromArchive(
+    pod: Pod,
+    origin: OriginTask & { from: "archive" },
+): Promise<OpenedOrigin> {
     const { archive, survey: first } = await findArchive(origin);
     // Positions of another engine cannot be compared.
     const foreign = first.bases.find(({ engine }) => engine !== pod.task.cluster.engine);

@@ -1,4 +1,4 @@
-// What the program needs of an engine that is backed up by dumps. Each such engine has it in its own folder `archive`.
+// What the program needs of an engine that is backed up by dumps. Each such engine has it in its own folder `pod/backup`.
 
 import type { Cluster } from "../cluster";
 import type { Runner } from "../../runner";

@@ -106,8 +106,8 @@ export async function checkOrigin(task: Task): Promise<void> {
     log(`the cluster starts from dump ${base.id} in ${archive.store.url}`);
 }
 
-export async function loadOrigin(place: TaskContext, dumper: Dumper): Promise<void> {
-    const { task } = place;
+export async function loadOrigin(context: TaskContext, dumper: Dumper): Promise<void> {
+    const { task } = context;
     const load = await readLoad(task);
     if (!load || load.stage === "done") {
         log("the cluster has its data already");
@@ -121,7 +121,7 @@ export async function loadOrigin(place: TaskContext, dumper: Dumper): Promise<vo
             `dump ${load.dump} is damaged, or has left ${archive.store.url}: remove this stack with its disks, and begin again`,
         );
     }
-    const dump = await fetchDump(place, archive, base).catch((error: unknown) => {
+    const dump = await fetchDump(context, archive, base).catch((error: unknown) => {
         if (!(error instanceof Damaged)) throw error;
         throw new Refused(
             `${error.message}. Restore that object, or set a quorum:origin.time before ${base.id} for an older dump`,

@@ -38,10 +38,10 @@ export function dumpOf(
     };
 }
 
-export function takeDump(place: TaskContext, dumper: Dumper): Promise<void> {
+export function takeDump(context: TaskContext, dumper: Dumper): Promise<void> {
     const store = async (archive: Archive) => {
         const [id, since] = [newId(), now()];
-        const dump = dumpOf(place, archive, id);
+        const dump = dumpOf(context, archive, id);
         emptied(dump.folder);
         log(`make dump ${id}`);
         await dumper.make(dump);
@@ -50,7 +50,7 @@ export function takeDump(place: TaskContext, dumper: Dumper): Promise<void> {
         const fileBytes = bytesOf(await archive.store.list(filesOf(id)));
         const bytes = stored.bytes + fileBytes;
         const manifest = {
-            ...kindOf(place.task.cluster),
+            ...kindOf(context.task.cluster),
             time,
             since,
             ...stored,
@@ -61,13 +61,13 @@ export function takeDump(place: TaskContext, dumper: Dumper): Promise<void> {
         log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
         return clock;
     };
-    return addToArchive(place.task, store);
+    return addToArchive(context.task, store);
 }
 
 /** Unpacks a dump on the scratch disk, and compares it with its checksum. */
-export async function fetchDump(place: TaskContext, archive: Archive, base: Base): Promise<Dump> {
-    const dump = dumpOf(place, archive, base.id);
-    needRoom(place.folder, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
+export async function fetchDump(context: TaskContext, archive: Archive, base: Base): Promise<Dump> {
+    const dump = dumpOf(context, archive, base.id);
+    needRoom(context.folder, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
     log(`fetch dump ${base.id} from ${archive.store.url}`);
     await archive.fetchData(base, dump.folder);
     return dump;
@@ -78,12 +78,12 @@ export const isSameSeries = (one: string, other: string): boolean =>
     seriesOf(one) === seriesOf(other);
 
 /** Checks a random dump of this release series. */
-export const verifyDump = (place: TaskContext, dumper: Dumper): Promise<void> =>
-    verifying(place.task, async (archive, { bases }, result) => {
-        const own = place.task.cluster.version;
+export const verifyDump = (context: TaskContext, dumper: Dumper): Promise<void> =>
+    verifying(context.task, async (archive, { bases }, result) => {
+        const own = context.task.cluster.version;
         const usable = bases.filter(({ version }) => isSameSeries(version, own));
         const base = usable[Math.floor(Math.random() * usable.length)];
         if (!base) throw new Error("the archive has no dump of this release series");
         result.restoredTo = base.time;
-        result.how = await dumper.check(await fetchDump(place, archive, base));
+        result.how = await dumper.check(await fetchDump(context, archive, base));
     });

@@ -1,4 +1,4 @@
-// Backup and restore of MySQL: CLONE for bases and copies, a receiving thread for the log. ../../archive has the rest.
+// Backup and restore of MySQL: CLONE for bases and copies, a receiving thread for the log. pod/backup has the rest.
 
 import { rmSync } from "node:fs";
 import { main } from "../../../../pod/backup/main";

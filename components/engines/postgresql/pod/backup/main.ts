@@ -1,4 +1,4 @@
-// Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. ../../archive has the rest.
+// Backup and restore of PostgreSQL: pg_basebackup for bases and copies, pg_receivewal for the log. pod/backup has the rest.
 
 import { readdirSync } from "node:fs";
 import { majorOf } from "../../../../specification/series";

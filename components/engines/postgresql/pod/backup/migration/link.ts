@@ -8,7 +8,7 @@ import { waitFor } from "../../../../../pod/wait";
 import { describe } from "./description";
 import { Fence, open, preparedIn } from "./fence";
 import { forcing } from "./forced";
-import { dropGuest } from "./guest";
+import { dropTemporaryLogin } from "./temporary-login";
 import { obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
 import { type StoredTable, storedTables } from "./relations";
@@ -254,7 +254,7 @@ export class PostgresqlLink implements Link {
             await this.session("outsideNew"),
         ];
         await replication.dropSlot(outsideOld, this.source);
-        await dropGuest(outsideNew, this.context.kind.database);
+        await dropTemporaryLogin(outsideNew, this.context.kind.database);
         await endState(outsideNew, await rolesOf(outsideOld), this.context.kind.database);
         // Another link cannot enter the closed database. A publication without a slot does no harm.
         if (this.fences.old)

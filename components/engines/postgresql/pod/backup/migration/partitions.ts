@@ -4,7 +4,7 @@ import { log, messageOf } from "../../../../../pod/log";
 import { pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import type { Ends } from "./ends";
 import { type Entry, entriesIn, isKind, listOption, ownerOf, TRIGGERS } from "./entries";
-import { asGuest } from "./guest";
+import { withTemporaryLogin } from "./temporary-login";
 import { unquoted } from "./keywords";
 import { type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation } from "./replication";
@@ -90,14 +90,16 @@ async function createPartition(ends: Ends, table: StoredTable): Promise<void> {
         list,
         file,
     ];
-    await asGuest(ends.sessions.new, ends.primary, owner, (guest) => run(restore, "guest", guest));
+    await withTemporaryLogin(ends.sessions.new, ends.primary, owner, (login) =>
+        run(restore, "owner", login),
+    );
 }
 
 /** A partition to which a foreign key refers must be detached first. */
 async function dropPartition(ends: Ends, { name, parent, owner }: StoredTable): Promise<void> {
     const statements = `SET LOCAL lock_timeout = '2s'; ALTER TABLE ${parent!} DETACH PARTITION ${name}; DROP TABLE ${name}`;
-    await asGuest(ends.sessions.new, ends.primary, owner, (guest) =>
-        Session.with(guest, (session) => session.run(statements)),
+    await withTemporaryLogin(ends.sessions.new, ends.primary, owner, (login) =>
+        Session.with(login, (session) => session.run(statements)),
     );
     log(`partition ${name} is dropped, as on ${ends.source.host}`);
 }

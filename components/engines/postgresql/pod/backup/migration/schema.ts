@@ -1,7 +1,7 @@
 // A database's objects with their definitions, owners and rights, from its catalog.
 
 import { IS_MARK, IS_MARKED } from "./forced";
-import { GUEST } from "./guest";
+import { TEMPORARY_LOGIN } from "./temporary-login";
 import { unquoted } from "./keywords";
 import { OPERATORS } from "./operators";
 import { FOLLOWER } from "./roles";
@@ -122,7 +122,7 @@ const EXACT = [
     `SELECT key || ': owner', ${role("owner")} FROM objects WHERE owner IS NOT NULL`,
     `SELECT key || ': rights of ' || name, string_agg(DISTINCT privilege_type || CASE WHEN is_grantable THEN '*' ELSE '' END, ', ')
         FROM rights, aclexplode(rights) JOIN roles ON oid = grantee
-        WHERE name NOT IN ('quorum', '${GUEST}') AND (privilege_type <> 'MAINTAIN' OR $2) GROUP BY key, name`,
+        WHERE name NOT IN ('quorum', '${TEMPORARY_LOGIN}') AND (privilege_type <> 'MAINTAIN' OR $2) GROUP BY key, name`,
     `SELECT 'database', concat_ws(' ', pg_encoding_to_char(encoding), 'CONNECTION LIMIT', datconnlimit) FROM database`,
     `SELECT 'database: comment', shobj_description(oid, 'pg_database') FROM database WHERE shobj_description(oid, 'pg_database') IS NOT NULL`,
     `SELECT 'database: owner', ${role("datdba")} FROM database`,

@@ -1,7 +1,7 @@
 // What a migration keeps in the new cluster until it has ended: the follower's role and three tables, in the database `postgres`.
 
 import { MARK } from "./forced";
-import { GUEST } from "./guest";
+import { TEMPORARY_LOGIN } from "./temporary-login";
 import { TRACKING } from "./replication";
 import { FOLLOWER, HELD_BACK, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
@@ -14,7 +14,7 @@ export const PENDING = `public.${FOLLOWER}_pending`;
 export const FOLLOWED = `public.${FOLLOWER}_followed`;
 const TABLES = [PAIRS, PENDING, FOLLOWED];
 
-/** What the account `quorum` may set until the end: for guests, and to hide a password. */
+/** What the account `quorum` may set until the end: for temporary logins, and to hide a password. */
 const PARAMETERS = ["session_replication_role", ...TRACKING].join();
 
 const END = `public.${FOLLOWER}_end`;
@@ -67,9 +67,9 @@ const [GUARD, LOGIN, UNGUARD] = ["guard", "login", "unguard"].map(
 /** A restore turns the follower's login off, and with it the guards. */
 const IS_GUARDED = `EXISTS (SELECT FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin)
     AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = session_user AND rolsuper)`;
-/** A user with CREATEROLE can take the guest's name. But only a role's creator gets it from the first superuser, whose OID is 10. */
-const IS_FOREIGN = `session_user <> 'quorum' AND NOT (session_user = '${GUEST}' AND EXISTS (SELECT FROM pg_auth_members
-    WHERE roleid = to_regrole('${GUEST}') AND member = to_regrole('quorum') AND grantor = 10))`;
+/** A user with CREATEROLE can take the temporary login's name. But only a role's creator gets it from the first superuser (OID 10). */
+const IS_FOREIGN = `session_user <> 'quorum' AND NOT (session_user = '${TEMPORARY_LOGIN}' AND EXISTS (SELECT FROM pg_auth_members
+    WHERE roleid = to_regrole('${TEMPORARY_LOGIN}') AND member = to_regrole('quorum') AND grantor = 10))`;
 
 /**
  * For the application's database: until the cutover, only superusers and Quorum change definitions there. Otherwise an owner could put

@@ -4,7 +4,7 @@
 import { log, messageOf } from "../../../../../pod/log";
 import type { Ends } from "./ends";
 import { lifting } from "./forced";
-import { asGuest } from "./guest";
+import { withTemporaryLogin } from "./temporary-login";
 import { followPartitions } from "./partitions";
 import { NAME, type StoredTable, storedTables } from "./relations";
 import { awaitConfirmation, awaitRelease, SUBSCRIPTION } from "./replication";
@@ -105,16 +105,20 @@ async function copyTables(ends: Ends, tables: readonly StoredTable[]): Promise<v
     });
 
     for (const table of isStopped ? tables : []) {
-        const replace = async (guest: Session) => {
-            await guest.run(
+        const replace = async (target: Session) => {
+            await target.run(
                 `BEGIN; SET LOCAL lock_timeout = '30s'; DELETE FROM ONLY ${table.name}`,
                 0,
             );
-            await copyTable(table, { old: sessions.old, witness: await ends.locker(), new: guest });
-            await guest.run("COMMIT", 0);
+            await copyTable(table, {
+                old: sessions.old,
+                witness: await ends.locker(),
+                new: target,
+            });
+            await target.run("COMMIT", 0);
         };
-        await asGuest(sessions.new, primary, newName(table.owner), (guest) =>
-            Session.with(guest, replace),
+        await withTemporaryLogin(sessions.new, primary, newName(table.owner), (login) =>
+            Session.with(login, replace),
         ).catch(async (error: unknown) => {
             await sessions.new.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} ENABLE`);
             throw new Error(
