@@ -324,3 +324,45 @@ describe("a member that is told to stop", () => {
         expect((await stopping(B, BEHIND, 999)).seconds).toBe(180);
     });
 });
+
+describe("a disk that accepts no writes", () => {
+    /** Resolves to the signals of the first 45 s. The checks with these numbers fail. */
+    async function watched(
+        failing: readonly number[],
+        prepare?: (it: ReturnType<typeof agent>) => unknown,
+    ) {
+        const signals: string[] = [];
+        let checks = 0;
+        const it = agent(A, {
+            answers: {
+                dd: () => (failing.includes(++checks) ? new Error("Read-only file system") : ""),
+                bash: (_, line) => {
+                    signals.push(`${String(it.scene.clock.now())} s: ${line}`);
+                    return "";
+                },
+            },
+        });
+        prepare?.(it);
+        it.verbs.run?.();
+        await it.scene.clock.sleep(45);
+        return { signals, output: it.scene.output };
+    }
+    const ALL = [1, 2, 3, 4, 5];
+
+    test("restarts the server after three failures in a row", async () => {
+        expect(await watched(ALL)).toEqual({
+            signals: ["20 s: kill -TERM 1"],
+            output: `the server of ${A} is restarted: its disk accepts no writes (Read-only file system)`,
+        });
+    });
+    test("restarts nothing if a write succeeds in between", async () => {
+        expect((await watched([1, 2, 4, 5])).signals).toEqual([]);
+    });
+    test("restarts no server that has not started, or waits for its turn to stop", async () => {
+        const unstarted = await watched(ALL, ({ imitation }) => imitation.silent.add("127.0.0.1"));
+        const stopping = await watched(ALL, ({ member }) => {
+            member.noteStopping();
+        });
+        expect([unstarted.signals, stopping.signals]).toEqual([[], []]);
+    });
+});

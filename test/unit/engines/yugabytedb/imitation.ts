@@ -48,7 +48,7 @@ export const ALL_TSERVERS = ONE_DEAD.replace("60.54s          DEAD ", "0.54s    
 
 /** An error is thrown. A function gets the arguments of a command, the member that has a page, or the statements for ysqlsh. */
 type Answer = string | Error | ((...args: string[]) => string | Error);
-/** By the command of yb-admin or yb-ts-cli, by the last word of a page, and `sql`. */
+/** By the command of yb-admin or yb-ts-cli, by the last word of a page, and `sql`, `dd` and `bash`. */
 export type Answers = Record<string, Answer>;
 
 const HEALTHY: Answers = {
@@ -150,6 +150,8 @@ export class Imitation {
             this.sql.push({ command, statements, password });
             return this.answer("sql", statements, password);
         }
+        if (command[0] === "dd" || command[0] === "bash")
+            return this.answer(command[0], ...command.slice(1));
         const words = command.slice(1).filter((word) => !word.startsWith("--"));
         this.commands.push(words.join(" "));
         return this.answer(words[0]!, ...words.slice(1));

@@ -1,5 +1,6 @@
 // The verbs of YugabyteDB's agent.
 
+import { every } from "../../../../pod/agent/loops";
 import type { Member } from "../../../../pod/agent/member";
 import type { AgentVerbs, TurnVerbs } from "../../../../pod/agent/verbs";
 import { CommandError } from "../../../../pod/runner";
@@ -8,6 +9,7 @@ import type { AgentPart } from "../plans";
 import { Universe } from "../universe";
 import { Observations } from "./observations";
 import { awaitCommand, certificatesOf } from "./start";
+import { CHECK_SECONDS, watchdog } from "./watchdog";
 
 export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVerbs {
     const universe = new Universe(member.pod, network, {
@@ -24,6 +26,9 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
         },
         observe: () => observations.observe(),
         turns: turnVerbs(member.name, universe),
+        run: () => {
+            every(member.pod, CHECK_SECONDS, watchdog(member, universe));
+        },
     };
 }
 
