@@ -86,6 +86,7 @@ class Node {
     private store: Store | undefined;
     private cluster: Cluster | undefined;
     private draining = false;
+    private refusesClients = false;
     private removed = false;
     private serving = false;
     private forming = false;
@@ -271,7 +272,7 @@ class Node {
         }
     }
 
-    /** After SIGTERM the node reports that it is not ready, waits for the time in the cluster's settings, and ends. */
+    /** After SIGTERM the node reports that it is not ready, serves its clients for the time in the cluster's settings, and ends. */
     private async stop(): Promise<void> {
         if (this.draining) process.exit(1);
         this.draining = true;
@@ -283,6 +284,7 @@ class Node {
             const wait = await this.cluster.setting(name).catch(() => "0s");
             await sleep(1000 * (Number(/^(\d+)s$/.exec(wait)?.[1]) || 0));
         }
+        this.refusesClients = true;
         await this.store?.stop();
         log("server drained and shutdown completed");
         process.exit(0);
@@ -357,7 +359,7 @@ class Node {
                 unsafe?: boolean;
             }>) => {
                 const cluster = this.requireCluster();
-                if (this.draining) throw new Refusal("server is not accepting clients", 503);
+                if (this.refusesClients) throw new Refusal("server is not accepting clients", 503);
                 const who = await this.authenticate(user, body);
                 return execute(
                     {
