@@ -2,6 +2,7 @@
 import { execa } from "execa";
 import path from "node:path";
 import { health } from "../../automation/health.js";
+import type { Report } from "../../components/pod/report.js";
 import { kubeconfigPath } from "../../sandbox/index.js";
 import { isReady, type Namespace } from "./kubernetes.js";
 
@@ -34,4 +35,18 @@ export async function allIn(namespace: Namespace, count: number): Promise<boolea
     const pods = [...(await namespace.members()).values()];
     const ready = [members.filter(({ state }) => state === "ready"), pods.filter(isReady)];
     return acceptsWrites.answer === "yes" && ready.every(({ length }) => length === count);
+}
+
+/**
+ * Whether every member has reported after this time, in milliseconds since 1970. A member that was cut off from the API server keeps its
+ * earlier report and the readiness of its pod for a while, so {@link allIn} alone may describe the time before a fault.
+ */
+export async function haveReportedSince(namespace: Namespace, time: number): Promise<boolean> {
+    const { data } = await namespace.get<{ data: Record<string, string> }>(
+        "configmap",
+        `${namespace.name}-reports`,
+    );
+    return [...(await namespace.members()).keys()].every(
+        (member) => Date.parse((JSON.parse(data[member]!) as Report).at) > time,
+    );
 }

@@ -11,6 +11,7 @@ import {
     kubeconfigPath,
     type NetworkFault,
 } from "../../sandbox/index.js";
+import { haveReportedSince } from "./command.js";
 import type { Subject } from "./subject.js";
 import { eventually, Namespace, signalControlPlane, signalPod } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";
@@ -110,7 +111,7 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
         end = await FAULTS[fault](target);
         await sleep(FAULT_SECONDS * 1000);
         await end();
-        const ended = performance.now();
+        const [ended, endedAt] = [performance.now(), Date.now()];
         const probe = Workload.start(client, hosts);
         await eventually("a write after the fault", 60, async () => {
             await sleep(100);
@@ -118,8 +119,11 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
         }).finally(() => probe.stop());
         back = (performance.now() - ended) / 1000;
         acknowledged.push(...(await probe.stop()).ids);
-        await eventually("every member to have joined", IN_SECONDS, () =>
-            subject.allIn(namespace, 3),
+        await eventually(
+            "every member to have joined",
+            IN_SECONDS,
+            async () =>
+                (await haveReportedSince(namespace, endedAt)) && subject.allIn(namespace, 3),
         );
     } finally {
         await end();
