@@ -181,6 +181,14 @@ describe("the database's container", () => {
         expect(await (await Runner.open(pod.run)).run(["echo", "back"])).toBe("back\n");
     });
 
+    test("ends if its other processes are killed while it waits", async () => {
+        const pod = new SharedFolder();
+        const { pid, exitCode } = pod.script("start.sh");
+        await until(() => pod.questions.length === 1);
+        await execa("pkill", ["-KILL", "-P", `${pid}`]);
+        expect(await exitCode).toBe(1);
+    });
+
     test("ends by TERM while it waits", async () => {
         const pod = new SharedFolder();
         pod.agent({ start: never });
