@@ -37,6 +37,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentServer(situation, member)),
         ...running.map((member) => silentAgent(situation, member)),
         ...failedJobs(situation),
+        ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         ...members.map((member) => diskProblem(situation, member, "nearly full")),
         ...running.map(cordoned),
@@ -189,6 +190,27 @@ function failedJobs(situation: Situation): Problem[] {
         return {
             what: `The ${purpose} job has failed: ${clause(last)}`,
             remedy: `Correct that, and run pulumi up. Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
+        };
+    });
+}
+
+/** The end of the name of a ConfigMap with mounted files (components/engines/files.ts). */
+const HASHED = /-[0-9a-f]{10}$/;
+
+/** A scheduled job keeps the files from the time of its creation. If an update deletes them, no further pod of the job can start. */
+function jobsWithoutFiles(situation: Situation): Problem[] {
+    const isDeleted = (name: string) =>
+        HASHED.test(name) && !situation.configMaps.some((each) => each.name === name);
+    return situation.pods.flatMap(({ metadata, spec, status }) => {
+        const job = metadata.labels?.["job-name"];
+        const deleted = spec?.volumes
+            ?.flatMap(({ configMap }) => configMap?.name ?? [])
+            .find(isDeleted);
+        if (!job || !deleted || status?.phase !== "Pending" || metadata.deletionTimestamp)
+            return [];
+        return {
+            what: `Job ${job} cannot start, because its ConfigMap ${deleted} was deleted`,
+            remedy: `Delete the job, so that the next one can run: ${kubectl(situation, `delete job ${job}`)}`,
         };
     });
 }

@@ -260,6 +260,19 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "logs job/new",
     ],
     [
+        "Job base cannot start, because its ConfigMap orders-backup-0123456789 was deleted",
+        (s) =>
+            (s.more.pods = [
+                ...s.members.map(({ pod }) => pod),
+                ...Object.entries({ base: "Pending", verify: "Running" }).map(([name, phase]) => ({
+                    metadata: metadata(`${name}-x`, { "job-name": name }),
+                    spec: { volumes: [{ configMap: { name: "orders-backup-0123456789" } }] },
+                    status: { phase },
+                })),
+            ]),
+        "delete job base",
+    ],
+    [
         "The members' certificate ends in 10 days",
         (s) => (s.of(C).report = { certificates: { member: ago(-864_000), authority: ago(-1e8) } }),
         "docs/tls.md",
