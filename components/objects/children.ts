@@ -75,7 +75,9 @@ export class Children {
                 retainOnDelete: opts.retainOnDelete === true || undefined,
                 ...(type === SECRET && { additionalSecretOutputs: SECRET_OUTPUTS }),
                 hooks: this.prerequisites.checking(child, this.hooksOf(child), this.current),
-                ...(/^(kubernetes|gcp):/.test(type) && { dependsOn: this.withFirst(opts) }),
+                ...(/^(kubernetes|gcp):/.test(type) && {
+                    dependsOn: this.prerequisites.withoutMissingFiles(this.withFirst(opts)),
+                }),
             },
         };
     };
@@ -89,7 +91,7 @@ export class Children {
         // The SDK makes an output of each entry, so a repeated one costs time.
         return Array.isArray(dependsOn)
             ? [...new Set([...dependsOn, ...this.first])]
-            : pulumi.mergeOptions({ dependsOn }, { dependsOn: [...this.first] }).dependsOn;
+            : pulumi.mergeOptions({ dependsOn }, { dependsOn: [...this.first] }).dependsOn!;
     }
 
     /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no foreign objects. */

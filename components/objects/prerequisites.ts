@@ -3,16 +3,21 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { at } from "../specification/input";
 import { Refusal } from "../specification/refusal";
 import { awaitDependencies, knowsHooks, valueIfKnown } from "../running/update";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import { hasRun, triggersOf } from "./job";
 
+type DependsOn = NonNullable<pulumi.ResourceOptions["dependsOn"]>;
+
 /** The dependencies of one database's resources. */
 export class Prerequisites {
     private readonly children = new Map<string, pulumi.ResourceTransformationArgs>();
     private readonly applied = new Map<pulumi.Resource, Promise<boolean>>();
+    /** The ConfigMaps with the files of pods (config-maps.ts). Empty wherever nothing is checked. */
+    private readonly files = new Set<pulumi.Resource>();
     private hook: pulumi.ResourceHook | undefined;
 
     /** Adds the check to the hooks of a resource. A preview cannot tell a new resource from one that is left out. */
@@ -24,6 +29,8 @@ export class Prerequisites {
         if (pulumi.runtime.isDryRun() || !knowsHooks() || !child.type.startsWith("kubernetes:"))
             return hooks;
         this.children.set(`${child.type} ${child.name}`, child);
+        const component = at(child.props, ["metadata", "labels", "app.kubernetes.io/component"]);
+        if (component === "files") this.files.add(child.resource);
         this.hook ??= guard.hook("prerequisites", (step) => this.check(cluster, step));
         const { beforeCreate = [], beforeUpdate = [] } = hooks ?? {};
         return {
@@ -31,6 +38,20 @@ export class Prerequisites {
             beforeCreate: [...beforeCreate, this.hook],
             beforeUpdate: [...beforeUpdate, this.hook],
         };
+    }
+
+    /**
+     * The dependencies that Pulumi may store. A changed set of files is a new resource. If `--exclude` leaves it out, Pulumi would still
+     * store it as a dependency of unchanged resources, and every later command would refuse that state. The check of a changed resource
+     * knows all of its dependencies, and refuses it.
+     */
+    public withoutMissingFiles(dependsOn: DependsOn): DependsOn {
+        if (this.files.size === 0) return dependsOn;
+        const ifExisting = async (each: pulumi.Resource) =>
+            !this.files.has(each) || (await this.isApplied(each)) ? [each] : [];
+        return pulumi
+            .output(dependsOn)
+            .apply(async (all) => (await Promise.all([all].flat().map(ifExisting))).flat());
     }
 
     private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {
