@@ -1,5 +1,6 @@
 // MySQL servers without Quorum, for comparison: the same pods in one plain StatefulSet of three replicas, applied with kubectl. The
-// manifest is made from a member's own pod, so that image, init step, command, probes and resources cannot differ.
+// manifest is made from a member's own pod, so that image, configuration and resources cannot differ.
+import { PATHS } from "../components/pod/paths.js";
 import { kubectl } from "../sandbox/index.js";
 import { eventually, Namespace } from "../test/cluster/kubernetes.js";
 import { mysqlClient } from "../test/cluster/mysql-client.js";
@@ -8,9 +9,28 @@ import { apply, manifestOf } from "./manifest.js";
 
 const NAME = "bench-plain";
 
+/** What a member's agent does before the first start (components/engines/mysql/pod/agent/start.ts), and then the server. */
+const START = `set -e
+umask 077
+cd /var/lib/mysql
+mkdir -p tmp
+if [[ ! -d data ]]; then
+  {
+    echo "SET sql_log_bin=0;"
+    echo "CREATE USER quorum@'%' IDENTIFIED BY '$(<${PATHS.credentials}/admin-password)' REQUIRE SSL;"
+    echo "GRANT ALL ON *.* TO quorum@'%';"
+    echo "USE mysql; SET autocommit=0;"
+    mysql_tzinfo_to_sql /usr/share/zoneinfo 2>/dev/null || true
+    echo "COMMIT;"
+  } >/tmp/first.sql
+  mysqld --no-defaults --initialize-insecure --log-error-verbosity=1 --datadir="$PWD/data" --init-file=/tmp/first.sql
+fi
+exec mysqld --defaults-file=${PATHS.configuration}/my.cnf --ssl-ca=${PATHS.certificates}/ca.crt \\
+  --ssl-cert=${PATHS.certificates}/node.crt --ssl-key=${PATHS.certificates}/node.key
+`;
+
 interface Container {
-    name: string;
-    env: { name: string; value?: string; valueFrom?: unknown }[];
+    command: string[];
     readinessProbe?: unknown;
     lifecycle?: unknown;
     volumeMounts: { name: string }[];
@@ -26,7 +46,7 @@ interface Volume {
 interface PodSpec {
     serviceAccountName?: string | undefined;
     serviceAccount?: string | undefined;
-    initContainers: Container[];
+    initContainers?: Container[] | undefined;
     containers: Container[];
     volumes: Volume[];
 }
@@ -62,30 +82,21 @@ export async function manifestFrom(cluster: BenchCluster): Promise<Manifest> {
 
 /** A member's pod reduced to the server: without the agent, the service account, and the probe and the hook that need a cluster. */
 function plainPod(spec: PodSpec): PodSpec {
-    const server = spec.containers.filter(({ name }) => name === "mysql").map(plainContainer);
-    const init = spec.initContainers.map(plainContainer);
-    const mounted = new Set(
-        [...init, ...server].flatMap(({ volumeMounts }) => volumeMounts.map(({ name }) => name)),
-    );
+    const server = {
+        ...spec.containers[0]!,
+        command: ["bash", "-c", START],
+        readinessProbe: undefined,
+        lifecycle: undefined,
+    };
+    const mounted = new Set(server.volumeMounts.map(({ name }) => name));
     return {
         ...spec,
         serviceAccountName: undefined,
         serviceAccount: undefined,
-        initContainers: init,
-        containers: server,
+        initContainers: undefined,
+        containers: [server],
         // The claim template provides the disk.
         volumes: spec.volumes.filter(({ name }) => name !== "data" && mounted.has(name)),
-    };
-}
-
-function plainContainer(container: Container): Container {
-    // The name that a server writes on its disk.
-    const own = { name: "QUORUM_MEMBER", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } };
-    return {
-        ...container,
-        readinessProbe: undefined,
-        lifecycle: undefined,
-        env: [...container.env.filter(({ name }) => name !== own.name), own],
     };
 }
 
