@@ -33,7 +33,7 @@ describe("a database in the namespace of its program", () => {
             entry: "existingPlatform",
             args,
             options,
-            foundation: true,
+            ownNamespace: true,
             hook: true,
             application: "1",
             outputs: true,
@@ -80,7 +80,7 @@ describe("a database in the namespace of its program", () => {
     );
 
     test("its namespace cannot leave the program", async () => {
-        expect(refused(await stack.preview({ foundation: false }))).toContain(
+        expect(refused(await stack.preview({ ownNamespace: false }))).toContain(
             "leaves the database's dependsOn",
         );
     });

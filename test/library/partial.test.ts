@@ -74,31 +74,34 @@ describe("a database of one member", () => {
 
     test("keeps the namespace of its program when that is handed over as the refusal says", async () => {
         const args = { ...base.args, namespace: "team", createNamespace: false };
-        const guest = await Stack.create(cluster, "guest", {
+        const tenant = await Stack.create(cluster, "tenant", {
             entry: "providers",
             args,
-            foundation: true,
+            ownNamespace: true,
         });
-        succeeded(await guest.up());
+        succeeded(await tenant.up());
         for (const change of [
-            { foundation: "read" },
-            { foundation: false, newKubernetes: true },
+            { ownNamespace: "read" },
+            { ownNamespace: false, newKubernetes: true },
         ] as const)
-            expect(refused(await guest.preview(change))).toContain(
+            expect(refused(await tenant.preview(change))).toContain(
                 "give that resource retainOnDelete",
             );
-        refused(await guest.up({ foundation: "renamed" }));
-        const [, second] = /resource (\S+::renamed) leaves/.exec(refused(await guest.up()))!;
-        await guest.shell(`pulumi state delete '${second!}'`);
-        succeeded(await guest.up({ foundation: "retained" }));
-        const allowed = { foundation: "read", args: { allowChanges: ["namespace:team"] } } as const;
+        refused(await tenant.up({ ownNamespace: "renamed" }));
+        const [, second] = /resource (\S+::renamed) leaves/.exec(refused(await tenant.up()))!;
+        await tenant.shell(`pulumi state delete '${second!}'`);
+        succeeded(await tenant.up({ ownNamespace: "retained" }));
+        const allowed = {
+            ownNamespace: "read",
+            args: { allowChanges: ["namespace:team"] },
+        } as const;
         const withoutDeletion = without("Namespace", "team");
-        succeeded(await guest.up(allowed, ...withoutDeletion));
-        expect(refused(await guest.preview({ foundation: "read" }))).toContain(
+        succeeded(await tenant.up(allowed, ...withoutDeletion));
+        expect(refused(await tenant.preview({ ownNamespace: "read" }))).toContain(
             "leaves the database's dependsOn",
         );
-        expect(succeeded(await guest.up(allowed))).toContain("must be marked [retain]");
-        expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["guest-a-0"]);
+        expect(succeeded(await tenant.up(allowed))).toContain("must be marked [retain]");
+        expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["tenant-a-0"]);
     });
 
     test("does not start without the data of its origin", async () => {

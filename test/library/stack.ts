@@ -46,7 +46,7 @@ export interface Scenario {
     /** Whether there is a second component of the same name, below another parent. */
     readonly twin?: boolean;
     /** Whether the program creates the namespace and a StorageClass. With `read`, it only reads the namespace. */
-    readonly foundation?: boolean | "read" | "retained" | "renamed";
+    readonly ownNamespace?: boolean | "read" | "retained" | "renamed";
     /** Whether the kubeconfig of the program's own provider is an output. */
     readonly newKubernetes?: boolean;
     /** A secret annotation. */
