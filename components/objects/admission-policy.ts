@@ -101,7 +101,7 @@ const jobs = ({ spec }: JobFacts): string => `${objectNames(spec).membership}(-u
 const isOurs = (facts: JobFacts): string =>
     accounts(
         facts,
-        `${facts.spec.name}-.+-[0-9]+`,
+        `${facts.spec.name}-(.+-)?[0-9]+`,
         jobs(facts),
         `${objectNames(facts.spec).recordAccess}-.+`,
     );

@@ -10,12 +10,12 @@ import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
 
 const NOTHING: Running = { members: [], claims: [], jobs: [] };
 
-async function policies(engine: EngineName, running: Running | undefined) {
+async function policies(engine: EngineName, running: Running | undefined, zones = ["a", "b", "c"]) {
     const { resources } = await registerHere(() => {
         see(running);
         const kubernetes = existingPlatform("kubernetes");
         new DatabaseCluster("database", {
-            ...{ name: "orders", namespace: "shop", engine, zones: ["a", "b", "c"] },
+            ...{ name: "orders", namespace: "shop", engine, zones },
             kubernetes,
         });
     });
@@ -31,6 +31,17 @@ test("a policy is created if that is possible, and stays if another user may cre
     expect(made).toHaveLength(2);
     const record = { ...EMPTY_RECORD, hasPolicy: true };
     expect(await policies("mysql", { ...NOTHING, takesPolicies: false, record })).toEqual(made);
+});
+
+test.each([
+    [["a", "b", "c"], "orders-b-0"],
+    [[], "orders-1"],
+])("with the zones %j, the policy applies to the member %s", async (zones, member) => {
+    const [policy] = await policies("mysql", { ...NOTHING, takesPolicies: true }, zones);
+    const [condition] = policy!.spec["matchConditions"] as { expression: string }[];
+    const accounts = new RegExp(/matches\("(.*)"\)/.exec(condition!.expression)![1]!);
+    expect(`system:serviceaccount:shop:${member}`).toMatch(accounts);
+    expect("system:serviceaccount:shop:orders-backup").not.toMatch(accounts);
 });
 
 test("the policy applies to the cluster's members and jobs, in its namespace", async () => {
@@ -62,7 +73,7 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
           "failurePolicy": "Fail",
           "matchConditions": [
             {
-              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-.+-[0-9]+|orders-membership(-upgrade)?|orders-record-access-.+)$")",
+              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-(.+-)?[0-9]+|orders-membership(-upgrade)?|orders-record-access-.+)$")",
               "name": "members-and-jobs",
             },
           ],
