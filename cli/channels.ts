@@ -9,7 +9,6 @@ import type { Kubernetes } from "./kubernetes";
 
 /** The parts of the package `ws` that are used here. */
 interface Socket {
-    readonly protocol: string;
     readonly isPaused: boolean;
     send(message: Buffer, done?: () => void): void;
     on(event: "close", listener: () => void): void;
@@ -20,15 +19,12 @@ interface Socket {
 }
 
 export interface Channels {
-    /** A stream into a channel. Its end closes that channel, if {@link canClose}. */
+    /** A stream into a channel. */
     readonly input: (channel: number) => Writable;
-    /** Needs Kubernetes 1.30. */
-    readonly canClose: boolean;
     readonly closed: Promise<void>;
     readonly close: () => void;
 }
 
-const CLOSE_CHANNEL = 255;
 /** Load balancers in front of an API server end idle connections, some after a minute. */
 const PING_SECONDS = 20;
 
@@ -54,7 +50,6 @@ export async function openChannels(
 }
 
 function channelsOf(socket: Socket): Channels {
-    const canClose = socket.protocol === "v5.channel.k8s.io";
     const pings = setInterval(() => socket.ping(), PING_SECONDS * 1000);
     const closed = new Promise<void>((resolve) => socket.on("close", resolve));
     // A message that cannot be sent is no error of the stream: `closed` tells that the connection has ended.
@@ -64,10 +59,7 @@ function channelsOf(socket: Socket): Channels {
             new Writable({
                 write: (data: Buffer, _, done) =>
                     send(Buffer.concat([Buffer.of(channel), data]), done),
-                final: (done) =>
-                    canClose ? send(Buffer.of(CLOSE_CHANNEL, channel), done) : done(),
             }),
-        canClose,
         closed: closed.finally(() => clearInterval(pings)),
         close: () => socket.terminate(),
     };

@@ -1,6 +1,6 @@
 // `quorum sql`: the engine's own client, in the client pod or in a member's pod.
 
-import type { Readable, Writable } from "node:stream";
+import { type Readable, Transform, type Writable } from "node:stream";
 import { WriteStream, ReadStream } from "node:tty";
 import { objectNames } from "../../components/plan/names";
 import { PATHS } from "../../components/pod/paths";
@@ -16,8 +16,6 @@ export interface Streams {
     readonly stdout: Writable;
     readonly stderr: Writable;
 }
-
-const CLIENT = ["bash", `${PATHS.scripts}/client.sh`];
 
 /** Runs the client as the application's user. Resolves to its exit code. */
 export async function runClient(
@@ -35,7 +33,7 @@ export async function runClient(
     try {
         const { metadata } = await awaitPod(kubernetes, cluster, job);
         const target = { ...cluster, pod: metadata.name, container: "client" };
-        return await exec(kubernetes, target, [...CLIENT, ...args], streams);
+        return await exec(kubernetes, target, args, streams);
     } finally {
         // The pod also ends by itself.
         await kubernetes.delete("jobs", job.metadata).catch(() => undefined);
@@ -55,7 +53,7 @@ export async function runAdminClient(
         streams.stderr.write(`No member says that it accepts writes. This is ${name}.\n`);
     }
     const target = { ...cluster, pod: `${name}-0`, container: situation.description.container };
-    return exec(kubernetes, target, [...CLIENT, "--admin", ...args], streams);
+    return exec(kubernetes, target, ["--admin", ...args], streams);
 }
 
 const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, result: 3, size: 4 };
@@ -63,11 +61,12 @@ const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, result: 3, size: 4 };
 async function exec(
     kubernetes: Kubernetes,
     { namespace, pod, container }: { namespace: string; pod: string; container: string },
-    command: readonly string[],
+    args: readonly string[],
     { stdin, stdout, stderr }: Streams,
 ): Promise<number> {
     const tty = stdin instanceof ReadStream && stdout instanceof WriteStream;
     const query = { container, stdin: true, stdout: true, stderr: !tty, tty };
+    const command = ["bash", `${PATHS.scripts}/${tty ? "client" : "piped"}.sh`, ...args];
     const words = command.map((word) => `&command=${encodeURIComponent(word)}`).join("");
     const path = pathOf("pods", { namespace, name: `${pod}/exec` }, query) + words;
     let result = "";
@@ -77,16 +76,26 @@ async function exec(
         output?.write(data);
         return output;
     });
-    if (!tty && !channels.canClose) {
-        stderr.write("Before Kubernetes 1.30 the client does not see the end of its input.\n");
-    }
     if (tty) attachTerminal(channels, stdin, stdout);
-    stdin.pipe(channels.input(CHANNELS.stdin));
+    (tty ? stdin : stdin.pipe(inPieces())).pipe(channels.input(CHANNELS.stdin));
     await channels.closed;
     if (tty) stdin.setRawMode(false);
     stdin.destroy();
     return exitCodeOf(result);
 }
+
+/** The form that piped.sh reads, so that it can tell the end of the input from a cut connection. */
+const inPieces = (): Transform =>
+    new Transform({
+        transform: (data: Buffer, _, done) =>
+            done(
+                null,
+                data.length > 0
+                    ? Buffer.concat([Buffer.from(`${data.length}\n`), data])
+                    : undefined,
+            ),
+        flush: (done) => done(null, "0\n"),
+    });
 
 /** Keys such as Ctrl-C go to the client, and so does the size of the window. */
 function attachTerminal(channels: Channels, keyboard: ReadStream, screen: WriteStream): void {

@@ -1,6 +1,7 @@
 // Runs the command `quorum` as people do: in a process of its own.
 import { execa } from "execa";
 import path from "node:path";
+import type { Readable } from "node:stream";
 import { health } from "../../automation/health.js";
 import type { Report } from "../../components/pod/report.js";
 import { kubeconfigPath } from "../../sandbox/index.js";
@@ -11,7 +12,10 @@ const QUORUM = path.resolve(import.meta.dirname, "../../cli/quorum.cjs");
 /** Runs it on the sandbox, without kubectl. It does not reject: the exit codes 1 and 2 are answers. */
 export const quorum = (
     args: readonly string[],
-    { kubeconfig = kubeconfigPath(), input = "" } = {},
+    {
+        kubeconfig = kubeconfigPath(),
+        input = "",
+    }: { kubeconfig?: string; input?: string | Readable } = {},
 ) =>
     execa(process.execPath, [QUORUM, ...args], {
         env: { KUBECONFIG: kubeconfig },

@@ -4,6 +4,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { PassThrough } from "node:stream";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { health } from "../../automation/health.js";
@@ -216,6 +217,29 @@ for (const subject of SUBJECTS) {
             const clients = () =>
                 namespace.names("jobs,pods", "app.kubernetes.io/component=client");
             await expect.poll(clients, { timeout: 30_000 }).toEqual([]);
+        });
+
+        // These clients run a last statement without a semicolon when their input ends.
+        test.runIf(engine !== "mongodb")("sql does not take a cut input for its end", async () => {
+            const sql = async (input: string) => (await quorum(["sql", name], { input })).all;
+            await sql("CREATE TABLE piped (id int PRIMARY KEY);");
+            const count = async () =>
+                /rows=(\d)/.exec(await sql("SELECT concat('rows=', count(*)) FROM piped"))?.[1];
+            const input = new PassThrough();
+            const cut = quorum(["sql", name], { input });
+            input.write("INSERT INTO piped VALUES (1), (2);\nDELETE FROM piped\n");
+            await expect.poll(count, { timeout: 60_000 }).toBe("2");
+            cut.kill("SIGKILL");
+            input.end();
+            await cut;
+            expect(await count()).toBe("2");
+            await sql("DELETE FROM piped\n");
+            expect(await count()).toBe("0");
+            const other = engine === "mysql" ? ["--database=app"] : ["--dbname", "app"];
+            const asAdmin = await quorum(["sql", name, "--admin", "--", ...other], {
+                input: "DROP TABLE piped;",
+            });
+            expect(asAdmin.exitCode, asAdmin.all).toBe(0);
         });
 
         test("list and logs show the cluster, and a report has no password", async () => {

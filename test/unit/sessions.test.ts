@@ -53,7 +53,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
     // It sets its own search_path, and runs index expressions as the table's owner.
     "postgresql/pod/backup/recover.ts": "pg_amcheck",
     // Clients for people.
-    "postgresql/pod/scripts/client.sh": "psql",
+    "postgresql/pod/scripts/client.sh": "psql psql",
     "mysql/pod/scripts/client.sh": "mysql mysql",
     "mongodb/pod/scripts/client.sh": "mongosh",
     "yugabytedb/pod/scripts/client.sh": "ysqlsh",

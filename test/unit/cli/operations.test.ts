@@ -53,7 +53,7 @@ describe("sql", () => {
                 message(1, `${podIn(url)} ${url.searchParams.getAll("command").join(" ")}: `),
             );
             socket.on("message", (data) => {
-                if (data[0] === 0) {
+                if (data.subarray(1).toString() !== "0\n") {
                     socket.send(message(1, data.subarray(1)));
                     return;
                 }
@@ -69,7 +69,7 @@ describe("sql", () => {
         withClient(api);
         expect(await api.quorum("sql -- -n a&b", "Müller")).toEqual({
             exitCode: 7,
-            stdout: "job-1-pod bash /quorum/scripts/client.sh -n a&b: Müller",
+            stdout: "job-1-pod bash /quorum/scripts/piped.sh -n a&b: 7\nMüller",
             stderr: "",
         });
         expect(api.changes).toEqual([
@@ -87,7 +87,7 @@ describe("sql", () => {
         withClient(api);
         failOver(api, C);
         expect((await api.quorum("sql --admin")).stdout).toBe(
-            `${C}-0 bash /quorum/scripts/client.sh --admin: `,
+            `${C}-0 bash /quorum/scripts/piped.sh --admin: `,
         );
         api.scene.of(C).hasPod = false;
         api.scene.of(A).observes({ unready: "it is behind" });

@@ -10,12 +10,13 @@ if [[ ${1:-} == --admin ]]; then
     echo "postgres can connect only by the socket of a running server: run this in the container postgresql of a member" >&2
     exit 1
   fi
-  exec psql 'host=/run/postgresql dbname=postgres user=postgres' "${@:2}"
+  PGHOST=/run/postgresql PGDATABASE=postgres PGUSER=postgres exec psql "${@:2}"
 fi
 # libpq accepts only a plain file that no other user can read.
 file=$(mktemp /tmp/client.XXXXXX)
 trap 'rm -f "$file"' EXIT
 printf '*:*:*:%s:%s\n' "$QUORUM_DATABASE" "$(</quorum/credentials/app-password)" >"$file"
-host=$QUORUM_CLUSTER.$QUORUM_NAMESPACE.svc.$QUORUM_CLUSTER_DOMAIN
-verified='sslmode=verify-full sslrootcert=/quorum/certificates/ca.crt channel_binding=require connect_timeout=5'
-psql "host=$host dbname=$QUORUM_DATABASE user=$QUORUM_DATABASE passfile=$file $verified" "$@"
+# Variables, so that arguments such as --dbname take precedence.
+export PGHOST=$QUORUM_CLUSTER.$QUORUM_NAMESPACE.svc.$QUORUM_CLUSTER_DOMAIN PGDATABASE=$QUORUM_DATABASE PGUSER=$QUORUM_DATABASE
+export PGPASSFILE=$file PGSSLMODE=verify-full PGSSLROOTCERT=/quorum/certificates/ca.crt PGCHANNELBINDING=require PGCONNECT_TIMEOUT=5
+psql "$@"
