@@ -13,6 +13,7 @@ import { runAdminClient, runClient, type Streams } from "./commands/sql";
 import { EXIT_CODES, showList, showStatus, watchStatus } from "./commands/status";
 import { Failure } from "./failure";
 import { Kubernetes } from "./kubernetes";
+import { withOptions } from "./status/remedies";
 import type { Terminal } from "./terminal";
 import { printable } from "./untrusted";
 
@@ -55,6 +56,16 @@ class Invocation {
         return this.program.opts<Partial<Record<"namespace" | "context" | "kubeconfig", string>>>();
     }
 
+    /** For text that advises commands, and not for logs or JSON. */
+    public get advising(): Terminal {
+        return { ...this.terminal, print: (text) => this.terminal.print(this.completed(text)) };
+    }
+
+    public completed(text: string): string {
+        const { context, kubeconfig } = this.options;
+        return withOptions(text, { kubeconfig, context });
+    }
+
     public connect(): Promise<Kubernetes> {
         const { context, kubeconfig } = this.options;
         if (kubeconfig !== undefined && !existsSync(kubeconfig)) {
@@ -84,7 +95,12 @@ function addReading(program: Command, invocation: Invocation): void {
         .action(async (name: string | undefined, options: { json?: true; watch?: true }) => {
             const { kubernetes, cluster } = await invocation.open(name);
             const show = options.watch ? watchStatus : showStatus;
-            invocation.exitCode = await show(kubernetes, cluster, options, terminal);
+            invocation.exitCode = await show(
+                kubernetes,
+                cluster,
+                options,
+                options.json ? terminal : invocation.advising,
+            );
         });
     program
         .command("list")
@@ -126,7 +142,7 @@ function addReading(program: Command, invocation: Invocation): void {
 }
 
 function addConnecting(program: Command, invocation: Invocation): void {
-    const { terminal, streams, passed } = invocation;
+    const { advising, streams, passed } = invocation;
     program
         .command("sql")
         .description("open the engine's own client, as the application's user")
@@ -152,15 +168,15 @@ function addConnecting(program: Command, invocation: Invocation): void {
         .option("--console", "forward to the engine's web console")
         .action(async (name: string | undefined, options: Forwarding) => {
             const { kubernetes, cluster } = await invocation.open(name);
-            await once(await forwardPort(kubernetes, cluster, options, terminal), "close");
+            await once(await forwardPort(kubernetes, cluster, options, advising), "close");
         });
 }
 
 function addOperating(program: Command, invocation: Invocation): void {
-    const { terminal } = invocation;
+    const { advising } = invocation;
     const running = (kind: "base" | "verification") => async (name: string | undefined) => {
         const { kubernetes, cluster } = await invocation.open(name);
-        await runBackup(kubernetes, cluster, kind, terminal);
+        await runBackup(kubernetes, cluster, kind, advising);
     };
     program
         .command("backup")
@@ -178,7 +194,7 @@ function addOperating(program: Command, invocation: Invocation): void {
         .option("--timeout <seconds>", "how long to wait for each member", wholeNumber, 900)
         .action(async (name: string | undefined, options: Restart) => {
             const { kubernetes, cluster, member } = await invocation.open(name, true);
-            await restart(kubernetes, cluster, { ...options, member }, terminal);
+            await restart(kubernetes, cluster, { ...options, member }, advising);
         });
 }
 
@@ -211,7 +227,9 @@ export async function run(
     } catch (error) {
         if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : FAILED;
         const text = error instanceof Failure ? error.message : ((error as Error).stack ?? "");
-        streams.stderr.write(`${text.split("\n").map(printable).join("\n")}\n`);
+        streams.stderr.write(
+            `${invocation.completed(text).split("\n").map(printable).join("\n")}\n`,
+        );
         return FAILED;
     }
 }

@@ -35,6 +35,9 @@ const SHORTEST_SECRET = 8;
 
 /** Passwords that no Secret has, or that the login may not read. The first group of each pattern stays. */
 const PATTERNS = [
+    // A statement for an account is in the log because it has failed, perhaps for its quotes. Its error repeats a part of it.
+    /(\b(?:CREATE|ALTER)\s+(?:ROLE|USER|GROUP)\b.*?\b(?:PASSWORD|IDENTIFIED)\s).*/gis,
+    /(\bat or near )".*/gs,
     // The rest of a statement, because engines quote in different ways.
     /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD(?!")\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
     /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)[^\s"'\\]+/gi,

@@ -6,7 +6,7 @@ import { messageOf } from "../../components/pod/log";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import { type Kubernetes, unless } from "../kubernetes";
-import { mergedLines, prefixOf, sourcesOf } from "../logs";
+import { type Line, mergedLines, prefixOf, sourcesOf } from "../logs";
 import { asJson, hiding, passwordsIn, settingsIn } from "../redaction";
 import { judge } from "../status/judge";
 import { readSnapshot } from "../status/snapshot";
@@ -67,8 +67,22 @@ async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<strin
         Specification: asJson(specification, hide),
         Warnings: asJson(warnings, hide),
         Objects: asJson({ ...objects, pods, nodes: machines }, hide),
-        Logs: lines.map((line) => `${prefixOf(line)} ${hide(line.text)}`).join("\n"),
+        Logs: entriesOf(lines)
+            .map((entry) => `${prefixOf(entry)} ${hide(entry.text)}`)
+            .join("\n"),
     };
     const text = Object.entries(sections).map(([title, body]) => `==== ${title}\n\n${body}\n`);
     return text.join("\n").split("\n").map(printable).join("\n");
+}
+
+/** Joins an indented line to the previous one of its container: a password may follow its keyword on the next line. */
+function entriesOf(lines: readonly Line[]): Line[] {
+    const entries: { -readonly [Key in keyof Line]: Line[Key] }[] = [];
+    for (const line of lines) {
+        const previous =
+            /^\s/.test(line.text) && entries.findLast(({ label }) => label === line.label);
+        if (previous) previous.text += `\n${line.text}`;
+        else entries.push({ ...line });
+    }
+    return entries;
 }

@@ -30,7 +30,7 @@ export function judge(snapshot: Snapshot): Status {
         engine: situation.description?.title ?? label ?? "",
         stack: snapshot.reached?.data?.["stack"],
         at: new Date(snapshot.now).toISOString(),
-        verdict: verdictOf(answers),
+        verdict: verdictOf(answers, situation.members),
         ...answers,
         members: situation.members
             .map(rowOf)
@@ -41,15 +41,19 @@ export function judge(snapshot: Snapshot): Status {
     });
 }
 
-function verdictOf({
-    acceptsWrites,
-    survivesLoss,
-    problems,
-}: Pick<Status, "acceptsWrites" | "survivesLoss" | "problems">): Verdict {
+function verdictOf(
+    {
+        acceptsWrites,
+        survivesLoss,
+        problems,
+    }: Pick<Status, "acceptsWrites" | "survivesLoss" | "problems">,
+    members: readonly Member[],
+): Verdict {
     if (acceptsWrites.answer === "no") return "critical";
     if (acceptsWrites.answer === "unknown") return "unknown";
     const isAsPlanned = survivesLoss.answer === "yes" || survivesLoss.isByDesign;
-    return isAsPlanned && problems.length === 0 ? "healthy" : "warning";
+    const areReady = members.every(({ isPlanned, state }) => !isPlanned || state === "ready");
+    return isAsPlanned && areReady && problems.length === 0 ? "healthy" : "warning";
 }
 
 function rowOf({ name, zone, role, pod, report, state, reason, isPlanned }: Member): MemberStatus {

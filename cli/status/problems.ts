@@ -154,7 +154,7 @@ function silentServer(situation: Situation, member: Member): Problem | undefined
 }
 
 const lookInZone = (situation: Situation, { name, zone }: Member): string =>
-    `Look at it in the Kubernetes cluster of zone ${zone}: ${kubectl(situation, `describe pod ${name}-0`)}`;
+    `Look at it in the Kubernetes cluster of zone ${zone}: kubectl --context CONTEXT --namespace ${situation.namespace} describe pod ${name}-0`;
 
 function silentAgent(situation: Situation, member: Member): Problem | undefined {
     const { name, state, isRemote, lastReport } = member;

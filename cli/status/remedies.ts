@@ -18,3 +18,21 @@ export const duration = (seconds: number): string => formatDuration(seconds * SE
 
 /** A message of Kubernetes as a clause. */
 export const clause = (message = ""): string => message.replace(/[.\s]+$/, "");
+
+/** The beginning of a command in a sentence. One that names a context is for another Kubernetes cluster. */
+const COMMAND =
+    /\b(kubectl(?= (--namespace|patch|uncordon|get|describe|delete)\b)|quorum(?= (status|logs|sql|restart|backup|report)\b))/g;
+
+const quoted = (word: string): string =>
+    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+
+/** Adds options to each command in a text. Without them, a copied remedy would act on another Kubernetes cluster. */
+export function withOptions(
+    text: string,
+    options: Readonly<Record<string, string | undefined>>,
+): string {
+    const words = Object.entries(options).map(([name, value]) =>
+        value === undefined ? "" : ` --${name} ${quoted(value)}`,
+    );
+    return text.replaceAll(COMMAND, (program) => program + words.join(""));
+}

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
 import { run } from "../../../cli/program.js";
 import { plain } from "../../../cli/terminal.js";
 import { NOW, Scene } from "./scene.js";
@@ -95,7 +95,9 @@ export class ApiServer {
             stderr: into("stderr"),
         };
         const print = (text: string) => void streams.stdout.write(`${text}\n`);
-        const args = ["--kubeconfig", this.kubeconfig, ...line.split(" ")];
+        const args = line.split(" ");
+        vi.stubEnv("KUBECONFIG", this.kubeconfig);
+        onTestFinished(() => void vi.unstubAllEnvs());
         const exitCode = await run(args, { print, paint: plain, isInteractive: false }, streams);
         return { exitCode, ...written };
     }

@@ -29,6 +29,23 @@ describe("status", () => {
         expect(returned).toEqual(api.scene.status);
     });
 
+    test("is a warning while a member is not ready, although that member counts", async () => {
+        const api = await ApiServer.start();
+        api.scene.of(B).observes({ unready: "it is 64 s behind" });
+        expect((await api.quorum("status")).exitCode).toBe(1);
+    });
+
+    test("passes its context on to the commands that it advises", async () => {
+        const api = await ApiServer.start();
+        Object.assign(api.scene.of(B), { replicas: 0, hasPod: false });
+        expect((await api.quorum("status --context test")).stdout).toContain(
+            `: kubectl --context test --namespace shop scale statefulset ${B} `,
+        );
+        expect((await api.quorum("restart --context test")).stderr).toContain(
+            "quorum --context test status orders --namespace shop",
+        );
+    });
+
     test("does not take a refused list for an empty one", async () => {
         const api = await ApiServer.start();
         api.answer = ({ pathname }) => (pathname.endsWith("/pods") ? 403 : undefined);
@@ -131,6 +148,9 @@ test("a report has objects and logs, but no password and no value of a setting",
         "the client has sent hunter2-of-the-secret",
         `parameter changed to "${settings.archive_command}"`,
         "STATEMENT: ALTER ROLE a PASSWORD 'it''s hunter2'",
+        'ERROR: syntax error at or near ""hunter2"" at character 30',
+        "STATEMENT: CREATE ROLE a LOGIN PASSWORD hunter2",
+        ...["STATEMENT: CREATE ROLE a", "\tLOGIN PASSWORD", "\t'hunter2';"],
         "ALTER USER a IDENTIFIED WITH caching_sha2_password BY 'hunter2'",
         "CHANGE REPLICATION SOURCE TO SOURCE_PASSWORD='a hunter2'",
         '{"createUser":"a","pwd":"hunter2"}',
