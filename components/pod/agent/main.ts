@@ -14,6 +14,7 @@ import { answerHooks } from "./hooks";
 import { every } from "./loops";
 import { Member } from "./member";
 import { Observer } from "./observer";
+import { Obstacles, SEARCH_SECONDS } from "./obstacles";
 import { answerProbes } from "./probes";
 import { LOOK_SECONDS, reporter } from "./reports";
 import { awaitTurn } from "./turns";
@@ -60,7 +61,9 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         },
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
     });
-    every(pod, LOOK_SECONDS, reporter(member, observer));
+    const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
+    every(pod, LOOK_SECONDS, reporter(member, observer, obstacles));
+    every(pod, SEARCH_SECONDS, () => obstacles.next());
     verbs.run?.();
     return new Promise(() => undefined);
 }

@@ -8,6 +8,7 @@ import { within } from "../wait";
 import { isFull, spaceOf } from "./disk";
 import type { Member } from "./member";
 import type { Observer, View } from "./observer";
+import type { Obstacles } from "./obstacles";
 
 /** The seconds between two looks at the server. A probe in that time counts as one. */
 export const LOOK_SECONDS = 3;
@@ -15,11 +16,16 @@ export const LOOK_SECONDS = 3;
 const DISK_SECONDS = 2;
 
 /** Returns one round: it looks at the server, and writes the report if that has news or is due. */
-export function reporter(member: Member, observer: Observer): () => Promise<void> {
+export function reporter(
+    member: Member,
+    observer: Observer,
+    obstacles: Obstacles,
+): () => Promise<void> {
     const { clock, home, names } = member.pod;
     let written: { readonly state: string; readonly at: number } | undefined;
     return async () => {
-        const view = await observer.view(LOOK_SECONDS);
+        const { server, silence } = await observer.view(LOOK_SECONDS);
+        const view = { server: server && obstacles.addTo(server), silence };
         const state = stateOf(member, view);
         const isDue = !written || clock.now() - written.at > REPORT_SECONDS - LOOK_SECONDS / 2;
         if (state === written?.state && !isDue) return;

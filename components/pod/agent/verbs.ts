@@ -4,6 +4,7 @@ import type { Pod } from "../pod";
 import type { ClusterRecord } from "../record";
 import type { Observation } from "../report";
 import type { Member } from "./member";
+import type { Obstacle } from "./obstacles";
 
 /** What admission asks about the member's disk (admission.ts). */
 export type DiskVerbs = DataVerbs | UnformedVerbs;
@@ -56,6 +57,8 @@ export interface AgentVerbs {
     start(): Promise<readonly string[]>;
     /** Asks the member's own server, for the readiness probe and the report. Rejects if the server does not answer. It runs every 3 s. */
     observe(): Promise<Observation>;
+    /** Searches for what keeps clients from a server that answers. It runs every 10 s, and only the report has its result. */
+    obstacles?(seen: Observation): Promise<readonly Obstacle[]>;
     readonly turns: TurnVerbs;
     /** Runs when the database's container is told to stop, before the member waits for its turn. */
     prepareStop?(): Promise<void>;

@@ -5,6 +5,11 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { fullDiskNews, MIB } from "../../../components/pod/agent/disk.js";
 import { every } from "../../../components/pod/agent/loops.js";
 import { Observer } from "../../../components/pod/agent/observer.js";
+import {
+    LASTING_SECONDS,
+    type Obstacle,
+    Obstacles,
+} from "../../../components/pod/agent/obstacles.js";
 import { answerProbes } from "../../../components/pod/agent/probes.js";
 import { LOOK_SECONDS, reporter } from "../../../components/pod/agent/reports.js";
 import { EMPTY_RECORD } from "../../../components/pod/record.js";
@@ -20,7 +25,9 @@ class Observed extends Scene {
     public readonly own = this.member(A, {});
     public readonly observe = vi.fn(() => Promise.resolve(HEALTHY));
     public readonly observer = new Observer(this.own, this.observe);
-    private readonly round = reporter(this.own, this.observer);
+    public readonly search = vi.fn(() => Promise.resolve<Obstacle[]>([]));
+    public readonly obstacles = new Obstacles(this.own, this.observer, this.search);
+    private readonly round = reporter(this.own, this.observer, this.obstacles);
 
     public constructor() {
         super();
@@ -96,6 +103,71 @@ describe("a report", () => {
                 remedy: "Give every account a new password: pulumi config set --path quorum:credentials.rotate 3; pulumi up",
             },
         ]);
+    });
+});
+
+describe("an obstacle", () => {
+    const PRIMARY: Observation = { ...HEALTHY, role: "primary", acceptsWrites: true };
+    const PROBLEM = { what: "it is locked", remedy: "Unlock it" };
+    const LOCK: Obstacle = { ...PROBLEM, key: "lock", denies: "acceptsWrites" };
+
+    /** Searches and reports for so many seconds. Resolves to the last report. */
+    async function after(scene: Observed, seconds: number): Promise<Report> {
+        for (let passed = 0; passed < seconds; passed += LOOK_SECONDS) {
+            await scene.obstacles.next();
+            await scene.next();
+        }
+        await scene.obstacles.next();
+        return scene.next();
+    }
+    function primaryWith(obstacle: Obstacle): Observed {
+        const scene = new Observed();
+        scene.observe.mockResolvedValue(PRIMARY);
+        scene.search.mockResolvedValue([obstacle]);
+        return scene;
+    }
+
+    test.each([
+        [LOCK, { acceptsWrites: false }],
+        [{ ...LOCK, denies: "counts" }, { counts: false }],
+        [{ ...PROBLEM, key: "limit" }, {}],
+    ] as const)(
+        "is reported while it lasts, and no probe sees it: %j",
+        async (obstacle, denied) => {
+            const scene = primaryWith(obstacle);
+            expect((await after(scene, LASTING_SECONDS - LOOK_SECONDS)).problems).toEqual([]);
+            const { server, problems } = await after(scene, 0);
+            expect([server, problems]).toEqual([{ ...PRIMARY, ...denied }, [PROBLEM]]);
+            expect(await scene.observer.view(0)).toEqual({ server: PRIMARY });
+            scene.search.mockResolvedValue([]);
+            expect(await after(scene, 0)).toMatchObject({ server: PRIMARY, problems: [] });
+        },
+    );
+
+    test("is not made of several short ones", async () => {
+        const scene = primaryWith(LOCK);
+        scene.search.mockImplementation(() =>
+            Promise.resolve([{ ...LOCK, key: `${scene.clock.now()}` }]),
+        );
+        expect((await after(scene, 60)).problems).toEqual([]);
+    });
+
+    test("ends with the member's role, before the next search", async () => {
+        const scene = primaryWith(LOCK);
+        await after(scene, LASTING_SECONDS);
+        scene.observe.mockResolvedValue(HEALTHY);
+        expect((await scene.next()).problems).toEqual([]);
+        expect((await after(scene, 0)).problems).toEqual([]);
+    });
+
+    test("ends when the search fails, or the member stops", async () => {
+        const scene = primaryWith(LOCK);
+        await after(scene, LASTING_SECONDS);
+        scene.search.mockRejectedValueOnce(new Error("no answer"));
+        await expect(scene.obstacles.next()).rejects.toThrow("no answer");
+        expect((await scene.next()).problems).toEqual([]);
+        scene.own.noteStopping();
+        expect((await after(scene, 60)).problems).toEqual([]);
     });
 });
 

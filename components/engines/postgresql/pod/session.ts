@@ -20,7 +20,7 @@ export interface Target {
 
 export type Login = Target &
     (
-        | { readonly to: "socket" }
+        | { readonly to: "socket"; readonly options?: string }
         | {
               readonly to: "member";
               readonly password: string;
@@ -86,7 +86,7 @@ export async function openSession(login: Login): Promise<Session> {
 function transportOf(login: Login): pg.ClientConfig {
     switch (login.to) {
         case "socket":
-            return { options: SESSION_OPTIONS };
+            return { options: login.options ?? SESSION_OPTIONS };
         case "member":
             return {
                 options: SESSION_OPTIONS,

@@ -8,6 +8,7 @@ import { handOver } from "../handover";
 import { reloadCertificates } from "./certificates";
 import { continueForming } from "./forming";
 import { observer } from "./observe";
+import { obstacles } from "./obstacles";
 import { restarter } from "./removed";
 import type { Server } from "./server";
 import { start } from "./start";
@@ -22,6 +23,7 @@ export function agentVerbs(server: Server): AgentVerbs {
     return {
         start: () => start(server),
         observe: observer(server),
+        obstacles: (seen) => obstacles(server, seen),
         turns: {
             takingPart: async (peers) => {
                 const hellos = await Promise.all(peers.map((peer) => set.helloIfAny(peer)));

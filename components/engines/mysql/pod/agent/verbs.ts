@@ -12,6 +12,7 @@ import { boundBinaryLogs, certificateLoader, mirrorAddress } from "./chores";
 import { CHECK_SECONDS } from "./decide/health";
 import { tendEvents } from "./events";
 import { observe } from "./observe";
+import { obstacles } from "./obstacles";
 import { layOriginAuthority } from "./origin";
 import type { OwnServer } from "./own-server";
 import { inspect } from "./problems";
@@ -47,6 +48,7 @@ export function agentVerbs(own: OwnServer): AgentVerbs {
         start: () => start(own),
         hooks: { prepare: () => prepare(own) },
         observe: () => observe(own, rounds.record, [...rounds.problems, ...found]),
+        obstacles: (seen) => obstacles(own, seen),
         turns: { takingPart: (peers) => takingPart(own, peers) },
         stop: (why) => stop(own, why),
         run() {

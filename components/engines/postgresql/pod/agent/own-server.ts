@@ -3,6 +3,7 @@
 
 import { type Network, runEach, withSession } from "../network";
 import type { Login, Session } from "../session";
+import { DEFAULT_ACCESS_OPTIONS } from "../session-options";
 
 const QUERY_SECONDS = 5;
 
@@ -44,7 +45,12 @@ export class OwnServer {
         return withSession(this.network, this.login(seconds), (own) => runEach(own, statements));
     }
 
-    private login(seconds: number): Login {
+    /** Opens a session that is read-only if the server's default says so. */
+    public openWithDefaultAccess(): Promise<Session> {
+        return this.network.open({ ...this.login(QUERY_SECONDS), options: DEFAULT_ACCESS_OPTIONS });
+    }
+
+    private login(seconds: number): Login & { readonly to: "socket" } {
         return {
             to: "socket",
             host: this.sockets,

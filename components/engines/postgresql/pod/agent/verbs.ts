@@ -14,6 +14,7 @@ import { type Context, contextOf } from "./context";
 import { Follower } from "./follower";
 import { Leader, LEADER_SECONDS } from "./leader";
 import { observe } from "./observe";
+import { obstacles } from "./obstacles";
 import { mayPromote } from "./promotion";
 import { completeForming, start } from "./start";
 import { stopVerbs } from "./stop";
@@ -37,6 +38,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
             return start(context);
         },
         observe: () => observe(context, clock.now() < refusedAt + REFUSAL_SECONDS),
+        obstacles: (seen) => obstacles(context, seen),
         turns: { takingPart: async (_, record) => (await members.view(record)).takingPart },
         ...stopVerbs(context),
         run: () => {

@@ -1,0 +1,128 @@
+// What keeps clients from writing to a primary that answers its agent (pod/agent/obstacles.ts).
+
+import type { Member } from "../../../../pod/agent/member";
+import { adminCommand, memberCommand, type Obstacle } from "../../../../pod/agent/obstacles";
+import type { Observation } from "../../../../pod/report";
+import { errorNumber, literal } from "../connection";
+import type { OwnServer } from "./own-server";
+
+const QUERY_SECONDS = 5;
+const TOO_MANY_CONNECTIONS = 1040;
+/** The most sessions that a remedy ends. */
+const MOST_SESSIONS = 10;
+
+export interface Findings {
+    readonly isReadOnly: number;
+    /** Whether the group changes its primary, or a new primary applies its backlog. The group itself ends read_only after that. */
+    readonly isElecting: number;
+    readonly isOffline: number;
+    readonly beginsReadOnly: number;
+    /** The connections beside the one that asks. */
+    readonly connections: number;
+    readonly mostConnections: number;
+    /** The application's sessions that have been idle for the longest time. */
+    readonly idle: readonly number[] | null;
+    /** A session that has the global read lock, or waits for it. Writes wait in both cases. */
+    readonly locker: { readonly id: number; readonly user: string } | null;
+    /** The oldest statement that is in its commit. One that waits for a semi-synchronous replica comes first: the others wait for it. */
+    readonly commit: { readonly key: string; readonly state: string } | null;
+}
+
+const findingsOf = (application: string): string =>
+    `SELECT @@global.read_only AS isReadOnly, @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
+    EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
+        OR EXISTS (SELECT 1 FROM performance_schema.replication_connection_status WHERE channel_name = 'group_replication_applier'
+            AND NOT GTID_SUBSET(received_transaction_set, @@global.gtid_executed)) AS isElecting,
+    (SELECT variable_value - 1 FROM performance_schema.global_status WHERE variable_name = 'Threads_connected') AS connections,
+    @@global.max_connections AS mostConnections,
+    (SELECT JSON_ARRAYAGG(id) FROM (SELECT processlist_id AS id FROM performance_schema.threads
+        WHERE processlist_user = ${literal(application)} AND processlist_command = 'Sleep'
+        ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle,
+    (SELECT JSON_OBJECT('id', processlist_id, 'user', processlist_user)
+        FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
+        WHERE object_type = 'GLOBAL' AND lock_type = 'SHARED' AND processlist_id IS NOT NULL
+        ORDER BY lock_status, processlist_id LIMIT 1) AS locker,
+    (SELECT JSON_OBJECT('key', CONCAT_WS(' ', thread_id, event_id), 'state', processlist_state)
+        FROM performance_schema.threads LEFT JOIN performance_schema.events_statements_current USING (thread_id)
+        WHERE processlist_time > 1 AND (processlist_state LIKE '%semi-sync ACK%' OR processlist_state = 'waiting for handler commit')
+        ORDER BY processlist_state LIKE '%semi-sync%' DESC, processlist_time DESC, thread_id, event_id LIMIT 1) AS commit`;
+
+/** It asks on a new connection: a slow answer on the held one would delay the rounds. */
+export async function obstacles(own: OwnServer, seen: Observation): Promise<Obstacle[]> {
+    if (seen.role !== "primary") return [];
+    const { member } = own;
+    const query = findingsOf(member.pod.cluster.database);
+    try {
+        const [findings] = await own.session(QUERY_SECONDS, (sql) => sql<Findings>(query));
+        return obstaclesIn(findings!, member, seen);
+    } catch (error) {
+        if (errorNumber(error) !== TOO_MANY_CONNECTIONS) throw error;
+        return [
+            noConnections(
+                member,
+                `If no client can be stopped: ${memberCommand(member, "restart")}`,
+            ),
+        ];
+    }
+}
+
+const run = (member: Member, statements: string): string =>
+    adminCommand(member, "mysql", "--execute", statements);
+
+export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
+    const { name, record } = member;
+    const { locker, commit, idle } = findings;
+    const found: Obstacle[] = [];
+    const stopsWrites = (key: string, what: string, remedy: string) =>
+        found.push({ key, what, remedy, denies: "acceptsWrites" });
+    const isOn = (variable: string, effect: string) =>
+        stopsWrites(
+            variable,
+            `${name} ${effect}, because ${variable} is ON`,
+            `Turn it off: ${run(member, `SET GLOBAL ${variable}=OFF`)}`,
+        );
+    // Otherwise Quorum or the group has closed the server, and nobody else may open it.
+    const shouldBeOpen =
+        record.primary === name &&
+        record.address !== "" &&
+        record.switchover === "" &&
+        record.closing === "" &&
+        !findings.isElecting;
+    // super_read_only includes read_only, and ends with it.
+    if (findings.isReadOnly && shouldBeOpen) isOn("read_only", "refuses writes");
+    if (findings.isOffline) isOn("offline_mode", "refuses clients");
+    if (findings.beginsReadOnly)
+        isOn("transaction_read_only", "refuses the writes of new sessions");
+    if (locker) {
+        stopsWrites(
+            `lock ${locker.id}`,
+            `writes hang on ${name}, because session ${locker.id} of ${locker.user} has run FLUSH TABLES WITH READ LOCK`,
+            `Wait if it is a backup. Otherwise end that session: ${run(member, `KILL ${locker.id}`)}`,
+        );
+    } else if (commit?.state.includes("semi-sync")) {
+        stopsWrites(
+            "semi-sync",
+            `commits hang on ${name}, because no semi-synchronous replica confirms them`,
+            `Quorum sets up no such replica. Stop waiting for one: ${run(member, "SET GLOBAL rpl_semi_sync_source_enabled=OFF")}`,
+        );
+    } else if (commit && seen.acceptsWrites) {
+        stopsWrites(
+            `commit ${commit.key}`,
+            `a commit hangs on ${name}: it waits for the disk, or for other members`,
+            `Wait if the transaction is large. Otherwise read the log: ${memberCommand(member, "logs")}`,
+        );
+    }
+    if (findings.connections >= findings.mostConnections) {
+        const kills = idle?.map((id) => `KILL ${id}`).join(";");
+        found.push(
+            noConnections(member, kills && `This ends idle sessions: ${run(member, kills)}`),
+        );
+    }
+    return found;
+}
+
+const noConnections = ({ name }: Member, atOnce: string | undefined): Obstacle => ({
+    key: "connections",
+    what: `${name} refuses new clients, because all of max_connections are in use`,
+    remedy: `Make the clients' pools smaller, or raise quorum:settings.max_connections${atOnce ? `. ${atOnce}` : ""}`,
+});

@@ -1,0 +1,140 @@
+// What keeps clients from a server that answers its agent (pod/agent/obstacles.ts).
+
+import type { Member } from "../../../../pod/agent/member";
+import {
+    adminCommand,
+    commandIn,
+    memberCommand,
+    type Obstacle,
+} from "../../../../pod/agent/obstacles";
+import { messageOf } from "../../../../pod/log";
+import type { Observation } from "../../../../pod/report";
+import { dataDirectoryOn } from "../plans";
+import { named, type Session } from "../session";
+import type { Context } from "./context";
+
+const CONTAINER = "postgresql";
+const READ_ONLY = "default_transaction_read_only";
+const TOO_MANY_CONNECTIONS = "53300";
+
+export interface Findings {
+    /** What makes the transactions of the application's new sessions read-only. */
+    readonly readOnlyBy:
+        "role in database" | "role" | "database" | "all roles" | "system" | "file" | null;
+    /** The connections that the application can still open when the one that asks has ended. */
+    readonly free: number;
+    /** The oldest statement whose commit waits for replicas. */
+    readonly commit: string | null;
+    readonly isReplayPaused: boolean;
+}
+
+/** `$1` is the name of the application's database and role. The ranks are the precedence of PostgreSQL's defaults. */
+const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
+        SELECT (setrole = 0)::int * 2 + (setdatabase = 0)::int + 1 AS rank, split_part(entry, '=', 2) AS value,
+            CASE WHEN setrole <> 0 AND setdatabase <> 0 THEN 'role in database' WHEN setrole <> 0 THEN 'role'
+                WHEN setdatabase <> 0 THEN 'database' ELSE 'all roles' END AS origin
+        FROM pg_db_role_setting, unnest(setconfig) AS entry WHERE starts_with(entry, '${READ_ONLY}=')
+            AND setrole IN (0, (SELECT oid FROM pg_roles WHERE rolname = $1))
+            AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $1))
+        UNION ALL SELECT 5, setting, CASE WHEN sourcefile LIKE '%.auto.conf' THEN 'system' ELSE 'file' END
+        FROM pg_settings WHERE name = '${READ_ONLY}' AND source = 'configuration file'
+        ORDER BY rank LIMIT 1) AS strongest) AS "readOnlyBy",
+    current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+        - current_setting('reserved_connections')::int
+        - (SELECT count(*)::int FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) AS free,
+    (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
+        ORDER BY query_start LIMIT 1) AS commit,
+    CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE false END AS "isReplayPaused"`;
+
+/** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
+export async function obstacles(
+    { member, server }: Context,
+    seen: Observation,
+): Promise<Obstacle[]> {
+    let session: Session;
+    try {
+        session = await server.openWithDefaultAccess();
+    } catch (error) {
+        const isFull = (error as { code?: string }).code === TOO_MANY_CONNECTIONS;
+        return [
+            isFull
+                ? noConnections(
+                      member,
+                      `If no client can be stopped: ${memberCommand(member, "restart")}`,
+                  )
+                : noSessions(member, error),
+        ];
+    }
+    const [findings] = await session
+        .rows<Findings>(FINDINGS, member.pod.cluster.database)
+        .finally(() => session.end());
+    return obstaclesIn(findings!, member, seen);
+}
+
+const run = (member: Member, ...statements: string[]): string =>
+    adminCommand(member, CONTAINER, ...statements.flatMap((each) => ["--command", each]));
+
+export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
+    const { name, pod } = member;
+    const found: Obstacle[] = [];
+    if (seen.role === "primary" && findings.readOnlyBy) {
+        found.push({
+            key: READ_ONLY,
+            what: `${name} refuses the application's writes, because ${READ_ONLY} is on`,
+            remedy: remedyOfReadOnly(member, findings.readOnlyBy),
+            denies: "acceptsWrites",
+        });
+    }
+    // A replica that confirms nothing loses its stream, and observe.ts reports that. So these commits wait for more, or replicas are slow.
+    if (findings.commit !== null && seen.acceptsWrites) {
+        found.push({
+            key: `commit ${findings.commit}`,
+            what: `commits hang on ${name}, because its replicas do not confirm them`,
+            remedy: `With synchronous_commit=remote_apply they wait for the replay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
+        });
+    }
+    if (findings.isReplayPaused) {
+        found.push({
+            key: "replay",
+            what: `${name} applies no writes, because its replay is paused`,
+            remedy: `Resume it: ${run(member, "SELECT pg_wal_replay_resume()")}`,
+        });
+    }
+    if (findings.free <= 0) {
+        const ending = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '${pod.cluster.database}' AND state = 'idle'`;
+        found.push(noConnections(member, `This ends idle sessions: ${run(member, ending)}`));
+    }
+    return found;
+}
+
+function remedyOfReadOnly(member: Member, origin: NonNullable<Findings["readOnlyBy"]>): string {
+    if (origin === "file") return "Remove it from quorum:settings, or from Patroni's configuration";
+    if (origin === "system") {
+        return `Reset it: ${run(member, `ALTER SYSTEM RESET ${READ_ONLY}`, "SELECT pg_reload_conf()")}`;
+    }
+    const application = named(member.pod.cluster.database);
+    const object = {
+        "role in database": `ROLE ${application} IN DATABASE ${application}`,
+        role: `ROLE ${application}`,
+        database: `DATABASE ${application}`,
+        "all roles": "ROLE ALL",
+    }[origin];
+    // The administrator's own session may be read-only, too.
+    return `Reset it, and let the clients reconnect: ${run(member, `SET ${READ_ONLY}=off`, `ALTER ${object} RESET ${READ_ONLY}`)}`;
+}
+
+const noConnections = ({ name }: Member, atOnce: string): Obstacle => ({
+    key: "connections",
+    what: `${name} refuses new clients, because all of max_connections are in use`,
+    remedy: `Make the clients' pools smaller, use the add-on pooler, or raise quorum:settings.max_connections. ${atOnce}`,
+});
+
+function noSessions(member: Member, error: unknown): Obstacle {
+    const resuming = `kill -CONT $(head -1 ${dataDirectoryOn(member.plan.disk)}/postmaster.pid)`;
+    return {
+        key: "sessions",
+        what: `${member.name} starts no new sessions (${messageOf(error)})`,
+        remedy: `Read its log: ${memberCommand(member, "logs")}. If a signal has stopped the postmaster: ${commandIn(member, CONTAINER, "bash", "-c", resuming)}`,
+        denies: "acceptsWrites",
+    };
+}

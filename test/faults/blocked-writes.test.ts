@@ -1,0 +1,253 @@
+// A primary that answers its agent, while the application's writes or connections fail. For each cause a real client fails, the status names
+// the cause, and the client succeeds after the printed remedy. No member restarts, and the primary stays.
+import { execa } from "execa";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { health } from "../../automation/health.js";
+import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
+import { quorum } from "../cluster/command.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
+import { openConnection } from "../cluster/mysql-client.js";
+import { unless } from "../cluster/skipped.js";
+import { mongodb, mysqlGroup, postgresql } from "../cluster/subjects.js";
+import { openTrial } from "../cluster/trial.js";
+import { countingHere, type EngineClient } from "../cluster/workload.js";
+
+interface Scene {
+    readonly primary: string;
+    readonly replicas: readonly string[];
+    /** The address of the Service for writes, and the application's password. */
+    readonly host: string;
+    readonly password: string;
+    readonly client: EngineClient;
+    /** Runs statements as the administrator. */
+    readonly admin: (member: string, ...statements: string[]) => Promise<unknown>;
+    readonly inside: (member: string, ...command: string[]) => Promise<unknown>;
+}
+
+interface Cause {
+    readonly title: string;
+    readonly cause: (scene: Scene) => Promise<unknown>;
+    /** The answer to "Accepts writes". It is "yes" if other clients can still write. */
+    readonly writes: "yes" | "no";
+    /** Parts of the problems. */
+    readonly named: readonly string[];
+}
+
+const onPrimary =
+    (...statements: string[]) =>
+    ({ admin, primary }: Scene) =>
+        admin(primary, ...statements);
+
+const onReplicas = ({ admin, replicas }: Scene, statement: string) =>
+    Promise.all(replicas.map((replica) => admin(replica, statement)));
+
+const ALL_CONNECTIONS: Cause = {
+    title: "all connections are in use",
+    cause: async ({ client, host }) => {
+        const open = () => client.connect(host).catch(() => undefined);
+        // Sessions of Quorum come and go, so one refusal does not show that all connections are taken.
+        for (let refusals = 0; refusals < 20;) {
+            const session = await open();
+            if (session) onTestFinished(() => session.close());
+            else refusals++;
+        }
+    },
+    writes: "yes",
+    named: ["all of max_connections are in use"],
+};
+
+const MYSQL: readonly Cause[] = [
+    ...["read_only", "super_read_only", "offline_mode", "transaction_read_only"].map(
+        (variable): Cause => ({
+            title: `${variable} is set`,
+            cause: onPrimary(`SET GLOBAL ${variable}=ON`),
+            writes: "no",
+            named: [`because ${variable.replace("super_", "")} is ON`],
+        }),
+    ),
+    {
+        title: "the application holds the global read lock",
+        cause: async ({ host, password }) => {
+            const connection = await openConnection(host, password);
+            connection.on("error", () => undefined);
+            onTestFinished(() => connection.destroy());
+            await connection.query("FLUSH TABLES WITH READ LOCK");
+        },
+        writes: "no",
+        named: ["of app has run FLUSH TABLES WITH READ LOCK"],
+    },
+    ALL_CONNECTIONS,
+    {
+        title: "commits wait for a semi-synchronous replica",
+        cause: onPrimary(
+            "INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'",
+            "SET GLOBAL rpl_semi_sync_source_timeout=600000, GLOBAL rpl_semi_sync_source_enabled=ON",
+        ),
+        writes: "no",
+        named: ["no semi-synchronous replica confirms them"],
+    },
+];
+
+const POSTGRESQL: readonly Cause[] = [
+    ...["SYSTEM", "DATABASE app"].map((object): Cause => ({
+        title: `ALTER ${object} makes transactions read-only`,
+        cause: onPrimary(
+            `ALTER ${object} SET default_transaction_read_only=on`,
+            "SELECT pg_reload_conf()",
+        ),
+        writes: "no",
+        named: ["default_transaction_read_only is on"],
+    })),
+    ALL_CONNECTIONS,
+    {
+        title: "the postmaster is stopped",
+        cause: ({ inside, primary }) =>
+            inside(
+                primary,
+                "bash",
+                "-c",
+                "kill -STOP $(head -1 /quorum/data/pgdata/postmaster.pid)",
+            ),
+        writes: "no",
+        named: ["starts no new sessions"],
+    },
+    {
+        title: "commits wait for a replay that is paused",
+        cause: async (scene) => {
+            await scene.admin(scene.primary, "ALTER ROLE app SET synchronous_commit=remote_apply");
+            await onReplicas(scene, "SELECT pg_wal_replay_pause()");
+        },
+        writes: "yes",
+        named: ["its replicas do not confirm them", "its replay is paused"],
+    },
+];
+
+const MONGODB: readonly Cause[] = [
+    {
+        title: "the primary is locked twice",
+        cause: onPrimary("db.fsyncLock()", "db.fsyncLock()"),
+        writes: "no",
+        named: ["takes no writes, because fsyncLock"],
+    },
+    {
+        title: "both secondaries are locked",
+        cause: (scene) => onReplicas(scene, "db.fsyncLock()"),
+        writes: "no",
+        named: [
+            "1 of 3 members counts",
+            "no majority confirms them",
+            "confirms no writes, because fsyncLock",
+        ],
+    },
+    {
+        title: "the writes of users are blocked",
+        cause: onPrimary("db.adminCommand({ setUserWriteBlockMode: 1, global: true })"),
+        writes: "no",
+        named: ["setUserWriteBlockMode has blocked them"],
+    },
+];
+
+const SUBJECTS = [
+    { ...postgresql, causes: POSTGRESQL, flag: "--command" },
+    { ...mysqlGroup, causes: MYSQL, flag: "--execute" },
+    {
+        ...mongodb,
+        causes: MONGODB,
+        flag: "--eval",
+        client: mongodbClient(`blocked-${mongodb.cluster}`),
+    },
+];
+
+/** Runs the command at the end of a remedy. A shell splits it into words, as for a person. */
+async function carryOut(remedy = ""): Promise<void> {
+    const line = /: kubectl (.*)$/.exec(remedy)?.[1];
+    if (line === undefined) return;
+    await kubectl((await execa("bash", ["-c", `printf '%s\\n' ${line}`])).stdout.split("\n"));
+}
+
+for (const subject of SUBJECTS) {
+    describe(subject.title, unless(subject.lack), () => {
+        const { engine, image, container, config, flag } = subject;
+        const trial = openTrial({
+            cluster: `blocked-${subject.cluster}`,
+            container,
+            images: [engine],
+            config: { engine, image, ...config },
+        });
+        const { name, namespace } = trial;
+        const look = () => health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
+        const healthy = () =>
+            eventually("a healthy status", 60, async () => {
+                const status = await look();
+                if (status.verdict !== "healthy") throw new Error(JSON.stringify(status));
+                return true;
+            });
+        const members = async () =>
+            (await look()).members.map(({ name, role, restarts }) => ({ name, role, restarts }));
+
+        async function newScene(): Promise<Scene> {
+            const all = await members();
+            const [primary, ...replicas] = ["primary", "replica"].flatMap((role) =>
+                all.filter((each) => each.role === role).map((each) => each.name),
+            );
+            const password = await namespace.secret(`${name}-credentials`, "app-password");
+            const inside = (member: string, ...command: string[]) =>
+                trial.inside(member, ...command);
+            const admin = async (member: string, ...statements: string[]) => {
+                for (const each of statements)
+                    await inside(
+                        member,
+                        "bash",
+                        "/quorum/scripts/client.sh",
+                        "--admin",
+                        flag,
+                        each,
+                    );
+            };
+            const [host, client] = [await namespace.serviceIp(name), subject.client(password)];
+            return { primary: primary!, replicas, host, password, client, admin, inside };
+        }
+
+        test("a new cluster is healthy", async () => {
+            await trial.up();
+            await healthy();
+            const { client, host } = await newScene();
+            await client.prepare(host);
+        });
+
+        test.each(subject.causes)(
+            "the status names the cause and a remedy when $title",
+            async ({ cause, writes, named }) => {
+                await healthy();
+                const [scene, before] = [await newScene(), await members()];
+                const write = () => countingHere(scene.client).write(scene.host, 1);
+                await write();
+                await cause(scene);
+                await expect(write()).rejects.toThrow();
+                await eventually("the cause in the status", 60, async () => {
+                    const status = JSON.stringify(await look());
+                    if (!named.every((part) => status.includes(part))) throw new Error(status);
+                    return true;
+                });
+                const { stdout, exitCode } = await quorum(["status", name]);
+                console.log(stdout.split("\n\n")[0]);
+                expect(stdout).toMatch(new RegExp(`^Accepts writes +${writes}`));
+                expect(exitCode).toBe(writes === "no" ? 2 : 1);
+                await expect(write()).rejects.toThrow();
+                // Members notice their causes at different times.
+                const done = new Set<string>();
+                await eventually("a healthy status after the remedies", 60, async () => {
+                    const { problems, verdict } = await look();
+                    for (const { what, remedy } of problems.filter(({ what }) => !done.has(what))) {
+                        done.add(what);
+                        await carryOut(remedy);
+                    }
+                    return verdict === "healthy";
+                });
+                await write();
+                expect(await members()).toEqual(before);
+            },
+        );
+    });
+}

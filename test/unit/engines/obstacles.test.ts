@@ -1,0 +1,144 @@
+// What each engine's agent makes of its server's answers about blocked writes. test/faults/blocked-writes.test.ts asks real servers.
+import { execaSync } from "execa";
+import { describe, expect, test } from "vitest";
+import { obstacles as ofMongodb } from "../../../components/engines/mongodb/pod/agent/obstacles.js";
+import { ReplicaSet } from "../../../components/engines/mongodb/pod/replica-set.js";
+import * as mysql from "../../../components/engines/mysql/pod/agent/obstacles.js";
+import type { Context } from "../../../components/engines/postgresql/pod/agent/context.js";
+import * as postgresql from "../../../components/engines/postgresql/pod/agent/obstacles.js";
+import { DEFAULT_ACCESS_OPTIONS } from "../../../components/engines/postgresql/pod/session-options.js";
+import { commandIn, type Obstacle } from "../../../components/pod/agent/obstacles.js";
+import { EMPTY_RECORD } from "../../../components/pod/record.js";
+import type { Observation } from "../../../components/pod/report.js";
+import { A, B, Scene } from "../pod/scene.js";
+
+const PRIMARY: Observation = { role: "primary", acceptsWrites: true, counts: true, quorum: 2 };
+const REPLICA: Observation = { ...PRIMARY, role: "replica", acceptsWrites: false };
+
+const newMember = () => new Scene().member(A, {});
+const one = (remedy: string, denies?: Obstacle["denies"]) => [
+    [expect.stringContaining(remedy) as string, denies],
+];
+const effectsOf = (found: readonly Obstacle[]) =>
+    found.map(({ remedy, denies }) => [remedy, denies]);
+
+test("a shell passes each word of a remedy on as it is", () => {
+    const words = ["a b", "x = 'y'", `"app" = 'y'`, "$(id) `id` \\ !"];
+    const [, line] = commandIn(newMember(), "mysql", "printf", "%s\\n", ...words).split(" -- ");
+    expect(execaSync("bash", ["-c", line!]).stdout.split("\n")).toEqual(words);
+});
+
+describe("MySQL", () => {
+    const FREE: mysql.Findings = {
+        ...{ isReadOnly: 0, isElecting: 0, isOffline: 0, beginsReadOnly: 0 },
+        ...{ connections: 19, mostConnections: 20, idle: [7, 8], locker: null, commit: null },
+    };
+    function found(findings: Partial<mysql.Findings>, record = {}) {
+        const member = newMember();
+        member.record = { ...EMPTY_RECORD, primary: A, address: "10.0.0.1", ...record };
+        return effectsOf(mysql.obstaclesIn({ ...FREE, ...findings }, member, PRIMARY));
+    }
+    test.each([
+        [{}, []],
+        [{ isReadOnly: 1 }, one("SET GLOBAL read_only=OFF", "acceptsWrites")],
+        [{ isOffline: 1 }, one("SET GLOBAL offline_mode=OFF", "acceptsWrites")],
+        [{ beginsReadOnly: 1 }, one("SET GLOBAL transaction_read_only=OFF", "acceptsWrites")],
+        [{ locker: { id: 5, user: "app" } }, one("KILL 5", "acceptsWrites")],
+        [
+            { commit: { key: "1", state: "Waiting for semi-sync ACK from replica" } },
+            one("source_enabled=OFF", "acceptsWrites"),
+        ],
+        [
+            { commit: { key: "1", state: "waiting for handler commit" } },
+            one("quorum logs", "acceptsWrites"),
+        ],
+        [{ connections: 20 }, one("KILL 7;KILL 8")],
+    ])("names the remedy for %j", (findings, effects) => expect(found(findings)).toEqual(effects));
+
+    test.each([
+        [{ isElecting: 1 }, {}],
+        [{}, { primary: B }],
+        [{}, { address: "" }],
+        [{}, { switchover: B }],
+        [{}, { closing: "1" }],
+    ])("advises nobody to open a server that must be closed: %j %j", (findings, record) =>
+        expect(found({ isReadOnly: 1, ...findings }, record)).toEqual([]),
+    );
+});
+
+describe("PostgreSQL", () => {
+    const FREE: postgresql.Findings = {
+        readOnlyBy: null,
+        free: 1,
+        commit: null,
+        isReplayPaused: false,
+    };
+    test.each([
+        [{}, PRIMARY, []],
+        [{ readOnlyBy: "system" }, PRIMARY, one("ALTER SYSTEM RESET", "acceptsWrites")],
+        [{ readOnlyBy: "database" }, PRIMARY, one("ALTER DATABASE", "acceptsWrites")],
+        [{ readOnlyBy: "file" }, PRIMARY, one("quorum:settings", "acceptsWrites")],
+        [{ readOnlyBy: "system" }, REPLICA, []],
+        [{ free: 0 }, PRIMARY, one("pg_terminate_backend")],
+        [{ commit: "7" }, PRIMARY, one("pg_stat_replication")],
+        [{ commit: "7" }, { ...PRIMARY, acceptsWrites: false }, []],
+        [{ isReplayPaused: true }, REPLICA, one("pg_wal_replay_resume")],
+    ] as const)("names the remedy for %j", (findings, seen, effects) =>
+        expect(
+            effectsOf(postgresql.obstaclesIn({ ...FREE, ...findings }, newMember(), seen)),
+        ).toEqual(effects),
+    );
+
+    test.each([
+        [undefined, one("kill -CONT", "acceptsWrites")],
+        ["53300", one("max_connections")],
+    ])("names the remedy for a new session that fails with the code %s", async (code, effects) => {
+        const openWithDefaultAccess = () =>
+            Promise.reject(Object.assign(new Error("no session"), { code }));
+        const context = {
+            member: newMember(),
+            server: { openWithDefaultAccess },
+        } as unknown as Context;
+        expect(effectsOf(await postgresql.obstacles(context, PRIMARY))).toEqual(effects);
+    });
+
+    test("asks in a session that does not hide the server's default", () => {
+        expect(DEFAULT_ACCESS_OPTIONS).not.toContain("read_only");
+        expect(DEFAULT_ACCESS_OPTIONS).toContain("search_path=pg_catalog");
+    });
+});
+
+describe("MongoDB", () => {
+    const at = (t: number) => ({ ts: { t, i: 1 } });
+    const optimes = (majority: number, own: number) => ({
+        optimes: { lastCommittedOpTime: at(majority), durableOpTime: at(own) },
+    });
+    function found(answer: object, seen: Observation) {
+        const member = newMember();
+        const members = [{ stateStr: "PRIMARY", optime: at(9) }];
+        const set = new ReplicaSet(member.pod, () =>
+            Promise.resolve({ members, ...optimes(9, 9), ...answer }),
+        );
+        return ofMongodb({ member, set, files: member.disk }, seen);
+    }
+    test.each([
+        [{ repl: { userWriteBlockMode: 1 } }, PRIMARY, []],
+        [{ fsyncLock: true }, PRIMARY, one("fsyncUnlock", "acceptsWrites")],
+        [{ fsyncLock: true }, REPLICA, one("fsyncUnlock", "counts")],
+        [{ repl: { userWriteBlockMode: 2 } }, PRIMARY, one("global: false", "acceptsWrites")],
+        [optimes(8, 9), PRIMARY, one("confirm no writes", "acceptsWrites")],
+        [optimes(8, 9), { ...PRIMARY, acceptsWrites: false }, []],
+        [optimes(8, 9), REPLICA, []],
+        [optimes(9, 8), REPLICA, one("quorum logs", "counts")],
+    ])("names the remedy for %j", async (answer, seen, effects) =>
+        expect(effectsOf(await found(answer, seen))).toEqual(effects),
+    );
+
+    test("takes a majority that is behind and advances for no standstill", async () => {
+        const [[first], [second]] = [
+            await found(optimes(7, 9), PRIMARY),
+            await found(optimes(8, 9), PRIMARY),
+        ];
+        expect(first!.key).not.toBe(second!.key);
+    });
+});
