@@ -10,7 +10,7 @@ const HEARTBEAT_SECONDS = 5;
 /** Longer than a whole handover. If this program dies, the members can be elected again after this time. */
 const FREEZE_SECONDS = 30;
 
-/** Resolves to whether `successor` leads. Nothing is changed if it has no vote, is away, or is behind. */
+/** Resolves to whether `successor` leads. Nothing is changed if it has no vote, is away, is behind, or is locked. */
 export async function handOver(
     set: ReplicaSet,
     primary: string,
@@ -28,6 +28,12 @@ export async function handOver(
     const status = await set.status(primary);
     const isNear = (lagOf(status, successor) ?? Infinity) < CATCH_UP_SECONDS;
     if (!isNear || !(await isElectable())) return false;
+    if (await set.mayBeLocked(successor)) {
+        log(
+            `${successor} cannot lead: it is locked (db.fsyncUnlock() ends that), or does not answer`,
+        );
+        return false;
+    }
     const others = without(healthyIn(status), primary, successor);
     log(`${primary} leads, and steps down for ${successor}`);
     try {

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../pod/log";
 import type { Pod } from "../../../pod/pod";
-import type { Hello, Status } from "./answers";
+import { type Hello, isServerError, type Status } from "./answers";
 import { type Change, nameOf, type SetConfig } from "./configuration";
 import { COMMAND_SECONDS, type Send, type Target } from "./connections";
 import { PORT } from "./plans";
@@ -58,6 +58,21 @@ export class ReplicaSet {
 
     public async config(member: string): Promise<SetConfig> {
         return (await this.run<{ config: SetConfig }>(member, { replSetGetConfig: 1 })).config;
+    }
+
+    /**
+     * Whether a member may be under `fsyncLock`, as for a snapshot of its disk. It can neither apply writes nor lead then. The lock can
+     * also block a login, so a member that does not answer counts as locked.
+     */
+    public mayBeLocked(member: string): Promise<boolean> {
+        // The filter only keeps the list of operations short.
+        return this.run<{ fsyncLock?: boolean }>(member, {
+            currentOp: 1,
+            desc: "fsyncLockWorker",
+        }).then(
+            ({ fsyncLock }) => fsyncLock === true,
+            (error: unknown) => !isServerError(error),
+        );
     }
 
     /** The release that a member runs, for example `8.0.26`. */

@@ -4,6 +4,8 @@ export const SQL_PORT = 3306;
 
 /** A member that is more than this many seconds behind leaves the Service for reads. */
 export const MAX_LAG_SECONDS = 30;
+/** A member that is less than so many seconds behind can take over. */
+export const CAUGHT_UP_SECONDS = 5;
 
 /** The time between two reads of the record with asynchronous replication, in seconds. */
 export const ROUND_SECONDS = 1;

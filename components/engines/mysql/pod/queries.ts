@@ -37,9 +37,13 @@ export async function placeOf(sql: Sql): Promise<Place> {
  */
 const LACKS_SOMETHING = "1008, 1032, 1049, 1051, 1054, 1091, 1146";
 
+/** The channels by which a member follows its primary. */
+export const OWN_CHANNELS = "'', 'group_replication_applier'";
+
 /**
  * The cluster's identity comes from the dictionary, so the query succeeds on a server without data. The lag is the time between the
- * transaction that is applied and the newest received one. The server that committed them wrote both times, so clocks may differ.
+ * transaction that is applied and the newest received one. The server that committed them wrote both times, so clocks may differ. The lag
+ * is at least the time that this server has spent on that transaction: it may be the newest one, and wait for a lock.
  */
 const SERVER = `SELECT @@version AS version, @@global.super_read_only AS isReadOnly,
     @@global.gtid_executed AS executed, @@global.gtid_purged AS purged,
@@ -48,8 +52,11 @@ const SERVER = `SELECT @@version AS version, @@global.super_read_only AS isReadO
     (SELECT table_comment FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'cluster') AS cluster,
     (SELECT received_transaction_set FROM performance_schema.replication_connection_status
         WHERE channel_name = 'group_replication_applier') AS ofGroup,
-    (SELECT MAX(TIMESTAMPDIFF(SECOND, applying_transaction_original_commit_timestamp, last_queued_transaction_original_commit_timestamp))
-        FROM performance_schema.replication_applier_status_by_worker
+    (SELECT MAX(GREATEST(
+            IFNULL(TIMESTAMPDIFF(SECOND, applying_transaction_original_commit_timestamp, last_queued_transaction_original_commit_timestamp), 0),
+            IF(worker.service_state = 'ON' AND channel_name IN (${OWN_CHANNELS}),
+                TIMESTAMPDIFF(SECOND, applying_transaction_start_apply_timestamp, NOW(6)), 0)))
+        FROM performance_schema.replication_applier_status_by_worker worker
         JOIN performance_schema.replication_connection_status USING (channel_name) WHERE applying_transaction <> '') AS secondsBehind,
     (SELECT MAX(CONCAT(applying_transaction, ' ', last_error_timestamp)) FROM performance_schema.replication_applier_status_by_worker
         WHERE applying_transaction <> '' AND last_error_number IN (${LACKS_SOMETHING})) AS failure,

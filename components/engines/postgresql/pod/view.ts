@@ -85,6 +85,14 @@ export class View {
         return leader && received ? Math.max(0, endOfWal(leader) - received) : undefined;
     }
 
+    /** Whether a replica has much WAL left to replay, as after a pause. It would have to replay that before it accepts writes. */
+    public hasBacklog(member: string): boolean {
+        const xlog = this.statusOf(member)?.xlog;
+        return (
+            (xlog?.received_location ?? 0) - (xlog?.replayed_location ?? Infinity) > MAX_LAG_BYTES
+        );
+    }
+
     /** Whether only this member has the priority of the preferred leader (agent/configuration.ts). */
     public prefers(member: string): boolean {
         return this.those(({ tags }) => (tags?.failover_priority ?? 1) > 1).join() === member;

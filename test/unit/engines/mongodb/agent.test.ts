@@ -380,6 +380,14 @@ describe("before its stop", () => {
         expect(await stops(behind)).toBe(B);
         expect(await stops(new MongoScene(THREE, { preferred: C }, [1, 1, 0]))).toBe(B);
     });
+    test.each([A, B])(
+        "a primary passes over a member under fsyncLock (preferred: %s)",
+        async (preferred) => {
+            const scene = new MongoScene(THREE, { preferred });
+            scene.set.locked.add(B);
+            expect(await stops(scene)).toBe(C);
+        },
+    );
     test.each([
         ["a secondary", THREE, B],
         ["the only member", [A], A],

@@ -29,6 +29,7 @@ export class ImitatedSet {
     public readonly states: Record<string, State> = {};
     /** The second and the number of each member's last write. Default: the first write of second 100. */
     public readonly optimes: Record<string, { t: number; i: number }> = {};
+    public readonly locked = new Set<string>();
     public readonly tooStale = new Set<string>();
     public readonly users: Command[] = [];
     /** When each frozen member was frozen. */
@@ -177,6 +178,10 @@ export class ImitatedSet {
             }
             return {};
         },
+        currentOp: (_, { member }) => ({
+            inprog: [],
+            ...(this.locked.has(member) && { fsyncLock: true }),
+        }),
         replSetFreeze: ({ replSetFreeze }, { member }) => {
             if (replSetFreeze === 0) this.frozen.delete(member);
             else this.frozen.set(member, this.clock.now());

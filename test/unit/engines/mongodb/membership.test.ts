@@ -293,6 +293,14 @@ describe("leadership", () => {
         );
         expect(scene.set.asked("replSetStepDown")).toEqual([]);
     });
+    test("does not move to a member under fsyncLock", async () => {
+        const scene = new MongoScene();
+        scene.set.locked.add(C);
+        expect((await scene.membership({ primary: C })).output).toContain(
+            `${C} cannot lead: it is locked`,
+        );
+        expect(scene.set.asked("replSetStepDown")).toEqual([]);
+    });
     test("does not move to a member that stops meanwhile, and no member stays frozen", async () => {
         const scene = new MongoScene();
         scene.clock.after(1, () => (scene.set.states[C] = "DOWN"));

@@ -29,6 +29,7 @@ export interface ImitatedServer {
     source?: string | undefined;
     /** Whether it gets no new transactions, although it is connected. */
     isStuck?: boolean;
+    secondsBehind?: number;
 }
 
 export const serverError = (errno: number, message: string): Error =>

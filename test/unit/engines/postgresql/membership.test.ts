@@ -147,6 +147,15 @@ describe("leadership", () => {
         expect(cluster.events).toEqual([`${A} /switchover {"leader":"${A}-0"${candidate}}`]);
     });
 
+    test("does not move to a member that has received everything, and whose replay is paused", async () => {
+        const cluster = new Cluster();
+        cluster.servers[B]!.says = { xlog: { received_location: 2 ** 40, replayed_location: 1 } };
+        expect((await cluster.run({ primary: B, timeout: 60 })).output).toContain(
+            "its replay of the WAL is paused or far behind",
+        );
+        expect(cluster.events).toEqual([]);
+    });
+
     test("moves while the pooler is paused, which resumes if Patroni refuses", async () => {
         const cluster = Object.assign(new Cluster(), { hasPooler: true, refusedSwitchovers: 1 });
         await cluster.run({ primary: B });

@@ -3,6 +3,7 @@
 import { every } from "../../../../pod/agent/loops";
 import type { AgentVerbs, Stop } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
+import { without } from "../../../../pod/record";
 import { healthyIn, takesPart } from "../answers";
 import { handOver } from "../handover";
 import { reloadCertificates } from "./certificates";
@@ -53,13 +54,22 @@ async function stepDown({ member, set }: Server, why: Stop): Promise<void> {
     const { name, record } = member;
     const leads = async () => (await set.hello(name)).isWritablePrimary;
     if (!(await leads())) return;
-    if (why === "restart" && ![name, ""].includes(record.preferred)) {
-        await handOver(set, name, record.preferred).catch((error: unknown) =>
-            member.log(`${name} cannot hand over to ${record.preferred}: ${messageOf(error)}`),
+    const hasHandedOver = async (successor: string) => {
+        await handOver(set, name, successor).catch((error: unknown) =>
+            member.log(`${name} cannot hand over to ${successor}: ${messageOf(error)}`),
         );
-        if (!(await leads())) return;
+        return !(await leads());
+    };
+    const hasPreferred = why === "restart" && ![name, ""].includes(record.preferred);
+    if (hasPreferred && (await hasHandedOver(record.preferred))) return;
+    const others = without(healthyIn(await set.status(name)), name);
+    if (others.length === 0) return;
+    // In an idle set a locked member has every write, so mongod might choose it.
+    const areLocked = await Promise.all(others.map((other) => set.mayBeLocked(other)));
+    const free = others.filter((_, at) => !areLocked[at]);
+    for (const successor of areLocked.includes(true) ? free : []) {
+        if (await hasHandedOver(successor)) return;
     }
-    if (healthyIn(await set.status(name)).length < 2) return;
     member.log(`${name} steps down`);
     await set.stepDown(name);
 }

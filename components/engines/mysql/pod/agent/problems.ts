@@ -1,10 +1,12 @@
 // What is wrong with a server that answers, and what a person can do about it.
 
 import { X509Certificate } from "node:crypto";
+import { adminCommand } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
 import { literal, type Sql } from "../connection";
+import { blockersOf, describeBlocker } from "../locks";
 import { importsOf, serverOf, textsOf } from "../queries";
 import { differencesOf, persistedOf } from "../settings";
 import { formatTransactions } from "../transactions";
@@ -42,6 +44,27 @@ export const replicationErrors = async (sql: Sql, own: OwnServer): Promise<Probl
             `Its agent tries again: ${logOf(own)}. If its data differs from the primary's, ${COPY_AGAIN}`,
         ),
     );
+
+/** A replica that is so many seconds behind is asked for locks. Shorter waits need no person. */
+const BLOCKED_SECONDS = 10;
+
+/** The sessions that replication waits for. */
+export async function blockedApplier(
+    sql: Sql,
+    { member }: OwnServer,
+    secondsBehind: number,
+): Promise<Problem[]> {
+    if (secondsBehind < BLOCKED_SECONDS) return [];
+    return (await blockersOf(sql))
+        .filter(({ stopsApplier }) => stopsApplier)
+        .slice(0, MOST_NAMES)
+        .map((blocker) =>
+            problem(
+                `replication on ${member.name} waits for a lock of ${describeBlocker(blocker)}`,
+                `Wait for that session, or end it: ${adminCommand(member, "mysql", "--execute", `KILL ${blocker.id}`)}`,
+            ),
+        );
+}
 
 /** During a migration the follower starts the channel. */
 const stoppedImports: Check = async (sql, { member }) => {

@@ -18,6 +18,7 @@ import { type Decision, NEEDS_SURVEY, type Outcome, type Step } from "./decide/s
 import { markerOf, removeOldData, setMarker, withdraw } from "./disk";
 import type { OwnServer } from "./own-server";
 import { GIVES_PASSWORD, perform, type ServerStep } from "./perform";
+import { Takeover } from "./takeover";
 
 /**
  * The time between two looks at the server's place in its group, and between two attempts to reach a server that is down, in seconds. It
@@ -39,6 +40,7 @@ export class Rounds {
     /** What the last decision has left to a person. */
     public problems: readonly Problem[] = [];
     private readonly log: RoundLog;
+    private readonly takeover: Takeover;
     private memory: Memory = {};
     private askedAt = -Infinity;
     private givenPassword: string | undefined;
@@ -47,6 +49,7 @@ export class Rounds {
 
     public constructor(private readonly own: OwnServer) {
         this.log = new RoundLog(own.member.pod.log);
+        this.takeover = new Takeover(own);
     }
 
     /** Runs a round. Resolves to the seconds until the next one. */
@@ -76,6 +79,11 @@ export class Rounds {
     private async inGroup(sql: Sql): Promise<Decision | undefined> {
         const { pod, name } = this.own.member;
         const glance = { now: pod.clock.now(), self: name, place: await placeOf(sql) };
+        await this.takeover
+            .look(sql, glance.place)
+            .catch((error: unknown) =>
+                this.log.say(`could not look for locks: ${messageOf(error)}`),
+            );
         const isRecent = glance.now - this.askedAt < RESTING_SECONDS;
         if (isRecent && isDeepStrictEqual(glance.place, this.resting)) return undefined;
         this.resting = undefined;

@@ -3,8 +3,11 @@
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { Stop } from "../../../../pod/agent/verbs";
 import { memberAt } from "../../../../pod/pod";
-import { literal } from "../connection";
-import { placeOf } from "../queries";
+import { without } from "../../../../pod/record";
+import { literal, type Sql } from "../connection";
+import { blockersOf } from "../locks";
+import { CAUGHT_UP_SECONDS, MAX_LAG_SECONDS } from "../plans";
+import { placeOf, serverOf } from "../queries";
 import { STATEMENT_SECONDS } from "../servers";
 import { isOnline, whyAway } from "../state";
 import { closeForGood } from "./closing";
@@ -12,6 +15,8 @@ import type { OwnServer } from "./own-server";
 import { handOver } from "./perform";
 
 const HAND_OVER_SECONDS = 30;
+/** The time limit of a candidate's answer, in seconds. Writes go on meanwhile. */
+const ANSWER_SECONDS = 5;
 /** The server still accepts its clients for so many seconds, while kube-proxy on every node learns the new address. */
 const ROUTING_SECONDS = 1;
 
@@ -34,13 +39,34 @@ export async function stop(own: OwnServer, why: Stop): Promise<void> {
 }
 
 /**
- * The next primary is the preferred leader if it is online: it is restarted last, so an upgrade hands over twice at most. Otherwise it is
- * the member with the fewest transactions left to apply.
+ * The preferred leader comes first: it is restarted last, so an upgrade hands over twice at most. The others follow by the number of
+ * transactions that they have left to apply.
  */
-const nextPrimary = (preferredHost: string) => `SELECT member_id AS id, member_host AS host
+const candidatesQuery = (preferredHost: string) => `SELECT member_id AS id, member_host AS host
 FROM performance_schema.replication_group_members JOIN performance_schema.replication_group_member_stats USING (member_id)
 WHERE member_state = 'ONLINE' AND member_id <> @@server_uuid
-ORDER BY member_host = ${literal(preferredHost)} DESC, count_transactions_remote_in_applier_queue LIMIT 1`;
+ORDER BY member_host = ${literal(preferredHost)} DESC, count_transactions_remote_in_applier_queue`;
+
+/** About how long writes would wait for this server, in seconds. A lock counts as a long lag, because its session would be ended. */
+async function delayOf(sql: Sql): Promise<number> {
+    const { secondsBehind } = await serverOf(sql);
+    const isLocked = (await blockersOf(sql)).length > 0;
+    return (
+        (secondsBehind < CAUGHT_UP_SECONDS ? 0 : secondsBehind) + (isLocked ? MAX_LAG_SECONDS : 0)
+    );
+}
+
+/** The first of the candidates that can accept writes soonest. One that has a full disk or does not answer is the last choice. */
+async function nextPrimary({ member, servers }: OwnServer, ask: Sql) {
+    const { preferred, full } = await member.readRecord();
+    const candidates = await ask<{ id: string; host: string }>(
+        candidatesQuery(member.pod.hostOf(preferred)),
+    );
+    const names = candidates.map(({ host }) => memberAt(host));
+    const { answers } = await servers.askAll(without(names, ...full), delayOf, ANSWER_SECONDS);
+    const least = Math.min(...answers.values());
+    return candidates.find(({ host }) => answers.get(memberAt(host)) === least) ?? candidates[0];
+}
 
 /** Makes another member the primary. So clients wait for a fraction of a second, and not for the group's failure detector. */
 async function stepDown(own: OwnServer): Promise<void> {
@@ -48,10 +74,7 @@ async function stepDown(own: OwnServer): Promise<void> {
     const ask = await own.held();
     const place = await placeOf(ask);
     if (!isOnline(place) || !place.isPrimary) return;
-    const { preferred } = await member.readRecord();
-    const [next] = await ask<{ id: string; host: string }>(
-        nextPrimary(member.pod.hostOf(preferred)),
-    );
+    const next = await nextPrimary(own, ask);
     if (!next) return;
     member.log(`${member.name} hands over to ${memberAt(next.host)}`);
     await own.session(STATEMENT_SECONDS, (sql) => handOver(sql, next.id, HAND_OVER_SECONDS));

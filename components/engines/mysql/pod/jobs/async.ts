@@ -7,10 +7,13 @@ import { Refused } from "../../../../pod/log";
 import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
 import { runAll } from "../connection";
-import { SETTLING_SECONDS } from "../plans";
+import { blockersOf, endSessions } from "../locks";
+import { CAUGHT_UP_SECONDS, SETTLING_SECONDS } from "../plans";
+import { serverOf } from "../queries";
 import { catchUp, closeForWrites, disconnect } from "../statements";
 import { includes } from "../transactions";
 import {
+    awaitNoLocks,
     awaitOpeningMark,
     awaitState,
     type Context,
@@ -24,8 +27,6 @@ import {
     type Running,
 } from "./replication";
 
-/** A member that is less than so many seconds behind can take over. */
-const CAUGHT_UP_SECONDS = 5;
 /** How long a switchover waits for the primary to close, and then for the next one to apply its last transactions, in seconds. */
 const SWITCHOVER_SECONDS = 30;
 
@@ -99,11 +100,16 @@ async function findRunning({ job, servers }: Context): Promise<Running | undefin
 const resume = ({ servers }: Context, member: string, thread = ""): Promise<void> =>
     servers.run(member, `START REPLICA ${thread} FOR CHANNEL ''`).catch(() => undefined);
 
-/** A member that becomes the primary loses what it has received and not applied. */
+/** A member that becomes the primary loses what it has received and not applied. No member accepts writes, so no lock may delay it. */
 async function bootstrap(context: Context, member: string): Promise<void> {
-    await context.job.await(`${member} has not applied what it received`, async () => {
+    const { job, servers } = context;
+    await job.await(`${member} has not applied what it received`, async () => {
+        await servers.ask(member, async (sql) => {
+            if (!(await serverOf(sql)).isReadOnly) return;
+            await endSessions(sql, await blockersOf(sql), (line) => job.log(line));
+        });
         await resume(context, member, "SQL_THREAD");
-        const { executed, held } = await context.servers.stateOf(member);
+        const { executed, held } = await servers.stateOf(member);
         return includes(executed, held);
     });
     await openForWrites(context, member);
@@ -131,6 +137,7 @@ async function lead(context: Context): Promise<void> {
     );
     if (!state?.cluster) return failOver(context, old);
     if (job.record.switchover === "") {
+        await awaitNoLocks(context);
         await job.await(`${primary} has not caught up`, () => hasCaughtUp(context, primary));
         await awaitRoom(job, primary);
         await refuseIfImporting(context, old);

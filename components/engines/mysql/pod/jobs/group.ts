@@ -6,11 +6,13 @@ import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
 import { messageOf, Refused } from "../../../../pod/log";
 import { union } from "../../../../pod/record";
 import { errorNumber } from "../connection";
+import { MAX_LAG_SECONDS } from "../plans";
 import { placeOf, serverOf, textsOf } from "../queries";
 import { isDenied } from "../servers";
 import { isOnline, leadsGroup } from "../state";
 import { makePrimary, startGroup } from "../statements";
 import {
+    awaitNoLocks,
     awaitState,
     type Context,
     hasEntered,
@@ -164,6 +166,11 @@ async function lead(context: Context): Promise<void> {
     await job.step(`move leadership from ${old} to ${primary}`);
     await job.await(`${primary} is not online in the group`, () => isInGroup(context, primary));
     await awaitRoom(job, primary);
+    await awaitNoLocks(context);
+    await job.await(
+        `${primary} has not caught up`,
+        async () => (await servers.stateOf(primary)).secondsBehind <= MAX_LAG_SECONDS,
+    );
     // The group may have elected another primary during these waits.
     await refuseIfImporting(context, job.record.primary);
     await awaitNoOpenTransactions(context);

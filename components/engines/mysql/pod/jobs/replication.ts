@@ -2,6 +2,7 @@
 
 import type { MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
+import { blockersOf, describeBlocker } from "../locks";
 import { markOpened } from "../marks";
 import type { MysqlJobPlan } from "../plans";
 import { importsOf, textsOf } from "../queries";
@@ -68,6 +69,28 @@ WHERE t.trx_started < NOW() - INTERVAL 5 SECOND AND p.user NOT IN ('system user'
 /** The clients that have had a transaction open for more than 5 s. */
 export const openTransactionsOf = ({ servers }: Context, member: string): Promise<string[]> =>
     servers.ask(member, (sql) => textsOf(sql, OPEN_TRANSACTIONS));
+
+/** How long the job waits for the end of locks on the next primary, in seconds. */
+const LOCKED_SECONDS = 60;
+
+/** Writes would hang on a primary that a client has locked. The present primary works, so no session is ended. */
+export async function awaitNoLocks({ job, servers }: Context): Promise<void> {
+    const { primary } = job.plan;
+    let holders = ["it does not say which"];
+    const isFree = await job.waitUpTo(
+        LOCKED_SECONDS,
+        `clients hold locks on ${primary}`,
+        async () => {
+            holders = (await servers.ask(primary, blockersOf)).map(describeBlocker);
+            return holders.length === 0;
+        },
+    );
+    if (isFree) return;
+    throw new Refused(
+        `leadership stays with ${job.record.primary}, because clients hold locks on ${primary} that would block writes: ${holders.join(", ")}. ` +
+            `Wait for them or end them (KILL on ${primary}), and run pulumi up again.`,
+    );
+}
 
 /** A channel that imports data does not move with leadership. */
 export async function refuseIfImporting({ job, servers }: Context, primary: string): Promise<void> {

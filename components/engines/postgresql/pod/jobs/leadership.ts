@@ -74,6 +74,7 @@ async function switchOver(cluster: Cluster): Promise<boolean> {
     const { leader } = view;
     if (leader === undefined || leader === primary) return leader === primary;
     if (!view.takingPart.includes(primary) || view.lagOf(primary) !== 0) return false;
+    if (view.hasBacklog(primary)) throw new Error("its replay of the WAL is paused or far behind");
     await pooler.pause("reads", "writes");
     await members.switchOver(leader, view.prefers(primary) ? undefined : primary);
     const next = await cluster.leader();
