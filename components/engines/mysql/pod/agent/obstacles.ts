@@ -28,6 +28,7 @@ export interface Findings {
     readonly commit: { readonly key: string; readonly state: string } | null;
 }
 
+/** Only clients' commits count: an idle thread of a group keeps the state of its last commit (seen on 9.7.4). */
 const findingsOf = (application: string): string =>
     `SELECT @@global.read_only AS isReadOnly, @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
     EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
@@ -44,7 +45,8 @@ const findingsOf = (application: string): string =>
         ORDER BY lock_status, processlist_id LIMIT 1) AS locker,
     (SELECT JSON_OBJECT('key', CONCAT_WS(' ', thread_id, event_id), 'state', processlist_state)
         FROM performance_schema.threads LEFT JOIN performance_schema.events_statements_current USING (thread_id)
-        WHERE processlist_time > 1 AND (processlist_state LIKE '%semi-sync ACK%' OR processlist_state = 'waiting for handler commit')
+        WHERE name = 'thread/sql/one_connection' AND processlist_command IN ('Query', 'Execute') AND processlist_time > 1
+            AND (processlist_state LIKE '%semi-sync ACK%' OR processlist_state = 'waiting for handler commit')
         ORDER BY processlist_state LIKE '%semi-sync%' DESC, processlist_time DESC, thread_id, event_id LIMIT 1) AS commit`;
 
 /** It asks on a new connection: a slow answer on the held one would delay the rounds. */
