@@ -22,7 +22,7 @@ help: ## Print this
 	@echo 'make sql             open a client of the database'
 	@echo 'make status          show what runs, and the database'\''s status'
 	@echo 'make pulumi ARGS=... run the Pulumi CLI on the stack, for example ARGS="config set quorum:replicas 5"'
-	@echo 'make shell           open a shell in which pulumi and kubectl reach the sandbox, for further stacks'
+	@echo 'make shell           open a shell in which pulumi, kubectl and quorum reach the sandbox, for further stacks'
 	@echo 'make zone-down ZONE=b, make zone-up ZONE=b   cut the power of a zone, and restore it'
 	@echo 'make down            destroy the database; the sandbox stays'
 	@echo 'make stop            stop the sandbox, and delete its disks'

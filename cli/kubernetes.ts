@@ -106,7 +106,10 @@ export class Kubernetes {
 
     public static async open(settings: ClientSettings): Promise<Kubernetes> {
         if (!hasKubeconfig(settings)) {
-            throw new Failure("There is no kubeconfig. Name one with --kubeconfig or KUBECONFIG.");
+            const tried = process.env["KUBECONFIG"] || "~/.kube/config";
+            throw new Failure(
+                `There is no kubeconfig at ${tried}. Name one with --kubeconfig or KUBECONFIG.`,
+            );
         }
         try {
             return new Kubernetes(await readKubeconfig(settings));

@@ -3,6 +3,7 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { version } from "../package.json";
 import { findCluster } from "./clusters";
 import { runBackup } from "./commands/backup";
 import { type Selection, showLogs } from "./commands/logs";
@@ -38,6 +39,11 @@ Arguments after -- go to the engine's client, and its exit code is that of this 
 function wholeNumber(text: string): number {
     if (/^\d+$/.test(text)) return Number(text);
     throw new InvalidArgumentError("It must be a whole number.");
+}
+
+function port(text: string): number {
+    if (wholeNumber(text) <= 65_535) return Number(text);
+    throw new InvalidArgumentError("It must be at most 65535.");
 }
 
 /** What the actions of the commands share. */
@@ -163,7 +169,7 @@ function addConnecting(program: Command, invocation: Invocation): void {
         .option(
             "--port <port>",
             "the port on this machine; 0 for any (default: the members' port)",
-            wholeNumber,
+            port,
         )
         .option("--console", "forward to the engine's web console")
         .action(async (name: string | undefined, options: Forwarding) => {
@@ -207,6 +213,7 @@ export async function run(
     const cut = args.includes("--") ? args.indexOf("--") : args.length;
     const program = new Command("quorum")
         .description("Looks at Quorum's databases, and connects to them. Pulumi changes them.")
+        .version(version)
         .option("-n, --namespace <name>", "the cluster's namespace (default: search all)")
         .option("--context <name>", "the context in the kubeconfig (default: its current one)")
         .option("--kubeconfig <file>", "the kubeconfig (default: KUBECONFIG, or ~/.kube/config)")

@@ -124,7 +124,7 @@ The database runs. Try:
   make sql                 # a client
   make status              # nodes, pods, and the database's status
   make zone-down ZONE=b    # cuts a zone's power; make zone-up ZONE=b restores it
-  make shell               # a shell with pulumi and kubectl
+  make shell               # a shell with pulumi, kubectl and quorum
   make down                # destroys the database, and keeps its data`;
 
 /** Printed last, so that the user does not mistake a simulator for the database. */
@@ -290,10 +290,12 @@ program
 
 program
     .command("shell")
-    .description("open a shell in which pulumi and kubectl reach the sandbox")
+    .description("open a shell in which pulumi, kubectl and quorum reach the sandbox")
     .action(async () => {
         const tools = await requireSandbox();
-        console.log('Here "pulumi" and "kubectl" reach the sandbox. "exit" leaves this shell.');
+        console.log(
+            'Here "pulumi", "kubectl" and "quorum" reach the sandbox. "exit" leaves this shell.',
+        );
         if (hasStack()) {
             console.log(
                 'A further stack like that of "make up":\n  pulumi stack init NAME --copy-config-from sandbox',

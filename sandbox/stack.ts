@@ -28,6 +28,8 @@ import { idFromInputs } from "./pulumi/resource-gcp/kinds/index.js";
 import { valueAt } from "./pulumi/property-path.js";
 import { binary, isBuilt } from "./tools.js";
 
+const QUORUM = join(programDirectory, "cli/quorum.cjs");
+
 const STACK = "sandbox";
 
 /** Pulumi's commands that run the program. The others need only its configuration. */
@@ -360,12 +362,20 @@ export function linkCheckout(folder: string, pulumi: string): void {
  */
 export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
     linkCheckout(projectDirectory(), pulumi);
+    const commands = join(stackDirectory(), "bin");
+    rmSync(commands, { recursive: true, force: true });
+    mkdirSync(commands, { recursive: true });
+    for (const name of ["quorum", "kubectl-quorum"]) symlinkSync(QUORUM, join(commands, name));
     const ignore = () => undefined;
     process.on("SIGINT", ignore);
     try {
         await execa(process.env["SHELL"] ?? "sh", {
             cwd: projectDirectory(),
-            env: { ...env, PATH: `${dirname(pulumi)}:${env["PATH"]!}`, PULUMI_STACK: undefined },
+            env: {
+                ...env,
+                PATH: `${commands}:${dirname(pulumi)}:${env["PATH"]!}`,
+                PULUMI_STACK: undefined,
+            },
             stdio: "inherit",
             reject: false,
         });
@@ -479,8 +489,7 @@ export async function runQuorum(tools: Toolbox, command: string): Promise<number
         console.log('The stack has no database; "make up" creates it.');
         return 1;
     }
-    const quorum = join(programDirectory, "cli/quorum.cjs");
-    const { exitCode = 1 } = await execa("node", [quorum, command, cluster], {
+    const { exitCode = 1 } = await execa("node", [QUORUM, command, cluster], {
         stdio: "inherit",
         reject: false,
         env: tools.env,

@@ -4,7 +4,7 @@ import { selectorText } from "../../components/plan/names";
 import { sleep } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
-import type { Kubernetes } from "../kubernetes";
+import type { Kubernetes, Resource } from "../kubernetes";
 import { type Line, linesOf, mergedLines, prefixOf, type Source, sourcesOf } from "../logs";
 import { quorum } from "../status/remedies";
 import type { Terminal } from "../terminal";
@@ -27,12 +27,13 @@ export async function showLogs(
     { member, tail, previous, follow }: Selection,
     { print, paint }: Terminal,
 ): Promise<void> {
-    const labelSelector = selectorText(cluster) + (member ? `,quorum.dev/member=${member}` : "");
-    const search = async () =>
-        sourcesOf(
-            await kubernetes.list("pods", { namespace: cluster.namespace }, { labelSelector }),
-            previous,
-        );
+    const isChosen = ({ metadata: { name, labels } }: Resource<"pods">) =>
+        member === undefined || [name, labels?.["quorum.dev/member"]].includes(member);
+    const search = async () => {
+        const query = { labelSelector: selectorText(cluster) };
+        const pods = await kubernetes.list("pods", { namespace: cluster.namespace }, query);
+        return sourcesOf(pods.filter(isChosen), previous);
+    };
     const show = (line: Line) => print(`${paint("dim", prefixOf(line))} ${line.text}`);
     const sources = await search();
     if (sources.length === 0 && !follow) {
@@ -43,6 +44,9 @@ export async function showLogs(
     const sinceTime = new Date(kubernetes.now).toISOString();
     const lines = await mergedLines(kubernetes, sources, { tailLines: tail });
     lines.forEach(show);
+    if (!follow && lines.filter(({ time }) => time === "").length === sources.length) {
+        throw new Failure(`No log could be read. This says why: ${quorum(cluster, "status")}`);
+    }
     if (!follow) return;
 
     const followed = new Set<string>();

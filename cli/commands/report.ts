@@ -1,6 +1,7 @@
 // `quorum report`: what a bug report needs, as one text that people can read before they send it.
 
 import { writeFile } from "node:fs/promises";
+import { version } from "../../package.json";
 import { selectorText } from "../../components/plan/names";
 import { messageOf } from "../../components/pod/log";
 import type { Cluster } from "../clusters";
@@ -63,6 +64,7 @@ async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<strin
     }));
     const hide = hiding([...passwordsIn(secrets), ...settingsIn(specification)]);
     const sections = {
+        Versions: `quorum ${version}, Node.js ${process.version} on ${process.platform}`,
         Status: hide(textOf(judge(snapshot), plain)),
         Specification: asJson(specification, hide),
         Warnings: asJson(warnings, hide),

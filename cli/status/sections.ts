@@ -44,7 +44,8 @@ export function backupOf(situation: Situation): Section<"backup"> {
         const status = log.readStatus(data, log.readStatus(data).receiver?.archive);
         return {
             backup: rowsOf(status, circumstances.now),
-            problems: alarmsOf(status, circumstances).map((what) => ({ what })),
+            // The first update waits for the archive itself.
+            problems: reached ? alarmsOf(status, circumstances).map((what) => ({ what })) : [],
         };
     });
 }

@@ -57,7 +57,10 @@ function membersTable(members: readonly MemberStatus[], paint: Paint): string[] 
     return table([head.map((cell) => paint("dim", cell)), ...rows]);
 }
 
-function sectionsOf({ at, backup, certificates, migration }: Status, paint: Paint): string[] {
+function sectionsOf(
+    { at, members, backup, certificates, migration }: Status,
+    paint: Paint,
+): string[] {
     const end = (time: string) => {
         const left = (Date.parse(time) - Date.parse(at)) / 1000;
         return `${time.slice(0, 10)} (${left > 0 ? `in ${duration(left)}` : "ended"})`;
@@ -65,7 +68,11 @@ function sectionsOf({ at, backup, certificates, migration }: Status, paint: Pain
     const ends =
         certificates &&
         `members until ${end(certificates.member)}, CA until ${end(certificates.authority)}`;
-    const none = backup ? "none yet" : "none: the add-on backup takes them";
+    const notSetUp =
+        members.length > 0
+            ? "none: the add-on backup takes them"
+            : "unknown: an archive outlives its database";
+    const none = backup ? "none yet" : notSetUp;
     const rows = [
         ...(backup?.length ? backup : [["Backups", none] as const]),
         ...(ends ? [["Certificates", ends] as const] : []),

@@ -82,7 +82,8 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
         config.contexts = config.contexts.map((each) => ({ ...each, cluster: settings.cluster! }));
     }
     if (config.getCurrentCluster() === null) {
-        throw new Error(`the kubeconfig has no context "${config.getCurrentContext()}"`);
+        const name = config.getCurrentContext();
+        throw new Error(`the kubeconfig has no ${name ? `context "${name}"` : "current context"}`);
     }
     tellPlugin(config);
     return config;

@@ -277,12 +277,12 @@ async function partsOf(sandbox: Sandbox): Promise<PartStatus[]> {
     ];
 }
 
-/** True if the API server answers. */
+/** True if the API server answers. On a busy machine that takes long, and /readyz can fail meanwhile. */
 export async function sandboxAnswers(sandbox: Sandbox = FIRST): Promise<boolean> {
     const { hub } = sandbox;
     if (!isStarted(sandbox) || !isRunning(hub) || !(await hubNetworkStands(sandbox))) return false;
     return succeeds(binary("kubernetes", "kubectl"), [
-        ...["--kubeconfig", kubeconfigOf(sandbox), "--request-timeout=3s"],
-        ...["get", "--raw", "/readyz"],
+        ...["--kubeconfig", kubeconfigOf(sandbox), "--request-timeout=30s"],
+        ...["get", "--raw", "/version"],
     ]);
 }

@@ -92,6 +92,8 @@ test.each([
     ["status --kubeconfig /none", "There is no file /none"],
     ["stauts", "Did you mean status?"],
     ["sql --command x", "Arguments for the engine's client go after --."],
+    ["port-forward --port 99999", "It must be at most 65535."],
+    ["logs orders-z-0", "No container of orders-z-0 has started"],
     ["logs --tail many", "It must be a whole number."],
     ["backup verify orders --namespace shop", "orders has no backups. Set up the add-on backup"],
     ["port-forward --console orders --namespace shop", "PostgreSQL has no web console."],
@@ -109,6 +111,19 @@ test("list has one row for each cluster", async () => {
 });
 
 const at = (second: number, text: string) => `2026-06-01T11:00:0${second}.000000000Z ${text}\n`;
+
+test("logs takes the name of a pod, and fails if no log can be read", async () => {
+    const api = await ApiServer.start();
+    api.answer = ({ pathname }) => {
+        if (!pathname.endsWith("/log")) return undefined;
+        return pathname.includes(B) ? 500 : at(1, "one");
+    };
+    expect(await api.quorum(`logs ${A}-0`)).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining("one") as string,
+    });
+    expect((await api.quorum(`logs ${B}`)).exitCode).toBe(3);
+});
 
 test("logs are merged by time and made printable, also if one cannot be read", async () => {
     const api = await ApiServer.start();

@@ -81,7 +81,7 @@ describe("PostgreSQL", () => {
         [{ readOnlyBy: "system" }, REPLICA, []],
         [{ free: 0 }, PRIMARY, one("pg_terminate_backend")],
         [{ commit: "7" }, PRIMARY, one("pg_stat_replication")],
-        [{ commit: "7" }, { ...PRIMARY, acceptsWrites: false }, []],
+        [{ commit: "7" }, { ...PRIMARY, acceptsWrites: false }, one("Bring a replica back")],
         [{ isReplayPaused: true }, REPLICA, one("pg_wal_replay_resume")],
     ] as const)("names the remedy for %j", (findings, seen, effects) =>
         expect(

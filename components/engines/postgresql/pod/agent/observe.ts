@@ -48,7 +48,6 @@ export async function observe(context: Context, isRefused: boolean): Promise<Obs
         const part = state.isReplica ? ofReplica(state) : ofPrimary(state);
         problems.push(...serverProblems(context, state));
         if (state.isReplica && !part.counts && isRefused) problems.push(noLeader(member.name));
-        if (!state.isReplica && !part.acceptsWrites) problems.push(unconfirmed(member.name));
         return { ...common, ...part, version: state.version, problems };
     } catch (error) {
         const status = await members.statusOf(member.name);
@@ -121,11 +120,6 @@ function serverProblems(context: Context, { archive, pending }: ServerState): Pr
     }
     return problems;
 }
-
-const unconfirmed = (name: string): Problem => ({
-    what: `writes hang on ${name}, because too few replicas confirm them`,
-    remedy: "Bring a replica back. Or set quorum:durability to async, which risks the last writes of a lost primary",
-});
 
 const noLeader = (name: string): Problem => ({
     what: `${name} is not promoted, because members that are away may have acknowledged writes that it lacks`,

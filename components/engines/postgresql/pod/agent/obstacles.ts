@@ -85,7 +85,15 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
             denies: "acceptsWrites",
         });
     }
-    // A replica that confirms nothing loses its stream, and observe.ts reports that. So these commits wait for more, or replicas are slow.
+    // This is also so for some seconds after each handover.
+    if (seen.role === "primary" && !seen.acceptsWrites) {
+        found.push({
+            key: "unconfirmed",
+            what: `writes hang on ${name}, because too few replicas confirm them`,
+            remedy: "Bring a replica back. Or set quorum:durability to async, which risks the last writes of a lost primary",
+        });
+    }
+    // A replica that confirms nothing loses its stream. So these commits wait for more, or replicas are slow.
     if (findings.commit !== null && seen.acceptsWrites) {
         found.push({
             key: `commit ${findings.commit}`,
