@@ -504,6 +504,8 @@ describe("an update of a running cluster", () => {
        update pods.orders-a-0
        update pods.orders-b-0
        update pods.orders-c-0
+~  update kubernetes:core/v1:ConfigMap database-reports
+       update metadata.annotations["quorum.dev/description"]
 ~  update kubernetes:discovery.k8s.io/v1:EndpointSlice database-write
        update metadata.annotations["quorum.dev/pods"]
 +- replace kubernetes:batch/v1:Job database-membership-upgrade
