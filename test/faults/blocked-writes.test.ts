@@ -1,5 +1,5 @@
-// A primary that answers its agent, while the application's writes or connections fail. For each cause a real client fails, the status names
-// the cause, and the client succeeds after the printed remedy. No member restarts, and the primary stays.
+// A primary that answers its agent, while the application's writes or connections fail. For each cause a real client fails, the status
+// names the cause, and the client succeeds after the printed remedy. No member restarts, and the primary stays.
 import { execa } from "execa";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { health } from "../../automation/health.js";
@@ -32,6 +32,8 @@ interface Cause {
     readonly writes: "yes" | "no";
     /** Parts of the problems. */
     readonly named: readonly string[];
+    /** Ends a cause for which the status can only say where to look. */
+    readonly end?: (scene: Scene) => Promise<unknown>;
 }
 
 const onPrimary =
@@ -41,6 +43,10 @@ const onPrimary =
 
 const onReplicas = ({ admin, replicas }: Scene, statement: string) =>
     Promise.all(replicas.map((replica) => admin(replica, statement)));
+
+/** Signals the process that replays the WAL. Patroni would undo `pg_wal_replay_pause()`. */
+const signalReplay = (signal: string) =>
+    `COPY (SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup') TO PROGRAM 'read pid; kill -${signal} $pid'`;
 
 const ALL_CONNECTIONS: Cause = {
     title: "all connections are in use",
@@ -63,7 +69,7 @@ const MYSQL: readonly Cause[] = [
             title: `${variable} is set`,
             cause: onPrimary(`SET GLOBAL ${variable}=ON`),
             writes: "no",
-            named: [`because ${variable.replace("super_", "")} is ON`],
+            named: [`because ${variable} is ON`],
         }),
     ),
     {
@@ -113,13 +119,14 @@ const POSTGRESQL: readonly Cause[] = [
         named: ["starts no new sessions"],
     },
     {
-        title: "commits wait for a replay that is paused",
+        title: "commits wait for the replay",
         cause: async (scene) => {
             await scene.admin(scene.primary, "ALTER ROLE app SET synchronous_commit=remote_apply");
-            await onReplicas(scene, "SELECT pg_wal_replay_pause()");
+            await onReplicas(scene, signalReplay("STOP"));
         },
         writes: "yes",
-        named: ["its replicas do not confirm them", "its replay is paused"],
+        named: ["its replicas do not confirm them"],
+        end: (scene) => onReplicas(scene, signalReplay("CONT")),
     },
 ];
 
@@ -218,7 +225,7 @@ for (const subject of SUBJECTS) {
 
         test.each(subject.causes)(
             "the status names the cause and a remedy when $title",
-            async ({ cause, writes, named }) => {
+            async ({ cause, writes, named, end }) => {
                 await healthy();
                 const [scene, before] = [await newScene(), await members()];
                 const write = () => countingHere(scene.client).write(scene.host, 1);
@@ -243,6 +250,7 @@ for (const subject of SUBJECTS) {
                         done.add(what);
                         await carryOut(remedy);
                     }
+                    if (verdict !== "healthy") await end?.(scene);
                     return verdict === "healthy";
                 });
                 await write();

@@ -30,7 +30,7 @@ test("a shell passes each word of a remedy on as it is", () => {
 
 describe("MySQL", () => {
     const FREE: mysql.Findings = {
-        ...{ isReadOnly: 0, isElecting: 0, isOffline: 0, beginsReadOnly: 0 },
+        ...{ isReadOnly: 0, isSuperReadOnly: 0, isElecting: 0, isOffline: 0, beginsReadOnly: 0 },
         ...{ connections: 19, mostConnections: 20, idle: [7, 8], locker: null, commit: null },
     };
     function found(findings: Partial<mysql.Findings>, record = {}) {
@@ -41,6 +41,7 @@ describe("MySQL", () => {
     test.each([
         [{}, []],
         [{ isReadOnly: 1 }, one("SET GLOBAL read_only=OFF", "acceptsWrites")],
+        [{ isReadOnly: 1, isSuperReadOnly: 1 }, one("SET GLOBAL read_only=OFF", "acceptsWrites")],
         [{ isOffline: 1 }, one("SET GLOBAL offline_mode=OFF", "acceptsWrites")],
         [{ beginsReadOnly: 1 }, one("SET GLOBAL transaction_read_only=OFF", "acceptsWrites")],
         [{ locker: { id: 5, user: "app" } }, one("KILL 5", "acceptsWrites")],
@@ -71,7 +72,6 @@ describe("PostgreSQL", () => {
         readOnlyBy: null,
         free: 1,
         commit: null,
-        isReplayPaused: false,
     };
     test.each([
         [{}, PRIMARY, []],
@@ -82,7 +82,6 @@ describe("PostgreSQL", () => {
         [{ free: 0 }, PRIMARY, one("pg_terminate_backend")],
         [{ commit: "7" }, PRIMARY, one("pg_stat_replication")],
         [{ commit: "7" }, { ...PRIMARY, acceptsWrites: false }, one("Bring a replica back")],
-        [{ isReplayPaused: true }, REPLICA, one("pg_wal_replay_resume")],
     ] as const)("names the remedy for %j", (findings, seen, effects) =>
         expect(
             effectsOf(postgresql.obstaclesIn({ ...FREE, ...findings }, newMember(), seen)),

@@ -13,6 +13,7 @@ const MOST_SESSIONS = 10;
 
 export interface Findings {
     readonly isReadOnly: number;
+    readonly isSuperReadOnly: number;
     /** Whether the group changes its primary, or a new primary applies its backlog. The group itself ends read_only after that. */
     readonly isElecting: number;
     readonly isOffline: number;
@@ -30,7 +31,8 @@ export interface Findings {
 
 /** Only clients' commits count: an idle thread of a group keeps the state of its last commit (seen on 9.7.4). */
 const findingsOf = (application: string): string =>
-    `SELECT @@global.read_only AS isReadOnly, @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
+    `SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
+    @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
     EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
         OR EXISTS (SELECT 1 FROM performance_schema.replication_connection_status WHERE channel_name = 'group_replication_applier'
             AND NOT GTID_SUBSET(received_transaction_set, @@global.gtid_executed)) AS isElecting,
@@ -77,10 +79,10 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
     const found: Obstacle[] = [];
     const stopsWrites = (key: string, what: string, remedy: string) =>
         found.push({ key, what, remedy, denies: "acceptsWrites" });
-    const isOn = (variable: string, effect: string) =>
+    const isOn = (variable: string, effect: string, cause = variable) =>
         stopsWrites(
             variable,
-            `${name} ${effect}, because ${variable} is ON`,
+            `${name} ${effect}, because ${cause} is ON`,
             `Turn it off: ${run(member, `SET GLOBAL ${variable}=OFF`)}`,
         );
     // Otherwise Quorum or the group has closed the server, and nobody else may open it.
@@ -91,7 +93,13 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
         record.closing === "" &&
         !findings.isElecting;
     // super_read_only includes read_only, and ends with it.
-    if (findings.isReadOnly && shouldBeOpen) isOn("read_only", "refuses writes");
+    if (findings.isReadOnly && shouldBeOpen) {
+        isOn(
+            "read_only",
+            "refuses writes",
+            findings.isSuperReadOnly ? "super_read_only" : "read_only",
+        );
+    }
     if (findings.isOffline) isOn("offline_mode", "refuses clients");
     if (findings.beginsReadOnly)
         isOn("transaction_read_only", "refuses the writes of new sessions");

@@ -25,7 +25,6 @@ export interface Findings {
     readonly free: number;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
-    readonly isReplayPaused: boolean;
 }
 
 /** `$1` is the name of the application's database and role. The ranks are the precedence of PostgreSQL's defaults. */
@@ -43,8 +42,7 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
         - current_setting('reserved_connections')::int
         - (SELECT count(*)::int FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) AS free,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
-        ORDER BY query_start LIMIT 1) AS commit,
-    CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE false END AS "isReplayPaused"`;
+        ORDER BY query_start LIMIT 1) AS commit`;
 
 /** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
 export async function obstacles(
@@ -98,14 +96,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
         found.push({
             key: `commit ${findings.commit}`,
             what: `commits hang on ${name}, because its replicas do not confirm them`,
-            remedy: `With synchronous_commit=remote_apply they wait for the replay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
-        });
-    }
-    if (findings.isReplayPaused) {
-        found.push({
-            key: "replay",
-            what: `${name} applies no writes, because its replay is paused`,
-            remedy: `Resume it: ${run(member, "SELECT pg_wal_replay_resume()")}`,
+            remedy: `With synchronous_commit=remote_apply they wait for the replay, which a long query on a replica can delay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
         });
     }
     if (findings.free <= 0) {
