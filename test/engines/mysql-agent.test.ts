@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../components/engines/mysql/pod/agent/chores.js";
 import type { Sql } from "../../components/engines/mysql/pod/connection.js";
 import { serverOf } from "../../components/engines/mysql/pod/queries.js";
+import { haveReportedSince } from "../cluster/command.js";
 import { eventually, processesOf, restartsOf, signalPod } from "../cluster/kubernetes.js";
 import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlAsync, mysqlGroup } from "../cluster/subjects.js";
@@ -36,6 +37,9 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
     const logOf = (member: string) => namespace.kubectl("logs", `${member}-0`, "-c", "agent");
     const restarts = async (member: string) => restartsOf(await podOf(member));
     const allIn = async () => {
+        // A server that has just ended still has its report, and its pod is still ready.
+        const since = Date.now();
+        await eventually("new reports", 120, () => haveReportedSince(namespace, since));
         await eventually("every member to have joined", 240, () => subject.allIn(namespace, 3));
         await namespace.ready(3);
     };
