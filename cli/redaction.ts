@@ -37,7 +37,7 @@ const SHORTEST_SECRET = 8;
 const PATTERNS = [
     // A statement for an account is in the log because it has failed, perhaps for its quotes. Its error repeats a part of it.
     /(\b(?:CREATE|ALTER)\s+(?:ROLE|USER|GROUP)\b.*?\b(?:PASSWORD|IDENTIFIED)\s).*/gis,
-    /(\bat or near )".*/gs,
+    /(\bat or near )\\*".*/gs,
     // The rest of a statement, because engines quote in different ways.
     /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD(?!")\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
     /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)[^\s"'\\]+/gi,

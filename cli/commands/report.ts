@@ -65,7 +65,7 @@ async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<strin
     const hide = hiding([...passwordsIn(secrets), ...settingsIn(specification)]);
     const sections = {
         Versions: `quorum ${version}, Node.js ${process.version} on ${process.platform}`,
-        Status: hide(textOf(judge(snapshot), plain)),
+        Status: textOf(judge(snapshot), plain).split("\n").map(hide).join("\n"),
         Specification: asJson(specification, hide),
         Warnings: asJson(warnings, hide),
         Objects: asJson({ ...objects, pods, nodes: machines }, hide),

@@ -185,6 +185,16 @@ test("a report has objects and logs, but no password and no value of a setting",
     }
 });
 
+test("a report hides a quoted error also inside JSON, and keeps the following lines of the status", async () => {
+    const api = await ApiServer.start();
+    const what = 'syntax error at or near "hunter2"';
+    api.scene.of(B).report = { problems: [{ what, remedy: "Correct it" }] };
+    api.answer = ({ pathname }) => (pathname.endsWith("/secrets") ? { items: [] } : undefined);
+    const { stdout } = await api.quorum("report --output -");
+    expect(stdout).not.toContain("hunter2");
+    expect(stdout).toMatch(/^MEMBER +ZONE/m);
+});
+
 describe("the bundle", () => {
     const folder = path.resolve(import.meta.dirname, "../../../cli");
 
