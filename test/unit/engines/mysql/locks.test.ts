@@ -59,6 +59,14 @@ describe("the membership job", () => {
         expect((await scene.update()).output).toContain(`REFUSED: ${A} has not caught up`);
     });
 
+    test("sees a lock that a client takes while an asynchronous successor catches up", async () => {
+        const scene = new MysqlScene("async", { ...FORMED, primary: B });
+        let looks = 0;
+        scene.imitation.on(A, LOCKS, () => (looks++ === 0 ? [] : [HOLDS]));
+        expect((await scene.update()).output).toContain(`REFUSED: leadership stays with ${B}`);
+        expect(scene.api.record).toMatchObject({ primary: B, switchover: "" });
+    });
+
     test("ends the sessions that lock the successor of a lost asynchronous primary", async () => {
         const scene = new MysqlScene("async", { ...FORMED, primary: C });
         scene.imitation.set(C, AWAY).on("*", LOCKS, [BLOCKS]);

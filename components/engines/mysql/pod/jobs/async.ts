@@ -140,6 +140,8 @@ async function lead(context: Context): Promise<void> {
         await awaitNoLocks(context);
         await job.await(`${primary} has not caught up`, () => hasCaughtUp(context, primary));
         await awaitRoom(job, primary);
+        // A client may have taken a lock during these waits, and no agent would end it on the new primary.
+        await awaitNoLocks(context);
         await refuseIfImporting(context, old);
         await job.changeRecord({ switchover: primary });
         await job.pod.clock.sleep(SETTLING_SECONDS);
