@@ -194,6 +194,14 @@ describe("a disk that is full", () => {
         expect(cluster.leader).toBe(C);
     });
 
+    test("makes the leader prefer a follower that has replayed its WAL", async () => {
+        const { cluster, run } = beside(A);
+        cluster.servers[B]!.says = { xlog: { received_location: 2 ** 40, replayed_location: 1 } };
+        disk.free = 1e8;
+        await run(15);
+        expect(cluster.leader).toBe(C);
+    });
+
     test("keeps the leader if Patroni refuses, and the pooler resumes", async () => {
         const cluster = await leadsWithFullDisk([B], Infinity);
         expect(cluster.events.slice(-2)).toEqual([switchover(C), "6432 RESUME app"]);

@@ -91,7 +91,12 @@ export class Leader {
     private async handOverIfFull(record: ClusterRecord): Promise<void> {
         const { member, members, pooler, dcs } = this.context;
         if (!record.full.includes(member.name)) return;
-        for (const next of without((await members.view(record)).takingPart, ...record.full)) {
+        const view = await members.view(record);
+        // Writes would wait until the next leader has replayed its backlog.
+        const candidates = without(view.takingPart, ...record.full).sort(
+            (one, other) => Number(view.hasBacklog(one)) - Number(view.hasBacklog(other)),
+        );
+        for (const next of candidates) {
             member.log(`the disk of ${member.name} is full: it hands over to ${next}`);
             await pooler.pause("writes");
             await members.switchOver(member.name, next);
