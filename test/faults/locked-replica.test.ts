@@ -33,6 +33,7 @@ beforeAll(async () => {
         read: await namespace.serviceIp(`${name}-read`),
     };
     await subject.client(password).prepare(hosts.write);
+    await allIn();
 });
 
 afterAll(() => discard(stack, namespace));
