@@ -21,15 +21,19 @@ export async function readSituation(kubernetes: Kubernetes, cluster: Cluster): P
     );
 }
 
-/** The member that accepts writes. If its agent is silent, the cluster record may still name it. */
+const primariesOf = ({ members }: Situation): Member[] =>
+    members.filter(({ report }) => report?.server?.role === "primary");
+
+/** The member that accepts writes, or would without a lock or a setting. If its agent is silent, the cluster record may still name it. */
 export function writerOf(situation: Described): Member | undefined {
     const silent = situation.members.filter(
         ({ state, isRemote }) =>
             state === "unknown" && !isRemote && situation.description.followsRecord,
     );
-    const candidates = [...writersOf(situation), ...silent].filter((each) =>
-        isBehindService(situation, each),
-    );
+    const reached = (members: readonly Member[]) =>
+        members.filter((each) => isBehindService(situation, each));
+    const writers = reached([...writersOf(situation), ...silent]);
+    const candidates = writers.length > 0 ? writers : reached(primariesOf(situation));
     return (
         candidates.find(({ state, isRemote }) => state === "ready" && !isRemote) ?? candidates[0]
     );
@@ -42,6 +46,7 @@ export function bestOf(situation: Described): Member | undefined {
     );
     return (
         writerOf(situation) ??
+        primariesOf(situation).find((member) => running.includes(member)) ??
         running.find(({ state }) => state === "ready") ??
         running.find(({ report }) => report?.server) ??
         running[0]

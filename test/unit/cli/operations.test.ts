@@ -89,6 +89,8 @@ describe("sql", () => {
         expect((await api.quorum("sql --admin")).stdout).toBe(
             `${C}-0 bash /quorum/scripts/piped.sh --admin: `,
         );
+        api.scene.of(C).observes({ acceptsWrites: false });
+        expect((await api.quorum("sql --admin")).stderr).toContain(`This is ${C}.`);
         api.scene.of(C).hasPod = false;
         api.scene.of(A).observes({ unready: "it is behind" });
         expect((await api.quorum("sql --admin")).stderr).toBe(

@@ -24,7 +24,8 @@ export function watchdog(member: Member, universe: Universe): () => Promise<void
         const fault = isWatched
             ? await run(...write, "conv=notrunc,fsync").then(() => undefined, messageOf)
             : undefined;
-        failures = fault === undefined ? 0 : failures + 1;
+        // The first write needs room, and a restart makes none.
+        failures = fault === undefined || fault.includes("No space left") ? 0 : failures + 1;
         if (fault === undefined || failures < MOST_FAILURES) return;
         failures = 0;
         member.log(`the server of ${name} is restarted: its disk accepts no writes (${fault})`);
