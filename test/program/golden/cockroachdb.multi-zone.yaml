@@ -171,9 +171,7 @@ Job database-certificates-job:
               - name: QUORUM_DATABASE
                 value: app
               - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":"O=quorum,
-                  CN=node","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]},{"file":"client.root","subject":"O=quorum,
-                  CN=root","usages":["client"]}],"ofMembers":{"areReloaded":false}}'
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"node"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]},{"file":"client.root","subject":{"organization":"quorum","commonName":"root"},"usages":["client"]}],"ofMembers":{"areReloaded":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

@@ -49,8 +49,7 @@ CronJob database-certificates:
                   - name: QUORUM_DATABASE
                     value: app
                   - name: QUORUM_PLAN
-                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
-                      CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
+                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -295,8 +294,7 @@ Job database-certificates-job:
               - name: QUORUM_DATABASE
                 value: app
               - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":"O=quorum,
-                  CN=orders","usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
+                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
