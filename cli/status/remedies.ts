@@ -1,6 +1,6 @@
 // Words that several problems have in common.
 
-import { quorumCommand } from "../../components/plan/commands";
+import { quorumCommand, shellWord } from "../../components/plan/commands";
 import { formatDuration, SECOND } from "../../components/pod/backup/time";
 import type { Cluster } from "../clusters";
 
@@ -23,16 +23,13 @@ export const clause = (message = ""): string => message.replace(/[.\s]+$/, "");
 const COMMAND =
     /\b(kubectl(?= (--namespace|patch|uncordon|get|describe|delete)\b)|quorum(?= (status|logs|sql|restart|backup|report)\b))/g;
 
-const quoted = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-
 /** Adds options to each command in a text. Without them, a copied remedy would act on another Kubernetes cluster. */
 export function withOptions(
     text: string,
     options: Readonly<Record<string, string | undefined>>,
 ): string {
     const words = Object.entries(options).map(([name, value]) =>
-        value === undefined ? "" : ` --${name} ${quoted(value)}`,
+        value === undefined ? "" : ` --${name} ${shellWord(value)}`,
     );
     return text.replaceAll(COMMAND, (program) => program + words.join(""));
 }

@@ -13,3 +13,9 @@ export const quorumCommand = (command: string, { namespace, name }: Named): stri
 /** Frees a member's volume for a new claim. Kubernetes binds a volume only to the claim whose UID it knows, even if that claim was deleted. */
 export const freeVolume = ({ namespace }: Pick<Named, "namespace">, member: string): string =>
     `kubectl patch pv ${namespace}-${member} -p '{"spec":{"claimRef":{"uid":null,"resourceVersion":null}}}'`;
+
+/** A text as one word of a command line. */
+export function shellWord(word: string): string {
+    if (/^[\w./=-]+$/.test(word)) return word;
+    return /["$`\\!]/.test(word) ? `'${word.replaceAll("'", "'\\''")}'` : `"${word}"`;
+}

@@ -1,7 +1,7 @@
 // What keeps clients from a server that answers its agent: a lock, a setting, a limit. Only the report learns of it. The search has a loop
 // of its own, so it changes and delays no probe and no decision.
 
-import { quorumCommand } from "../../plan/commands";
+import { quorumCommand, shellWord } from "../../plan/commands";
 import type { Observation, Problem } from "../report";
 import type { Member } from "./member";
 import type { Observer } from "./observer";
@@ -70,11 +70,6 @@ export class Obstacles {
             ],
         };
     }
-}
-
-function shellWord(word: string): string {
-    if (/^[\w./=-]+$/.test(word)) return word;
-    return /["$`\\!]/.test(word) ? `'${word.replaceAll("'", "'\\''")}'` : `"${word}"`;
 }
 
 /** The command line that runs a program in the database's container of this member. */
