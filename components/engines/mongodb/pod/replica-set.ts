@@ -60,19 +60,19 @@ export class ReplicaSet {
         return (await this.run<{ config: SetConfig }>(member, { replSetGetConfig: 1 })).config;
     }
 
-    /**
-     * Whether a member may be under `fsyncLock`, as for a snapshot of its disk. It can neither apply writes nor lead then. The lock can
-     * also block a login, so a member that does not answer counts as locked.
-     */
-    public mayBeLocked(member: string): Promise<boolean> {
-        // The filter only keeps the list of operations short.
-        return this.run<{ fsyncLock?: boolean }>(member, {
+    /** Whether a member is under `fsyncLock`, as for a snapshot of its disk. It can neither apply writes nor lead then. */
+    public async isLocked(member: string): Promise<boolean> {
+        // The filter matches no operation.
+        const { fsyncLock } = await this.run<{ fsyncLock?: boolean }>(member, {
             currentOp: 1,
-            desc: "fsyncLockWorker",
-        }).then(
-            ({ fsyncLock }) => fsyncLock === true,
-            (error: unknown) => !isServerError(error),
-        );
+            op: "",
+        });
+        return fsyncLock === true;
+    }
+
+    /** The lock can also block a login, so a member that does not answer counts as locked. */
+    public mayBeLocked(member: string): Promise<boolean> {
+        return this.isLocked(member).catch((error: unknown) => !isServerError(error));
     }
 
     /** The release that a member runs, for example `8.0.26`. */

@@ -18,9 +18,7 @@ export async function obstacles({ member, set }: Server, seen: Observation): Pro
     const isPrimary = seen.role === "primary";
     const denies = isPrimary ? "acceptsWrites" : "counts";
     const run = (script: string) => adminCommand(member, "mongodb", "--eval", script);
-    // The filter matches no operation.
-    const { fsyncLock } = await set.run<{ fsyncLock?: boolean }>(name, { currentOp: 1, op: "" });
-    if (fsyncLock) {
+    if (await set.isLocked(name)) {
         const what = `${name} ${isPrimary ? "takes" : "confirms"} no writes, because fsyncLock has locked it`;
         // Each lock needs its own unlock.
         const remedy = `Wait if it is a backup. Otherwise unlock it: ${run("while (db.fsyncUnlock().lockCount > 0) {}")}`;
