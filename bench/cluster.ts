@@ -1,5 +1,6 @@
 // The database cluster of the benchmarks: a stack of Quorum's program with three members, which is removed afterwards.
 import { kubectl, kubeconfigPath } from "../sandbox/index.js";
+import type { Version } from "../test/cluster/earlier.js";
 import { eventually, isReady, Namespace } from "../test/cluster/kubernetes.js";
 import { mysqlClient, primaryOfRecord } from "../test/cluster/mysql-client.js";
 import { primaryByLabel } from "../test/cluster/patroni.js";
@@ -12,12 +13,10 @@ import { forgetSettings, pulumi, QUORUM } from "./program.js";
 
 /** Name of the cluster and of its namespace. */
 export const CLUSTER = "bench";
-const STACK = "bench-quorum";
 export const MEMBERS = 3;
 
 /** The disks are of the default StorageClass, so that a plain StatefulSet can have the same ones. */
 const BASE: Config = {
-    name: CLUSTER,
     zones: ["a", "b", "c"],
     replicas: MEMBERS,
     storage: { driver: "dynamic", size: "1Gi" },
@@ -51,9 +50,21 @@ const OF_ENGINE = {
 /** Id of a row that every member must have. */
 const ROW = 1;
 
+/** A cluster's name, and the version of the program that makes it. */
+interface Origin {
+    readonly name: string;
+    readonly version: Version;
+}
+
+const CURRENT: Origin = {
+    name: CLUSTER,
+    version: { folder: QUORUM, open: (stack, kubeconfig) => Stack.open(stack, kubeconfig) },
+};
+const stackOf = ({ name }: Origin): string => `${name}-quorum`;
+
 /** The cluster as a stack of Quorum's program. */
 export class BenchCluster {
-    public readonly namespace = new Namespace(CLUSTER);
+    public readonly namespace: Namespace;
 
     private config: Config;
 
@@ -61,9 +72,12 @@ export class BenchCluster {
         private readonly stack: Stack,
         private readonly engine: EngineName,
         replication: Replication,
+        private readonly origin: Origin,
     ) {
+        this.namespace = new Namespace(origin.name);
         this.config = {
             ...BASE,
+            name: origin.name,
             ...OF_ENGINE[engine].config,
             ...(engine === "mysql" && { replication }),
         };
@@ -73,10 +87,11 @@ export class BenchCluster {
     public static async open(
         replication: Replication,
         engine: EngineName = "mysql",
+        origin = CURRENT,
     ): Promise<BenchCluster> {
-        forgetSettings(QUORUM, STACK);
-        const stack = await Stack.open(STACK, kubeconfigPath());
-        const cluster = new BenchCluster(stack, engine, replication);
+        forgetSettings(origin.version.folder, stackOf(origin));
+        const stack = await origin.version.open(stackOf(origin), kubeconfigPath());
+        const cluster = new BenchCluster(stack, engine, replication, origin);
         await cluster.clear();
         return cluster;
     }
@@ -107,8 +122,8 @@ export class BenchCluster {
     /** Addresses of the Services. */
     public async hosts(): Promise<{ write: string; read: string }> {
         return {
-            write: await this.namespace.serviceIp(CLUSTER),
-            read: await this.namespace.serviceIp(`${CLUSTER}-read`),
+            write: await this.namespace.serviceIp(this.origin.name),
+            read: await this.namespace.serviceIp(`${this.origin.name}-read`),
         };
     }
 
@@ -141,9 +156,14 @@ export class BenchCluster {
         return pods.every(isReady) && mysqlGroup.allIn(this.namespace, MEMBERS);
     }
 
-    public asContender(): Contender {
+    /** The size of Pulumi's state, in characters. */
+    public async stateSize(): Promise<number> {
+        return JSON.stringify(await this.stack.state()).length;
+    }
+
+    public asContender(name = "Quorum"): Contender {
         return {
-            name: "Quorum",
+            name,
             isQuorum: true,
             client: () => this.client(),
             hosts: () => this.hosts(),
@@ -159,7 +179,7 @@ export class BenchCluster {
     public async password(key: string): Promise<string> {
         const secret = await this.namespace.get<{ data: Record<string, string> }>(
             "secret",
-            `${CLUSTER}-credentials`,
+            `${this.origin.name}-credentials`,
         );
         return Buffer.from(secret.data[key]!, "base64").toString();
     }
@@ -167,17 +187,23 @@ export class BenchCluster {
     /** Removes the cluster and its disks, even if an update was interrupted. */
     public async clear(): Promise<void> {
         // A killed update leaves its lock.
-        await pulumi(QUORUM, "cancel", "--yes", "--stack", STACK).catch(() => undefined);
+        await pulumi(
+            this.origin.version.folder,
+            "cancel",
+            "--yes",
+            "--stack",
+            stackOf(this.origin),
+        ).catch(() => undefined);
         await this.stack.destroy();
         await this.namespace.remove();
-        await volumesGone(CLUSTER);
+        await volumesGone(this.origin.name);
     }
 
     /** Removes the cluster and the stack. */
     public async remove(): Promise<void> {
         await this.clear();
         await this.stack.remove();
-        forgetSettings(QUORUM, STACK);
+        forgetSettings(this.origin.version.folder, stackOf(this.origin));
     }
 }
 

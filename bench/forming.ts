@@ -1,6 +1,6 @@
 // Benchmark: the time to form a database cluster, compared with the time to start the same pods without Quorum.
 import { BenchCluster, type EngineName } from "./cluster.js";
-import { compare, type Section } from "./measure.js";
+import { compare, timed, type Section } from "./measure.js";
 import { manifestFrom, removePlainServers, startPlainServers } from "./plain-servers.js";
 import { rawPatroni } from "./raw-patroni.js";
 import { removeRaw } from "./raw.js";
@@ -64,9 +64,3 @@ const OTHERS: Readonly<Record<EngineName, Other>> = {
         remove: removeRaw,
     },
 };
-
-async function timed(action: () => Promise<unknown>): Promise<number> {
-    const started = performance.now();
-    await action();
-    return performance.now() - started;
-}

@@ -96,7 +96,17 @@ async function measureEngine(
     await removeRaw();
     atEnd(() => removeRaw());
     await cluster.form();
-    const pair = [cluster.asContender(), await RAW[engine]()] as const;
+    await compareGaps(run, engine, [cluster.asContender(), await RAW[engine]()]);
+    await removeRaw();
+    await cluster.clear();
+}
+
+/** Compares the write gaps of two running clusters, for each disturbance. */
+export async function compareGaps(
+    run: Run,
+    engine: EngineName,
+    pair: readonly [Contender, Contender],
+): Promise<void> {
     for (const disturbance of DISTURBANCES) {
         run.print(`${engine}, ${disturbance.name}`);
         const side = (contender: Contender): Side => ({
@@ -109,8 +119,6 @@ async function measureEngine(
         });
         await compare(run, side(pair[0]), side(pair[1]));
     }
-    await removeRaw();
-    await cluster.clear();
 }
 
 /** The longest time without an acknowledged write, in milliseconds. */

@@ -11,6 +11,7 @@ import { describePlugins, preparePulumi } from "../sandbox/index.js";
 import { backup } from "./backup.js";
 import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
+import { earlier } from "./earlier.js";
 import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
 import { load, type Run, type Section } from "./measure.js";
@@ -20,7 +21,16 @@ import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
 
 /** All sections, in the order in which they run. */
-const SECTIONS: readonly Section[] = [preview, forming, rest, gaps, busy, backup, migration];
+const SECTIONS: readonly Section[] = [
+    preview,
+    forming,
+    rest,
+    gaps,
+    earlier,
+    busy,
+    backup,
+    migration,
+];
 
 const DEFAULT_ROUNDS = 3;
 /** Time limit for a command to end after Ctrl-C. */

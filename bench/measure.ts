@@ -54,6 +54,13 @@ export interface Section {
     readonly run: (run: Run, atEnd: (undo: () => Promise<unknown>) => void) => Promise<void>;
 }
 
+/** The duration of an action, in milliseconds. */
+export async function timed(action: () => Promise<unknown>): Promise<number> {
+    const started = performance.now();
+    await action();
+    return performance.now() - started;
+}
+
 /** The middle value; for an even number of values, the mean of the two in the middle. */
 export function median(values: readonly number[]): number {
     const sorted = [...values].sort((left, right) => left - right);

@@ -1,14 +1,8 @@
 // An update of Quorum itself: an earlier version of the program has created a database, and the current version updates it while clients
-// write. The current version must understand the earlier one's records, Secrets and disks. The earlier version is a checkout of a commit,
-// with the packages of that time.
-import { execa } from "execa";
-import { existsSync, renameSync, rmSync } from "node:fs";
-import path from "node:path";
-import { pathToFileURL } from "node:url";
+// write. The current version must understand the earlier one's records, Secrets and disks.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
-import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
-import { pulumiBinary } from "../../sandbox/tools.js";
+import { earlierVersion, WITH_SCRIPTS, type Version } from "../cluster/earlier.js";
 import { isReady, Namespace } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { unless } from "../cluster/skipped.js";
@@ -16,36 +10,12 @@ import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "../cluster/stac
 import { mongodb, mysqlAsync, mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { compare, Workload } from "../cluster/workload.js";
 
-/** The last commit in which pods ran shell scripts, and only MySQL had an agent. */
-const EARLIER = "4ef8ba62";
 /** Limit for the time without writes, in milliseconds, where another member takes over from a primary that restarts. */
 const LONGEST_HAND_OVER = 10_000;
 
-/** A checkout of a commit with its packages. It is kept for later runs. */
-async function checkout(commit: string): Promise<string> {
-    const folder = cacheDirectory("earlier", commit);
-    if (existsSync(folder)) return folder;
-    const unfinished = `${folder}.unfinished`;
-    rmSync(unfinished, { recursive: true, force: true });
-    await execa("git", ["clone", "--quiet", programDirectory, unfinished]);
-    await execa("git", ["checkout", "--quiet", commit], { cwd: unfinished });
-    await execa("npm", ["ci", "--no-audit", "--no-fund"], { cwd: unfinished });
-    renameSync(unfinished, folder);
-    return folder;
-}
-
-let earlier: typeof Stack;
+let earlier: Version;
 beforeAll(async () => {
-    // The earlier version would look in the cache for the CLI of its time.
-    process.env["PATH"] = [path.dirname(await pulumiBinary()), process.env["PATH"]].join(
-        path.delimiter,
-    );
-    const folder = await checkout(EARLIER);
-    const load = <Module>(file: string) =>
-        import(pathToFileURL(path.join(folder, file)).href) as Promise<Module>;
-    // Its pods need an image with curl and openssl, which only its own sandbox builds.
-    await (await load<{ ensureSandbox: typeof ensureSandbox }>("sandbox/index.ts")).ensureSandbox();
-    ({ Stack: earlier } = await load<{ Stack: typeof Stack }>("test/cluster/stack.ts"));
+    earlier = await earlierVersion(WITH_SCRIPTS);
 });
 
 /** A member of MongoDB is ready only as a primary, or as a secondary that has caught up. */
