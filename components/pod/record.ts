@@ -101,6 +101,8 @@ const KEPT = {
     turn: text("turn"),
     /** The value of `pods` for which the last check before a restart has passed. */
     checked: text("checked"),
+    /** The members in `failover:` entries with which a membership job has completed. These entries allow nothing any more. */
+    usedUp: list("used-up"),
 };
 
 /** Fields that only some engines use. */

@@ -620,7 +620,6 @@ test.each([
     ["mongodb", "deleted down ready", "5"],
     ["mongodb", "deleted deleted ready", "5"],
     ["mongodb", "down down down", "4"],
-    // Its job would act on an old `failover:` entry.
     ["postgresql", "down down ready", undefined],
 ])("%s with the members %s has repair number %s after 4", (engine, states, number) => {
     const { spec } = acceptSpec({ name: "orders", zones: base.zones, engine });

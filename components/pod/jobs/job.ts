@@ -32,7 +32,7 @@ export class Job<Plan extends { readonly timeout: number } = { readonly timeout:
     /** With `update`, the job ends as soon as a newer update has replaced it. */
     public constructor(
         public readonly pod: Pod,
-        public readonly plan: Plan,
+        public plan: Plan,
         public readonly update?: Update,
     ) {
         this.startedAt = this.movedAt = pod.clock.now();

@@ -15,7 +15,8 @@ import type { MembershipJob, MembershipVerbs } from "./verbs";
 const CLAIM_SECONDS = 60;
 
 export async function runMembership(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
-    await job.readRecord();
+    const { givenUp } = job.plan;
+    await ignoreUsedUp(job);
     await verbs.prepare?.();
     await checkLeavers(job);
     await job.changeRecord(planned(job.plan.planned));
@@ -30,7 +31,20 @@ export async function runMembership(job: MembershipJob, verbs: MembershipVerbs):
     await leave(job, verbs);
     await verbs.finish?.();
     await deleteForgotten(job);
+    if (givenUp.length > 0) await job.changeRecord({ usedUp: givenUp });
     job.log(`done: the members are ${job.plan.members.join(" ")}`);
+}
+
+/** A job also runs again with the same plan, as for a new release. An entry left in the configuration must not give up new writes. */
+async function ignoreUsedUp(job: MembershipJob): Promise<void> {
+    const record = await job.readRecord();
+    const usedUp = record.usedUp.filter((member) => job.plan.givenUp.includes(member));
+    if (record.usedUp.length > 0) await job.changeRecord({ usedUp });
+    if (usedUp.length === 0) return;
+    job.plan = { ...job.plan, givenUp: without(job.plan.givenUp, ...usedUp) };
+    job.log(
+        `${allowance("failover", ...usedUp)} was for an earlier update, and is ignored. To use it again, first run pulumi up without it.`,
+    );
 }
 
 /**

@@ -195,6 +195,19 @@ describe("after an outage of all members", () => {
         },
     );
 
+    test("a job that runs again does not give a member up by the entry of a completed update", async () => {
+        const scene = new MysqlScene("group");
+        expect((await scene.update({ givenUp: [C] })).hasSucceeded).toBe(true);
+        const later = withoutC({ usedUp: scene.api.record.usedUp });
+        const { output } = await later.update({ givenUp: [C] });
+        expect(output).toContain(`["failover:${C}"] was for an earlier update, and is ignored`);
+        expect(output).toContain(`REFUSED: no member is online, and ${C} does not answer`);
+        expect(later.api.record).toMatchObject({ members: [A, B, C], retired: [] });
+        // The remedy works although the update without the entry fails.
+        expect((await later.update()).hasSucceeded).toBe(false);
+        expect((await later.update({ givenUp: [C] })).output).toContain(`go on without ${C}`);
+    });
+
     test("nobody is given up while no member answers", async () => {
         const scene = withoutC().setAll(AWAY);
         expect((await scene.update({ givenUp: ["*"] })).output).toContain(

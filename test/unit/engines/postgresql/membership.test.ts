@@ -425,6 +425,13 @@ describe("a leader that is lost for good", () => {
         expect(cluster.notes("sync")).toEqual({});
     });
 
+    test("is not given up by the entry of a completed update", async () => {
+        const cluster = lost({ [A]: { is: "waiting" } });
+        cluster.scene.api.setRecord({ usedUp: [B] });
+        expect((await cluster.run({ timeout: 60, givenUp: [B] })).hasSucceeded).toBe(false);
+        expect(cluster.notes("sync")).toEqual({ leader: `${B}-0` });
+    });
+
     test("is still asked for if the API server does not name it at once", async () => {
         const cluster = lost({ [A]: { is: "waiting" } });
         let silent = 1;
