@@ -8,6 +8,7 @@ import { backupNames, type Reference, urlOf } from "../pod/backup/task";
 import type { AccessRule } from "../engines/engine";
 import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
+import { scheduledPod } from "../objects/scheduled-pod";
 import {
     registerArchiveJob,
     registerDeployment,
@@ -166,7 +167,7 @@ function registerSchedule(
                         backoffLimit: pod.role === "base" ? 2 : 0,
                         activeDeadlineSeconds: pod.work ? LONGEST_SECONDS : LATE_SECONDS,
                         ttlSecondsAfterFinished: FAILED_SECONDS,
-                        template: archivePod(pods, pod),
+                        template: scheduledPod(cluster, archivePod(pods, pod)),
                     },
                 },
             },

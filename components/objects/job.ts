@@ -20,6 +20,7 @@ import {
     volumes,
     withPulls,
 } from "./pod";
+import { scheduledPod } from "./scheduled-pod";
 
 type Container = k8s.types.input.core.v1.Container;
 
@@ -155,6 +156,7 @@ export function registerCronJob(
     job: Job,
     schedule: string,
 ): k8s.batch.v1.CronJob {
+    const { spec } = jobOf(cluster, job);
     return new k8s.batch.v1.CronJob(
         cluster.named(job.name),
         {
@@ -164,7 +166,7 @@ export function registerCronJob(
                 concurrencyPolicy: "Forbid",
                 successfulJobsHistoryLimit: 1,
                 failedJobsHistoryLimit: 1,
-                jobTemplate: { spec: jobOf(cluster, job).spec },
+                jobTemplate: { spec: { ...spec, template: scheduledPod(cluster, spec.template) } },
             },
         },
         cluster.after(job.account?.dependencies ?? []).options,

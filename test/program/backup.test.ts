@@ -1,5 +1,6 @@
 // The add-on backup and `origin` in the whole program, on a fake engine: what they create, and in which order. The tests do not prove that
 // anything can be restored: test/backup/backup.test.ts does.
+import { spawnSync } from "node:child_process";
 import { beforeAll, expect, test } from "vitest";
 import { parseQuantity } from "../../components/specification/quantity.js";
 import { runProgram, type PropertyMap, type RunResult } from "../../sandbox/pulumi-engine/index.js";
@@ -137,3 +138,25 @@ test.each(["mongodb", "cockroachdb", "yugabytedb"])(
         expect(mounts("Deployment database-backup-watcher")).toEqual(["rclone", "api,rclone"]);
     },
 );
+
+test("a scheduled pod whose files an update has deleted fails, and so blocks no later job", () => {
+    const podOf = (name: string) =>
+        inputOf(
+            added,
+            `CronJob database-${name}`,
+            "spec.jobTemplate.spec.template.spec",
+        ) as unknown as {
+            volumes: { configMap?: { optional?: boolean } }[];
+            initContainers: { name: string; command: string[] }[];
+        };
+    for (const name of ["backup-base", "backup-verify", "backup-check", "certificates"]) {
+        const mounted = podOf(name).volumes.flatMap(({ configMap }) => configMap ?? []);
+        expect(new Set(mounted.map(({ optional }) => optional))).toEqual(new Set([true]));
+    }
+    // The sidecar comes after the check. This does not show what the kubelet does.
+    const { name, command } = podOf("backup-verify").initContainers[0]!;
+    expect([name, ...command.slice(3)]).toEqual(["files", "/quorum/scripts/ask.sh"]);
+    const check = (file: string) =>
+        spawnSync(process.execPath, [...command.slice(1, 3), file]).status;
+    expect([check(import.meta.filename), check(`${import.meta.filename}.deleted`)]).toEqual([0, 1]);
+});

@@ -109,6 +109,7 @@ CronJob database-certificates:
             volumes:
               - configMap:
                   name: orders-certificates-HASH
+                  optional: true
                 name: program
               - name: api
                 projected:
