@@ -92,7 +92,7 @@ test("the status names the sessions that stop a replica, with a command that end
         }
         await primary.query(change);
         let text = "";
-        await eventually("the status to name the sessions", 40, async () => {
+        await eventually("the status to name the sessions", 60, async () => {
             text = await status(namespace);
             return [...sessions.values()].every((id) => text.includes(`(connection ${id})`));
         });

@@ -116,13 +116,27 @@ describe("the agent of a group's member", () => {
     });
 });
 
-test.each([
-    [9, []],
-    [10, [`replication on ${A} waits for a lock of app@10.1.1.1 (connection 8)`]],
-])("a replica that is %i s behind reports %j", async (secondsBehind, expected) => {
-    const scene = new MysqlScene("group", { ...FORMED, primary: B });
-    scene.folder("disk");
-    scene.imitation.set(A, { secondsBehind }).on(A, LOCKS, [HOLDS, BLOCKS]);
-    const { problems = [] } = await agentVerbs(scene.ownServer()).observe();
-    expect(problems.map(({ what }) => what)).toEqual(expected);
+describe("a replica", () => {
+    async function replica(secondsBehind: number, locks: object[] | Error) {
+        const scene = new MysqlScene("group", { ...FORMED, primary: B });
+        scene.folder("disk");
+        scene.imitation.set(A, { secondsBehind }).on(A, LOCKS, locks);
+        const verbs = agentVerbs(scene.ownServer());
+        const seen = await verbs.observe();
+        return { seen, search: () => verbs.obstacles!(seen) };
+    }
+
+    test.each([
+        [0, []],
+        [1, [`replication on ${A} waits for a lock of app@10.1.1.1 (connection 8)`]],
+    ])("that is %i s behind finds %j", async (secondsBehind, expected) => {
+        const { search } = await replica(secondsBehind, [HOLDS, BLOCKS]);
+        expect((await search()).map(({ what }) => what)).toEqual(expected);
+    });
+
+    test("that lags is observed although the query for locks fails", async () => {
+        const { seen, search } = await replica(20, new Error("no answer"));
+        expect(seen).toMatchObject({ role: "replica", counts: true, lagSeconds: 20 });
+        await expect(search()).rejects.toThrow("no answer");
+    });
 });

@@ -15,7 +15,7 @@ import {
 } from "../state";
 import { unreadiness } from "./decide/health";
 import type { OwnServer } from "./own-server";
-import { blockedApplier, replicationErrors } from "./problems";
+import { replicationErrors } from "./problems";
 
 /** `record` is as a round has read it last, and `known` has the problems that the agent's loops have found. */
 export async function observe(
@@ -32,8 +32,6 @@ export async function observe(
         : withoutGroup(server);
     const unready = unreadiness({ isGroup, record, own: server, space });
     const errors = unready === undefined ? [] : await replicationErrors(sql, own);
-    if (part.role === "replica")
-        errors.push(...(await blockedApplier(sql, own, server.secondsBehind)));
     return {
         ...part,
         unready,

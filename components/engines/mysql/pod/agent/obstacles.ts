@@ -1,10 +1,11 @@
-// What keeps clients from writing to a primary that answers its agent (pod/agent/obstacles.ts).
+// What keeps clients from writing to a primary that answers its agent, and a replica from applying writes (pod/agent/obstacles.ts).
 
 import type { Member } from "../../../../pod/agent/member";
 import { adminCommand, memberCommand, type Obstacle } from "../../../../pod/agent/obstacles";
 import type { Observation } from "../../../../pod/report";
-import { errorNumber, literal } from "../connection";
+import { errorNumber, literal, type Sql } from "../connection";
 import type { OwnServer } from "./own-server";
+import { blockedApplier } from "./problems";
 
 const QUERY_SECONDS = 5;
 const TOO_MANY_CONNECTIONS = 1040;
@@ -53,12 +54,15 @@ const findingsOf = (application: string): string =>
 
 /** It asks on a new connection: a slow answer on the held one would delay the rounds. */
 export async function obstacles(own: OwnServer, seen: Observation): Promise<Obstacle[]> {
-    if (seen.role !== "primary") return [];
+    if (seen.role !== "primary" && !seen.lagSeconds) return [];
     const { member } = own;
-    const query = findingsOf(member.pod.cluster.database);
-    try {
-        const [findings] = await own.session(QUERY_SECONDS, (sql) => sql<Findings>(query));
+    const search = async (sql: Sql) => {
+        if (seen.role !== "primary") return blockedApplier(sql, own);
+        const [findings] = await sql<Findings>(findingsOf(member.pod.cluster.database));
         return obstaclesIn(findings!, member, seen);
+    };
+    try {
+        return await own.session(QUERY_SECONDS, search);
     } catch (error) {
         if (errorNumber(error) !== TOO_MANY_CONNECTIONS) throw error;
         return [

@@ -1,7 +1,7 @@
 // What is wrong with a server that answers, and what a person can do about it.
 
 import { X509Certificate } from "node:crypto";
-import { adminCommand } from "../../../../pod/agent/obstacles";
+import { adminCommand, type Obstacle } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
@@ -45,25 +45,18 @@ export const replicationErrors = async (sql: Sql, own: OwnServer): Promise<Probl
         ),
     );
 
-/** A replica that is so many seconds behind is asked for locks. Shorter waits need no person. */
-const BLOCKED_SECONDS = 10;
-
 /** The sessions that replication waits for. */
-export async function blockedApplier(
-    sql: Sql,
-    { member }: OwnServer,
-    secondsBehind: number,
-): Promise<Problem[]> {
-    if (secondsBehind < BLOCKED_SECONDS) return [];
+export async function blockedApplier(sql: Sql, { member }: OwnServer): Promise<Obstacle[]> {
     return (await blockersOf(sql))
         .filter(({ stopsApplier }) => stopsApplier)
         .slice(0, MOST_NAMES)
-        .map((blocker) =>
-            problem(
+        .map((blocker) => ({
+            key: `lock ${blocker.id}`,
+            ...problem(
                 `replication on ${member.name} waits for a lock of ${describeBlocker(blocker)}`,
                 `Wait for that session, or end it: ${adminCommand(member, "mysql", "--execute", `KILL ${blocker.id}`)}`,
             ),
-        );
+        }));
 }
 
 /** During a migration the follower starts the channel. */
