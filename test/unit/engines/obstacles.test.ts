@@ -11,6 +11,8 @@ import { commandIn, type Obstacle } from "../../../components/pod/agent/obstacle
 import { EMPTY_RECORD } from "../../../components/pod/record.js";
 import type { Observation } from "../../../components/pod/report.js";
 import { A, B, Scene } from "../pod/scene.js";
+import { MysqlScene } from "./mysql/scene.js";
+import { serverError } from "./mysql/servers-imitation.js";
 
 const PRIMARY: Observation = { role: "primary", acceptsWrites: true, counts: true, quorum: 2 };
 const REPLICA: Observation = { ...PRIMARY, role: "replica", acceptsWrites: false };
@@ -65,6 +67,19 @@ describe("MySQL", () => {
     ])("advises nobody to open a server that must be closed: %j %j", (findings, record) =>
         expect(found({ isReadOnly: 1, ...findings }, record)).toEqual([]),
     );
+
+    test("still finds a lock when the clients that wait for it have used up the connections", async () => {
+        const scene = new MysqlScene("group");
+        const own = scene.ownServer();
+        await own.held();
+        scene.imitation
+            .on(A, /AS locker/, [{ ...FREE, connections: 20, locker: { id: 5, user: "app" } }])
+            .set(A, { failure: serverError(1040, "Too many connections") });
+        expect(effectsOf(await mysql.obstacles(own, PRIMARY))).toEqual([
+            ...one("KILL 5", "acceptsWrites"),
+            ...one("quorum restart"),
+        ]);
+    });
 });
 
 describe("PostgreSQL", () => {

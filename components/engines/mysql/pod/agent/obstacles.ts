@@ -65,7 +65,13 @@ export async function obstacles(own: OwnServer, seen: Observation): Promise<Obst
         return await own.session(QUERY_SECONDS, search);
     } catch (error) {
         if (errorNumber(error) !== TOO_MANY_CONNECTIONS) throw error;
+        // Clients that wait for a lock often use up the connections. Only the held one can still find that cause.
+        const found = await own
+            .held()
+            .then(search)
+            .catch(() => []);
         return [
+            ...found.filter(({ key }) => key !== "connections"),
             noConnections(
                 member,
                 `If no client can be stopped: ${memberCommand(member, "restart")}`,
