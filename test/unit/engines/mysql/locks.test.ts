@@ -5,11 +5,15 @@ import { stop } from "../../../../components/engines/mysql/pod/agent/stop.js";
 import { agentVerbs } from "../../../../components/engines/mysql/pod/agent/verbs.js";
 import { A, B, C } from "../../pod/scene.js";
 import { FORMED, KINDS, MysqlScene } from "./scene.js";
-import { AWAY } from "./servers-imitation.js";
+import { AWAY, serverError } from "./servers-imitation.js";
 
 const LOCKS = /AS stopsApplier/;
 const HOLDS = { id: 7, client: "app@10.1.1.1", stopsApplier: 0 };
 const BLOCKS = { ...HOLDS, id: 8, stopsApplier: 1 };
+const TOO_NEW = serverError(
+    3910,
+    "The appointed primary member has a version that is greater than the one of some of the members in the group.",
+);
 
 const killsIn = ({ imitation }: MysqlScene) =>
     imitation.changes.filter((line) => line.includes("KILL"));
@@ -20,6 +24,12 @@ describe("the primary of a group that stops", () => {
         ["is far behind", ({ imitation }) => imitation.set(B, { secondsBehind: 5 }), C],
         ["is locked", ({ imitation }) => imitation.on(B, LOCKS, [HOLDS]), C],
         ["is locked like all others", ({ imitation }) => imitation.on("*", LOCKS, [HOLDS]), B],
+        [
+            "is locked, and the other one has a higher version",
+            ({ imitation }) =>
+                imitation.on(B, LOCKS, [HOLDS]).on(A, new RegExp(`set_as_primary.'${C}`), TOO_NEW),
+            B,
+        ],
         ["has a full disk", ({ api }) => api.setRecord({ full: [B] }), C],
         ["does not answer", ({ imitation }) => imitation.set(B, AWAY), C],
         [

@@ -2,6 +2,7 @@
 
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { Stop } from "../../../../pod/agent/verbs";
+import { messageOf } from "../../../../pod/log";
 import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
 import { literal, type Sql } from "../connection";
@@ -56,16 +57,32 @@ async function delayOf(sql: Sql): Promise<number> {
     );
 }
 
-/** The first of the candidates that can accept writes soonest. One that has a full disk or does not answer is the last choice. */
-async function nextPrimary({ member, servers }: OwnServer, ask: Sql) {
+/** The candidates, ordered by how soon they can accept writes. One that has a full disk or does not answer is the last choice. */
+async function successors({ member, servers }: OwnServer, ask: Sql) {
     const { preferred, full } = await member.readRecord();
     const candidates = await ask<{ id: string; host: string }>(
         candidatesQuery(member.pod.hostOf(preferred)),
     );
     const names = candidates.map(({ host }) => memberAt(host));
     const { answers } = await servers.askAll(without(names, ...full), delayOf, ANSWER_SECONDS);
-    const least = Math.min(...answers.values());
-    return candidates.find(({ host }) => answers.get(memberAt(host)) === least) ?? candidates[0];
+    const delay = (host: string) => answers.get(memberAt(host)) ?? Number.MAX_VALUE;
+    return candidates.sort((one, other) => delay(one.host) - delay(other.host));
+}
+
+/** During an upgrade, the group refuses a primary with a higher version than another member has. The next candidate is tried then. */
+async function handOverToFirst(own: OwnServer, ask: Sql): Promise<string | undefined> {
+    const { member } = own;
+    for (const { id, host } of await successors(own, ask)) {
+        member.log(`${member.name} hands over to ${memberAt(host)}`);
+        try {
+            await own.session(STATEMENT_SECONDS, (sql) => handOver(sql, id, HAND_OVER_SECONDS));
+            return memberAt(host);
+        } catch (error) {
+            if (!/\bversion\b/.test(messageOf(error))) throw error;
+            member.log(`the group refuses ${memberAt(host)}: ${messageOf(error)}`);
+        }
+    }
+    return undefined;
 }
 
 /** Makes another member the primary. So clients wait for a fraction of a second, and not for the group's failure detector. */
@@ -74,11 +91,9 @@ async function stepDown(own: OwnServer): Promise<void> {
     const ask = await own.held();
     const place = await placeOf(ask);
     if (!isOnline(place) || !place.isPrimary) return;
-    const next = await nextPrimary(own, ask);
+    const next = await handOverToFirst(own, ask);
     if (!next) return;
-    member.log(`${member.name} hands over to ${memberAt(next.host)}`);
-    await own.session(STATEMENT_SECONDS, (sql) => handOver(sql, next.id, HAND_OVER_SECONDS));
-    const leads = await servers.ledBy(memberAt(next.host));
+    const leads = await servers.ledBy(next);
     await member
         .changeRecord(({ closing }) => (closing === "" ? leads : {}))
         .finally(() => member.pod.clock.sleep(ROUTING_SECONDS));
