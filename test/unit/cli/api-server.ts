@@ -39,6 +39,8 @@ export class ApiServer {
     public readonly changes: string[] = [];
     /** The bodies of the requests that delete something. */
     public readonly deletions: Promise<string>[] = [];
+    /** The headers of the last request. */
+    public headers: IncomingMessage["headersDistinct"] = {};
     public answer: (url: URL, method: string) => Answer = () => undefined;
     public onSocket: (socket: WebSocket, url: URL) => void = (socket) => socket.close();
     public readonly kubeconfig = path.join(
@@ -46,11 +48,12 @@ export class ApiServer {
         "config",
     );
 
-    public static async start(): Promise<ApiServer> {
+    public static async start(user: object = {}): Promise<ApiServer> {
         const api = new ApiServer();
         const urlOf = ({ url }: IncomingMessage) => new URL(url!, "http://api");
         const server = createServer((request, response) => {
             const [url, method] = [urlOf(request), request.method!];
+            api.headers = request.headersDistinct;
             if (method !== "GET") api.changes.push(`${method} ${url.pathname}`);
             if (method === "DELETE") api.deletions.push(text(request));
             const answer = api.answer(url, method) ?? api.ofScene(url, method) ?? 404;
@@ -70,7 +73,7 @@ export class ApiServer {
         };
         const config = {
             clusters: [{ name: "test", cluster }],
-            users: [{ name: "test", user: { token: "token" } }],
+            users: [{ name: "test", user: { token: "token", ...user } }],
             contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
             "current-context": "test",
         };

@@ -103,6 +103,23 @@ test.each([
     expect(exitCode).toBe(3);
 });
 
+test("requests have the kubeconfig's whole impersonation, with one header for each value", async () => {
+    const api = await ApiServer.start({
+        as: "jane",
+        "as-uid": "7",
+        "as-groups": ["readers", "cn=a,ou=b"],
+        "as-user-extra": { "example.com/scope": ["one", "two"] },
+    });
+    expect((await api.quorum("status")).exitCode).toBe(0);
+    expect({ ...api.headers }).toMatchObject({
+        authorization: ["Bearer token"],
+        "impersonate-user": ["jane"],
+        "impersonate-uid": ["7"],
+        "impersonate-group": ["readers", "cn=a,ou=b"],
+        "impersonate-extra-example.com%2fscope": ["one", "two"],
+    });
+});
+
 test("list has one row for each cluster", async () => {
     expect((await (await ApiServer.start()).quorum("list")).stdout).toBe(
         "NAMESPACE  NAME    ENGINE      READY  WRITES  VERDICT  STACK\n" +
