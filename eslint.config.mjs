@@ -65,7 +65,7 @@ const commandLoadsNoDefinitions = {
             {
                 patterns: [
                     {
-                        regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/client$)",
+                        regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/client$|specification/nearest$)",
                         message: "The command quorum loads neither Pulumi nor an engine.",
                     },
                 ],

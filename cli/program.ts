@@ -3,6 +3,7 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { nearest } from "../components/specification/nearest";
 import { version } from "../package.json";
 import { findCluster } from "./clusters";
 import { runBackup } from "./commands/backup";
@@ -181,18 +182,26 @@ function addConnecting(program: Command, invocation: Invocation): void {
 function addOperating(program: Command, invocation: Invocation): void {
     const { advising } = invocation;
     const running = (kind: "base" | "verification") => async (name: string | undefined) => {
-        const { kubernetes, cluster } = await invocation.open(name);
+        const { kubernetes, cluster } = await invocation.open(name).catch((error: unknown) => {
+            // A misspelt `verify` is taken for the name of a cluster.
+            const isMisspelt = kind === "base" && nearest(["verify"], name ?? "") !== undefined;
+            throw isMisspelt && error instanceof Failure
+                ? new Failure(`${error.message}\nDid you mean verify?`)
+                : error;
+        });
         await runBackup(kubernetes, cluster, kind, advising);
     };
-    program
+    const backup = program
         .command("backup")
         .description("take a backup now, and wait for it; `backup verify` tests the archive")
         .argument("[cluster]", CLUSTER)
-        .action(running("base"))
+        .action(running("base"));
+    backup
         .command("verify")
         .description("restore from the archive onto a scratch disk, check the result, and print it")
         .argument("[cluster]", CLUSTER)
         .action(running("verification"));
+    backup.showHelpAfterError("Usage: quorum backup [cluster], or quorum backup verify [cluster].");
     program
         .command("restart")
         .description("restart one member, or all one by one; refused while another member is down")

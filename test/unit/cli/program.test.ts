@@ -91,6 +91,8 @@ test.each([
     ],
     ["status --kubeconfig /none", "There is no file /none"],
     ["stauts", "Did you mean status?"],
+    ["backup verfy", "Did you mean verify?"],
+    ["backup verfy orders", "quorum backup verify [cluster]"],
     ["sql --command x", "Arguments for the engine's client go after --."],
     ["port-forward --port 99999", "It must be at most 65535."],
     ["logs orders-z-0", "No container of orders-z-0 has started"],
