@@ -21,6 +21,12 @@ export async function readSituation(kubernetes: Kubernetes, cluster: Cluster): P
     );
 }
 
+/** The failure for a name that no member has. */
+export const noSuchMember = ({ name, members }: Situation, wanted: string): Failure =>
+    new Failure(
+        `${name} has no member ${wanted}. It has ${members.map((each) => each.name).join(", ")}.`,
+    );
+
 const primariesOf = ({ members }: Situation): Member[] =>
     members.filter(({ report }) => report?.server?.role === "primary");
 

@@ -6,7 +6,10 @@ import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import type { Kubernetes, Resource } from "../kubernetes";
 import { type Line, linesOf, mergedLines, prefixOf, type Source, sourcesOf } from "../logs";
+import { situationOf } from "../status/members";
 import { quorum } from "../status/remedies";
+import { readSnapshot } from "../status/snapshot";
+import { noSuchMember } from "../target";
 import type { Terminal } from "../terminal";
 
 export interface Selection {
@@ -20,6 +23,16 @@ export interface Selection {
 
 /** The time between two searches for new containers, in seconds. */
 const SEARCH_SECONDS = 2;
+
+/** @throws Failure if neither a member nor a pod has this name. */
+async function checkName(kubernetes: Kubernetes, cluster: Cluster, wanted: string): Promise<void> {
+    const situation = situationOf(await readSnapshot(kubernetes, cluster));
+    const names = [
+        ...situation.members.flatMap(({ name }) => [name, `${name}-0`]),
+        ...situation.pods.map(({ metadata }) => metadata.name),
+    ];
+    if (!names.includes(wanted)) throw noSuchMember(situation, wanted);
+}
 
 export async function showLogs(
     kubernetes: Kubernetes,
@@ -36,6 +49,7 @@ export async function showLogs(
     };
     const show = (line: Line) => print(`${paint("dim", prefixOf(line))} ${line.text}`);
     const sources = await search();
+    if (sources.length === 0 && member !== undefined) await checkName(kubernetes, cluster, member);
     if (sources.length === 0 && !follow) {
         throw new Failure(
             `No container of ${member ?? cluster.name} has ${previous ? "restarted" : "started"}. The members are in: ${quorum(cluster, "status")}`,

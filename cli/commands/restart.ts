@@ -7,7 +7,7 @@ import type { Kubernetes } from "../kubernetes";
 import { isUpdating, type Member, type Situation, stateText } from "../status/members";
 import { duration, kubectl, quorum } from "../status/remedies";
 import { conditionOf } from "../status/snapshot";
-import { reachable, readSituation } from "../target";
+import { noSuchMember, reachable, readSituation } from "../target";
 import type { Terminal } from "../terminal";
 import { printable } from "../untrusted";
 
@@ -55,13 +55,8 @@ export async function restart(
 }
 
 function chosenOf(situation: Situation, name: string | undefined): string[] {
-    const names = situation.members.map((each) => each.name);
     const chosen = situation.members.filter((each) => name === undefined || each.name === name);
-    if (chosen.length === 0) {
-        throw new Failure(
-            `${situation.name} has no member ${name ?? ""}. It has ${names.join(", ")}.`,
-        );
-    }
+    if (chosen.length === 0) throw noSuchMember(situation, name ?? "");
     return chosen.map((each) => reachable(situation, each, "exists").name);
 }
 
