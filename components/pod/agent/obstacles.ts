@@ -90,3 +90,18 @@ export const adminCommand = (member: Member, container: string, ...args: string[
 /** The command line of `quorum logs` or `quorum restart` for this member. */
 export const memberCommand = ({ pod, name }: Member, command: "logs" | "restart"): string =>
     quorumCommand(command, { namespace: pod.cluster.namespace, name });
+
+/** A server has no free connection. `ending` is the command that ends idle sessions; without it, only a restart helps at once. */
+export function noConnections(
+    member: Member,
+    { ending, hasPooler }: { ending?: string | undefined; hasPooler?: true } = {},
+): Obstacle {
+    const atOnce = ending
+        ? `This ends idle sessions: ${ending}`
+        : `If no client can be stopped: ${memberCommand(member, "restart")}`;
+    return {
+        key: "connections",
+        what: `${member.name} refuses new clients, because all of max_connections are in use`,
+        remedy: `Make the clients' pools smaller, ${hasPooler ? "use the add-on pooler, " : ""}or raise quorum:settings.max_connections. ${atOnce}`,
+    };
+}

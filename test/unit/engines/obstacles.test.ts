@@ -7,7 +7,11 @@ import * as mysql from "../../../components/engines/mysql/pod/agent/obstacles.js
 import type { Context } from "../../../components/engines/postgresql/pod/agent/context.js";
 import * as postgresql from "../../../components/engines/postgresql/pod/agent/obstacles.js";
 import { DEFAULT_ACCESS_OPTIONS } from "../../../components/engines/postgresql/pod/session-options.js";
-import { commandIn, type Obstacle } from "../../../components/pod/agent/obstacles.js";
+import {
+    commandIn,
+    noConnections,
+    type Obstacle,
+} from "../../../components/pod/agent/obstacles.js";
 import { EMPTY_RECORD } from "../../../components/pod/record.js";
 import type { Observation } from "../../../components/pod/report.js";
 import { A, B, Scene } from "../pod/scene.js";
@@ -28,6 +32,15 @@ test("a shell passes each word of a remedy on as it is", () => {
     const words = ["a b", "x = 'y'", `"app" = 'y'`, "$(id) `id` \\ !"];
     const [, line] = commandIn(newMember(), "mysql", "printf", "%s\\n", ...words).split(" -- ");
     expect(execaSync("bash", ["-c", line!]).stdout.split("\n")).toEqual(words);
+});
+
+test("the remedy for used-up connections names the pooler only where there is one", () => {
+    expect(noConnections(newMember(), { ending: "kill" }).remedy).toBe(
+        "Make the clients' pools smaller, or raise quorum:settings.max_connections. This ends idle sessions: kill",
+    );
+    expect(noConnections(newMember(), { hasPooler: true }).remedy).toMatch(
+        /use the add-on pooler, or raise .* If no client can be stopped: quorum restart /,
+    );
 });
 
 describe("MySQL", () => {

@@ -1,7 +1,12 @@
 // What keeps clients from writing to a primary that answers its agent, and a replica from applying writes (pod/agent/obstacles.ts).
 
 import type { Member } from "../../../../pod/agent/member";
-import { adminCommand, memberCommand, type Obstacle } from "../../../../pod/agent/obstacles";
+import {
+    adminCommand,
+    memberCommand,
+    noConnections,
+    type Obstacle,
+} from "../../../../pod/agent/obstacles";
 import type { Observation } from "../../../../pod/report";
 import { errorNumber, literal, type Sql } from "../connection";
 import type { OwnServer } from "./own-server";
@@ -70,13 +75,7 @@ export async function obstacles(own: OwnServer, seen: Observation): Promise<Obst
             .held()
             .then(search)
             .catch(() => []);
-        return [
-            ...found.filter(({ key }) => key !== "connections"),
-            noConnections(
-                member,
-                `If no client can be stopped: ${memberCommand(member, "restart")}`,
-            ),
-        ];
+        return [...found.filter(({ key }) => key !== "connections"), noConnections(member)];
     }
 }
 
@@ -134,15 +133,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
     }
     if (findings.connections >= findings.mostConnections) {
         const kills = idle?.map((id) => `KILL ${id}`).join(";");
-        found.push(
-            noConnections(member, kills && `This ends idle sessions: ${run(member, kills)}`),
-        );
+        found.push(noConnections(member, { ending: kills && run(member, kills) }));
     }
     return found;
 }
-
-const noConnections = ({ name }: Member, atOnce: string | undefined): Obstacle => ({
-    key: "connections",
-    what: `${name} refuses new clients, because all of max_connections are in use`,
-    remedy: `Make the clients' pools smaller, or raise quorum:settings.max_connections${atOnce ? `. ${atOnce}` : ""}`,
-});

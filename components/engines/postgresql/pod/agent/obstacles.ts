@@ -5,6 +5,7 @@ import {
     adminCommand,
     commandIn,
     memberCommand,
+    noConnections,
     type Obstacle,
 } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
@@ -54,14 +55,7 @@ export async function obstacles(
         session = await server.openWithDefaultAccess();
     } catch (error) {
         const isFull = (error as { code?: string }).code === TOO_MANY_CONNECTIONS;
-        return [
-            isFull
-                ? noConnections(
-                      member,
-                      `If no client can be stopped: ${memberCommand(member, "restart")}`,
-                  )
-                : noSessions(member, error),
-        ];
+        return [isFull ? noConnections(member, { hasPooler: true }) : noSessions(member, error)];
     }
     const [findings] = await session
         .rows<Findings>(FINDINGS, member.pod.cluster.database)
@@ -101,7 +95,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
     }
     if (findings.free <= 0) {
         const ending = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '${pod.cluster.database}' AND state = 'idle'`;
-        found.push(noConnections(member, `This ends idle sessions: ${run(member, ending)}`));
+        found.push(noConnections(member, { ending: run(member, ending), hasPooler: true }));
     }
     return found;
 }
@@ -121,12 +115,6 @@ function remedyOfReadOnly(member: Member, origin: NonNullable<Findings["readOnly
     // The administrator's own session may be read-only, too.
     return `Reset it, and let the clients reconnect: ${run(member, `SET ${READ_ONLY}=off`, `ALTER ${object} RESET ${READ_ONLY}`)}`;
 }
-
-const noConnections = ({ name }: Member, atOnce: string): Obstacle => ({
-    key: "connections",
-    what: `${name} refuses new clients, because all of max_connections are in use`,
-    remedy: `Make the clients' pools smaller, use the add-on pooler, or raise quorum:settings.max_connections. ${atOnce}`,
-});
 
 function noSessions(member: Member, error: unknown): Obstacle {
     const resuming = `kill -CONT $(head -1 ${dataDirectoryOn(member.plan.disk)}/postmaster.pid)`;
