@@ -270,7 +270,7 @@ describe("settings", () => {
             application_name: "it's",
         });
         expect(cluster.trial.commands.find((line) => line.includes("pg_ctl start"))).toContain(
-            `--options='--archive_mode=off' '--work_mem=8MB' '--application_name=it'\\''s' '--ssl=off'`,
+            `--options=--archive_mode=off --work_mem=8MB "--application_name=it's" --ssl=off`,
         );
     });
 

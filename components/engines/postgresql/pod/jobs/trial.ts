@@ -1,6 +1,7 @@
 // Tries quorum:settings with a server in the job's own pod. `postgres -C` reports every bad value, but loads no library and opens no file.
 // So a server is started, too.
 
+import { shellWord } from "../../../../plan/commands";
 import { messageOf } from "../../../../pod/log";
 import type { Tools } from "../../../../pod/pod";
 import { CommandError } from "../../../../pod/runner";
@@ -90,7 +91,7 @@ async function failedStart(values: ServerSettings, run: Run, network: Network) {
     const small = Object.entries(values).filter(([name]) => !numbers.includes(name));
     // pg_ctl gives the options to a shell.
     const options = optionsOf({ ...Object.fromEntries(small), ...PRIVATE })
-        .map((option) => `'${option.replaceAll("'", "'\\''")}'`)
+        .map(shellWord)
         .join(" ");
     const login = { host: SOCKETS, database: "postgres", user: "postgres", seconds: START_SECONDS };
     try {
