@@ -7,6 +7,7 @@ import {
     mkdirSync,
     readFileSync,
     renameSync,
+    rmdirSync,
     rmSync,
     writeFileSync,
 } from "node:fs";
@@ -26,6 +27,8 @@ function holderOf(file: string): ProcessIdentity | undefined {
 
 function tryTake(file: string): boolean {
     const own = `${file}.${process.pid}`;
+    // Another process may have removed the folder since the last attempt.
+    mkdirSync(dirname(file), { recursive: true });
     writeFileSync(own, JSON.stringify(identify(process.pid)));
     try {
         // link(2) fails when the name exists, and the file is complete when the name appears.
@@ -65,7 +68,6 @@ export async function withLock<T>(
     work: () => Promise<T>,
     onWait: (pid: number) => void = () => undefined,
 ): Promise<T> {
-    mkdirSync(dirname(file), { recursive: true });
     let waiting = false;
     while (!tryTake(file)) {
         const holder = holderOf(file);
@@ -83,5 +85,14 @@ export async function withLock<T>(
         return await work();
     } finally {
         rmSync(file, { force: true });
+    }
+}
+
+/** Removes the folder of a lock, unless it has a file. */
+export function removeFolderOf(file: string): void {
+    try {
+        rmdirSync(dirname(file));
+    } catch (error) {
+        if (!["ENOENT", "ENOTEMPTY"].includes((error as { code: string }).code)) throw error;
     }
 }

@@ -60,7 +60,7 @@ import { switchOn } from "./power.js";
 import { isRunning, powerOffPart } from "./processes.js";
 import { waitForNodes } from "./readiness.js";
 import { nodesOf, writeRecords } from "./registry.js";
-import { underLock, type Step } from "./turn.js";
+import { removeLockFolder, underLock, type Step } from "./turn.js";
 
 /** Stops a sandbox and deletes everything except its directory and the guard on its networks. */
 async function tearDown(sandbox: Sandbox): Promise<void> {
@@ -225,6 +225,7 @@ export async function stopSandbox(step: Step = () => undefined): Promise<void> {
 export async function removeSandbox(step: Step = () => undefined): Promise<void> {
     await stopSandbox(step);
     await unguardNetworks();
+    removeLockFolder();
     if (!existsSync(stateDirectory())) return;
     for (const name of readdirSync(stateDirectory())) {
         if (name !== "clusters") rmSync(stateDirectory(name), { recursive: true, force: true });

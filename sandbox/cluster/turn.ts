@@ -1,6 +1,6 @@
 // The lock on the sandboxes: only one command at a time changes them.
 
-import { withLock } from "../lock.js";
+import { removeFolderOf, withLock } from "../lock.js";
 
 /** Network namespaces and control groups belong to the machine, so runs with different caches or states need the same lock. */
 const LOCK = "/run/quorum-sandbox/lock";
@@ -17,3 +17,6 @@ export async function underLock<T>(
         step(`wait for another command on the sandbox (pid ${pid})`),
     );
 }
+
+/** Removes what the lock leaves on the machine. */
+export const removeLockFolder = (): void => removeFolderOf(LOCK);
