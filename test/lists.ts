@@ -35,7 +35,16 @@ export const LISTS: readonly List[] = [
 ];
 
 /** The sections of `make bench`. A run of all lists ends with one round of each. */
-export const BENCHMARKS = ["preview", "forming", "rest", "gaps", "busy", "backup", "migration"];
+export const BENCHMARKS = [
+    "preview",
+    "forming",
+    "rest",
+    "gaps",
+    "earlier",
+    "busy",
+    "backup",
+    "migration",
+];
 
 /** What a whole list sets: every engine and every case. It repeats no case; CONTRIBUTING.md says how to get more rounds. */
 export const LONG: Readonly<Record<string, string>> = {
