@@ -65,7 +65,12 @@ test("the replication takes a new password from the Secret", async () => {
 test.runIf(IS_LONG)(
     "a stopped subscription is started again without a statement that has the password",
     async () => {
-        await move.member!.run("ALTER ROLE quorum SET log_statement = ddl");
+        // A setting of the role would not reach the sessions that the follower has already opened.
+        const logStatements = async (kind: string) => {
+            await move.member!.run(`ALTER SYSTEM SET log_statement = ${kind}`);
+            await move.member!.run("SELECT pg_reload_conf()");
+        };
+        await logStatements("ddl");
         await move.run("new", "ALTER SUBSCRIPTION quorum_origin DISABLE");
         await eventually(
             "the subscription",
@@ -74,7 +79,7 @@ test.runIf(IS_LONG)(
         );
         expect(move.member!.container.output()).toContain("quorum_origin ENABLE");
         expect(move.member!.container.output()).not.toContain("password=");
-        await move.member!.run("ALTER ROLE quorum RESET log_statement");
+        await logStatements("none");
     },
 );
 
