@@ -68,7 +68,7 @@ async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<strin
         Status: textOf(judge(snapshot), plain).split("\n").map(hide).join("\n"),
         Specification: asJson(specification, hide),
         Warnings: asJson(warnings, hide),
-        Objects: asJson({ ...objects, pods, nodes: machines }, hide),
+        Objects: asJson({ ...objects, pods, nodes: machines, secrets: undefined }, hide),
         Logs: entriesOf(lines)
             .map((entry) => `${prefixOf(entry)} ${hide(entry.text)}`)
             .join("\n"),

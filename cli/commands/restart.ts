@@ -4,7 +4,8 @@ import { type Clock, SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import type { Kubernetes } from "../kubernetes";
-import { isUpdating, type Member, type Situation, stateText } from "../status/members";
+import { isUpdating, type Member, type Situation, startOf, stateText } from "../status/members";
+import { hindranceOf } from "../status/problems";
 import { duration, kubectl, quorum } from "../status/remedies";
 import { conditionOf } from "../status/snapshot";
 import { noSuchMember, reachable, readSituation } from "../target";
@@ -81,10 +82,12 @@ function refuseIfUnsafe(situation: Situation, next: Member): void {
         next.state === "down" && next.pod
             ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${next.name}-0`)}`
             : advice;
+    const hindrance = startOf(next) && hindranceOf(situation, next);
     const reason =
         (away.length > 0 &&
             `${away.map((each) => `${each.name} is not ready`).join(", ")}. ${way}`) ||
         (!next.pod && `it has no pod. ${advice}`) ||
+        (hindrance && `it may not come back. ${hindrance.what}. ${hindrance.remedy}`) ||
         (isUpdating(situation) && "a job of pulumi up runs. Try again when it has ended.");
     if (reason) throw new Failure(`${next.name} is not restarted: ${printable(reason)}`);
 }

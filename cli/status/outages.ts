@@ -157,21 +157,21 @@ function containerProblem(
     };
 }
 
+export const missingSecret = (situation: Situation, secret: string, effect: string): Problem => ({
+    what: `Secret ${secret} is missing, so ${effect}`,
+    remedy:
+        secret === objectNames(situation).credentials
+            ? "Restart no member. pulumi up prints the command that restores the passwords from one that runs"
+            : `Recreate it: ${REFRESH}`,
+});
+
 /** The role `view` cannot read Secrets, so only the kubelet's warning says that one is missing. */
 const notCreated: Diagnosis = (situation, { name, pod }) => {
     const { initContainerStatuses: [agent] = [], startTime } = pod?.status ?? {};
     if (!pod || !agent?.state?.waiting || agent.restartCount > 0) return undefined;
     const { message = "" } = warningOf(situation, pod.metadata.uid) ?? {};
     const [, secret] = /secret "([\w.-]+)" not found/.exec(message) ?? [];
-    if (secret) {
-        return {
-            what: `Secret ${secret} is missing, so ${name} cannot start`,
-            remedy:
-                secret === objectNames(situation).credentials
-                    ? "Restart no member. pulumi up prints the command that restores the passwords from one that runs"
-                    : `Recreate it: ${REFRESH}`,
-        };
-    }
+    if (secret) return missingSecret(situation, secret, `${name} cannot start`);
     const seconds = secondsSince(situation, startTime);
     if (message === "" || seconds < PATIENCE.creating) return undefined;
     return {

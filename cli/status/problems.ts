@@ -4,9 +4,9 @@ import { POD_ANNOTATION } from "../../components/plan/description";
 import { objectNames } from "../../components/plan/names";
 import { formatBytes } from "../../components/pod/backup/catalogue";
 import { STALE_SECONDS } from "../../components/pod/report";
-import { type Member, type Situation, START_SECONDS, startOf } from "./members";
-import { outageOf } from "./outages";
-import { clause, kubectl, quorum, REFRESH } from "./remedies";
+import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
+import { missingSecret, outageOf } from "./outages";
+import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
 
@@ -30,12 +30,14 @@ export function problemsOf(situation: Situation): Problem[] {
     const running = members.filter((member, index) => member.isPlanned && !outages[index]);
     const problems = [
         ...missingObjects(situation),
+        ...missingMounts(situation),
         ...outages,
         ...members.map((member) => diskProblem(situation, member, "full")),
         ...running.map((member) => waiting(situation, member)),
         ...reportedProblems(members),
         ...running.map((member) => silentServer(situation, member)),
         ...running.map((member) => silentAgent(situation, member)),
+        ...running.map((member) => staysOutside(situation, member)),
         ...failedJobs(situation),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
@@ -43,6 +45,14 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map(cordoned),
     ];
     return problems.filter((problem) => problem !== undefined);
+}
+
+/** Why a member may not come back if it stops now. */
+export function hindranceOf(situation: Situation, member: Member): Problem | undefined {
+    const reported = situation.members
+        .flatMap(({ report }) => report?.problems ?? [])
+        .find(({ preventsStart }) => preventsStart);
+    return missingMounts(situation)[0] ?? reported ?? cordoned(member);
 }
 
 const volumesOf = ({ statefulSets }: Situation) =>
@@ -69,33 +79,45 @@ function undescribed(situation: Situation): Problem {
 }
 
 function missingObjects(situation: Situation): Problem[] {
-    const { description, record, services, configMaps, statefulSets } = situation;
+    const { description, record, services, statefulSets } = situation;
     // The first update creates all of these before the first member.
     if (statefulSets.length === 0) return [];
-    const mounted = volumesOf(situation)
-        .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
-        .flatMap(({ configMap }) => configMap?.name ?? [])
-        .filter((name) => name.startsWith(`${situation.name}-`));
     const ofMembers = statefulSets
         .filter(({ metadata }) => description!.members.some(({ name }) => name === metadata.name))
         .map(({ metadata }) => metadata.name);
-    const missing = (wanted: readonly string[], found: readonly { name: string }[]) =>
-        [...new Set(wanted)].filter((name) => !found.some((each) => each.name === name));
-    const remedy = `Recreate it: ${REFRESH}`;
     return [
-        ...missing([...description!.services, ...ofMembers], services).map((name) => ({
+        ...missing([...description!.services, ...ofMembers], namesOf(services)).map((name) => ({
             what: `Service ${name} was deleted`,
-            remedy,
+            remedy: `Recreate it: ${REFRESH}`,
         })),
         ...(record
             ? []
             : [{ what: "The cluster record was deleted", remedy: "Recreate it: pulumi up" }]),
-        ...missing(mounted, configMaps).map((name) => ({
-            what: `ConfigMap ${name} was deleted, and no member can start without it`,
-            remedy,
-        })),
     ];
 }
+
+function missingMounts(situation: Situation): Problem[] {
+    const volumes = volumesOf(situation);
+    const configMaps = volumes
+        .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
+        .flatMap(({ configMap }) => configMap?.name ?? [])
+        .filter((name) => name.startsWith(`${situation.name}-`));
+    const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []);
+    return [
+        ...missing(configMaps, namesOf(situation.configMaps)).map((name) => ({
+            what: `ConfigMap ${name} was deleted, and no member can start without it`,
+            remedy: `Recreate it: ${REFRESH}`,
+        })),
+        ...missing(secrets, situation.secrets ?? secrets).map((name) =>
+            missingSecret(situation, name, "no member can start"),
+        ),
+    ];
+}
+
+const namesOf = (objects: readonly { name: string }[]): string[] => objects.map(({ name }) => name);
+
+const missing = (wanted: readonly string[], found: readonly string[]): string[] =>
+    [...new Set(wanted)].filter((name) => !found.includes(name));
 
 function diskProblem(
     { description }: Situation,
@@ -150,6 +172,23 @@ function silentServer(situation: Situation, member: Member): Problem | undefined
         remedy: isRemote
             ? lookInZone(situation, member)
             : `Its log says whether it recovers: ${quorum(situation, "logs", name)}. If it hangs: ${quorum(situation, "restart", name)}`,
+    };
+}
+
+/** The last resort for a cause that no agent knows. A copy can take hours, so the remedy is only to look. */
+function staysOutside(
+    situation: Situation,
+    { name, state, report, reason = "", pod }: Member,
+): Problem | undefined {
+    const ready = conditionOf(pod, "Ready");
+    const seconds =
+        ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
+    const isExplained = report?.problems.length || report?.disk?.isFull;
+    if (state !== "unready" || isExplained || isUpdating(situation) || seconds < START_SECONDS)
+        return undefined;
+    return {
+        what: `${name} has not been ready for ${duration(seconds)}: ${reason}`,
+        remedy: `Its log says what it waits for: ${quorum(situation, "logs", name)}`,
     };
 }
 

@@ -32,7 +32,9 @@ const REPORT: z.ZodType<Report> = z.object({
     waiting: z.object({ reason: text, remedy: text.optional() }).optional(),
     disk: z.object({ free: z.number(), size: z.number(), isFull: z.boolean() }).optional(),
     certificates: z.object({ member: time, authority: time }).optional(),
-    problems: z.array(z.object({ what: text, remedy: text })),
+    problems: z.array(
+        z.object({ what: text, remedy: text, preventsStart: z.literal(true).optional() }),
+    ),
 });
 
 const DESCRIPTION: z.ZodType<Description> = z.object({

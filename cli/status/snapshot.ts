@@ -18,6 +18,8 @@ export interface Snapshot extends Cluster {
     readonly nodes: readonly Resource<"nodes">[];
     readonly services: readonly Metadata[];
     readonly configMaps: readonly Metadata[];
+    /** The names of the namespace's Secrets. Left out if the login may not list them. */
+    readonly secrets?: readonly string[] | undefined;
     readonly record?: Resource<"endpointslices"> | undefined;
     readonly reports?: Resource<"configmaps"> | undefined;
     readonly reached?: Resource<"configmaps"> | undefined;
@@ -41,6 +43,7 @@ export async function readSnapshot(kubernetes: Kubernetes, cluster: Cluster): Pr
         nodes,
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
+        secrets: readSecretNames(kubernetes, namespace),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
         reports: configMap(names.reports),
         reached: configMap(names.reached),
@@ -55,6 +58,12 @@ async function readNodes(kubernetes: Kubernetes, pods: Snapshot["pods"]) {
     const names = new Set(members.flatMap(({ spec }) => spec?.nodeName ?? []));
     const read = (name: string) => unless([403], kubernetes.find("nodes", { name }));
     return (await Promise.all([...names].map(read))).filter((node) => node !== undefined);
+}
+
+/** Members also mount Secrets that others have made, without Quorum's labels. */
+async function readSecretNames(kubernetes: Kubernetes, namespace: string) {
+    const found = await unless([403], kubernetes.listMetadata("secrets", { namespace }, {}));
+    return found?.map(({ name }) => name);
 }
 
 /** `Promise.all` for the values of an object. */

@@ -1,5 +1,5 @@
-// A primary that answers its agent, while the application's writes or connections fail. For each cause a real client fails, the status
-// names the cause, and the client succeeds after the printed remedy. No member restarts, and the primary stays.
+// A primary that answers its agent, while the application's writes or connections fail or are unsafe. For each cause the status names
+// it, and a real client succeeds after the printed remedy. No member restarts, and the primary stays.
 import { execa } from "execa";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { health } from "../../automation/health.js";
@@ -20,6 +20,7 @@ interface Scene {
     readonly host: string;
     readonly password: string;
     readonly client: EngineClient;
+    readonly replicationPassword: () => Promise<string>;
     /** Runs statements as the administrator. */
     readonly admin: (member: string, ...statements: string[]) => Promise<unknown>;
     readonly inside: (member: string, ...command: string[]) => Promise<unknown>;
@@ -30,6 +31,10 @@ interface Cause {
     readonly cause: (scene: Scene) => Promise<unknown>;
     /** The answer to "Accepts writes". It is "yes" if other clients can still write. */
     readonly writes: "yes" | "no";
+    /** Set if the client notices nothing, because only the safety of its writes suffers. */
+    readonly isSilent?: true;
+    /** The time limit until the status names the cause, and until it forgets it. Default: 60. */
+    readonly seconds?: number;
     /** Parts of the problems. */
     readonly named: readonly string[];
     /** Ends a cause for which the status can only say where to look. */
@@ -44,9 +49,9 @@ const onPrimary =
 const onReplicas = ({ admin, replicas }: Scene, statement: string) =>
     Promise.all(replicas.map((replica) => admin(replica, statement)));
 
-/** Signals the process that replays the WAL. Patroni would undo `pg_wal_replay_pause()`. */
-const signalReplay = (signal: string) =>
-    `COPY (SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup') TO PROGRAM 'read pid; kill -${signal} $pid'`;
+/** Signals a process of PostgreSQL. `startup` replays the WAL; Patroni would undo `pg_wal_replay_pause()`. */
+const signalling = (type: "startup" | "walreceiver", signal: string) =>
+    `COPY (SELECT pid FROM pg_stat_activity WHERE backend_type = '${type}') TO PROGRAM 'read pid; kill -${signal} $pid'`;
 
 const ALL_CONNECTIONS: Cause = {
     title: "all connections are in use",
@@ -62,6 +67,18 @@ const ALL_CONNECTIONS: Cause = {
     writes: "yes",
     named: ["all of max_connections are in use"],
 };
+
+/** `clause` precedes the password in the engine's `ALTER USER`. */
+const changedPassword = (clause: string): Cause => ({
+    title: "the password of replication is changed",
+    cause: onPrimary(`ALTER USER replication ${clause} 'another'`),
+    writes: "yes",
+    isSilent: true,
+    seconds: 240,
+    named: ["the password of replication was changed"],
+    end: async (scene) =>
+        onPrimary(`ALTER USER replication ${clause} '${await scene.replicationPassword()}'`)(scene),
+});
 
 const MYSQL: readonly Cause[] = [
     ...["read_only", "super_read_only", "offline_mode", "transaction_read_only"].map(
@@ -84,6 +101,7 @@ const MYSQL: readonly Cause[] = [
         named: ["of app has run FLUSH TABLES WITH READ LOCK"],
     },
     ALL_CONNECTIONS,
+    changedPassword("IDENTIFIED BY"),
     {
         title: "commits wait for a semi-synchronous replica",
         cause: onPrimary(
@@ -106,6 +124,7 @@ const POSTGRESQL: readonly Cause[] = [
         named: ["default_transaction_read_only is on"],
     })),
     ALL_CONNECTIONS,
+    changedPassword("PASSWORD"),
     {
         title: "the postmaster is stopped",
         cause: ({ inside, primary }) =>
@@ -122,11 +141,29 @@ const POSTGRESQL: readonly Cause[] = [
         title: "commits wait for the replay",
         cause: async (scene) => {
             await scene.admin(scene.primary, "ALTER ROLE app SET synchronous_commit=remote_apply");
-            await onReplicas(scene, signalReplay("STOP"));
+            await onReplicas(scene, signalling("startup", "STOP"));
         },
         writes: "yes",
         named: ["its replicas do not confirm them"],
-        end: (scene) => onReplicas(scene, signalReplay("CONT")),
+        end: (scene) => onReplicas(scene, signalling("startup", "CONT")),
+    },
+    ...["synchronous_standby_names", "synchronous_commit"].map((setting): Cause => ({
+        title: `ALTER SYSTEM turns ${setting} off`,
+        cause: onPrimary(
+            `ALTER SYSTEM SET ${setting}='${setting.endsWith("names") ? "" : "off"}'`,
+            "SELECT pg_reload_conf()",
+        ),
+        writes: "yes",
+        isSilent: true,
+        named: [`ALTER SYSTEM has set ${setting}`],
+    })),
+    {
+        title: "a replica's WAL receiver hangs",
+        cause: ({ admin, replicas }) => admin(replicas[0]!, signalling("walreceiver", "STOP")),
+        writes: "yes",
+        isSilent: true,
+        named: ["2 of 3 members count", "its WAL receiver hangs"],
+        end: (scene) => onReplicas(scene, signalling("walreceiver", "CONT")),
     },
 ];
 
@@ -213,7 +250,17 @@ for (const subject of SUBJECTS) {
                     );
             };
             const [host, client] = [await namespace.serviceIp(name), subject.client(password)];
-            return { primary: primary!, replicas, host, password, client, admin, inside };
+            return {
+                primary: primary!,
+                replicas,
+                host,
+                password,
+                client,
+                admin,
+                inside,
+                replicationPassword: () =>
+                    namespace.secret(`${name}-credentials`, "replication-password"),
+            };
         }
 
         test("a new cluster is healthy", async () => {
@@ -225,14 +272,15 @@ for (const subject of SUBJECTS) {
 
         test.each(subject.causes)(
             "the status names the cause and a remedy when $title",
-            async ({ cause, writes, named, end }) => {
+            async ({ cause, writes, isSilent, seconds = 60, named, end }) => {
                 await healthy();
                 const [scene, before] = [await newScene(), await members()];
                 const write = () => countingHere(scene.client).write(scene.host, 1);
                 await write();
+                const expectEffect = () => (isSilent ? write() : expect(write()).rejects.toThrow());
                 await cause(scene);
-                await expect(write()).rejects.toThrow();
-                await eventually("the cause in the status", 60, async () => {
+                await expectEffect();
+                await eventually("the cause in the status", seconds, async () => {
                     const status = JSON.stringify(await look());
                     if (!named.every((part) => status.includes(part))) throw new Error(status);
                     return true;
@@ -241,10 +289,10 @@ for (const subject of SUBJECTS) {
                 console.log(stdout.split("\n\n")[0]);
                 expect(stdout).toMatch(new RegExp(`^Accepts writes +${writes}`));
                 expect(exitCode).toBe(writes === "no" ? 2 : 1);
-                await expect(write()).rejects.toThrow();
+                await expectEffect();
                 // Members notice their causes at different times.
                 const done = new Set<string>();
-                await eventually("a healthy status after the remedies", 60, async () => {
+                await eventually("a healthy status after the remedies", seconds, async () => {
                     const { problems, verdict } = await look();
                     for (const { what, remedy } of problems.filter(({ what }) => !done.has(what))) {
                         done.add(what);

@@ -11,6 +11,8 @@ export interface Obstacle extends Problem {
     readonly key: string;
     /** What the report must deny. Left out if only some clients fail. */
     readonly denies?: "acceptsWrites" | "counts";
+    /** How long it must last before it is reported. Default: {@link LASTING_SECONDS}. */
+    readonly seconds?: number;
 }
 
 /** The seconds between two searches. Each may cost the server a connection. */
@@ -55,7 +57,7 @@ export class Obstacles {
     /** The observation as the report has it. A remedy for a primary may harm a replica, so findings end with the role. */
     public addTo(server: Observation): Observation {
         const lasting = this.found.filter(
-            ({ since }) => this.searchedAt - since >= LASTING_SECONDS,
+            ({ since, seconds = LASTING_SECONDS }) => this.searchedAt - since >= seconds,
         );
         if (lasting.length === 0 || server.role !== this.role) return server;
         const allows = (answer: Obstacle["denies"]) =>
@@ -65,7 +67,11 @@ export class Obstacles {
             acceptsWrites: server.acceptsWrites && allows("acceptsWrites"),
             counts: server.counts && allows("counts"),
             problems: [
-                ...lasting.map(({ what, remedy }) => ({ what, remedy })),
+                ...lasting.map(({ what, remedy, preventsStart }) => ({
+                    what,
+                    remedy,
+                    preventsStart,
+                })),
                 ...(server.problems ?? []),
             ],
         };
@@ -90,6 +96,14 @@ export const adminCommand = (member: Member, container: string, ...args: string[
 /** The command line of `quorum logs` or `quorum restart` for this member. */
 export const memberCommand = ({ pod, name }: Member, command: "logs" | "restart"): string =>
     quorumCommand(command, { namespace: pod.cluster.namespace, name });
+
+/** An account of Quorum has another password than the Secret. Open connections go on working, so nothing else shows it. */
+export const changedPassword = ({ pod }: Member, account: string, key: string): Obstacle => ({
+    key,
+    what: `the password of ${account} was changed in the database, so a member that restarts cannot join`,
+    remedy: `Set it back on the primary with ALTER USER. This prints it: kubectl --namespace ${pod.cluster.namespace} get secret ${pod.names.credentials} --output 'go-template={{index .data "${key}" | base64decode}}'`,
+    preventsStart: true,
+});
 
 /** A server has no free connection. `ending` is the command that ends idle sessions; without it, only a restart helps at once. */
 export function noConnections(

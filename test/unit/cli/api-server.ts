@@ -115,7 +115,9 @@ export class ApiServer {
             return [record, reports, reached, backup, follower].find(
                 (each) => each?.metadata.name === name,
             );
+        if (kind === "secrets" && !snapshot.secrets) return 403;
         const items = {
+            secrets: snapshot.secrets?.map((name) => ({ metadata: { name } })),
             pods: snapshot.pods,
             statefulsets: snapshot.statefulSets,
             persistentvolumeclaims: snapshot.claims,

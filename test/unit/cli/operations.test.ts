@@ -190,6 +190,34 @@ describe("restart", () => {
         expect(await restarted(api, C)).toEqual([C]);
     });
 
+    const PAUSED = { what: "Patroni is paused", remedy: "Resume it", preventsStart: true } as const;
+    const CORDONED = {
+        metadata: { name: "node-b" },
+        spec: { unschedulable: true },
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+    };
+    test.each<[string, (api: ApiServer) => unknown]>([
+        ["Secret orders-credentials is missing", ({ scene }) => (scene.more.secrets = [])],
+        [
+            "ConfigMap orders-scripts-1 was deleted",
+            ({ scene }) => (scene.configMaps = ["orders-other"]),
+        ],
+        [PAUSED.what, ({ scene }) => (scene.of(B).report = { problems: [PAUSED] })],
+        [
+            "Node node-b is cordoned",
+            (api) =>
+                (api.answer = ({ pathname }) =>
+                    pathname.endsWith("/nodes/node-b") ? CORDONED : undefined),
+        ],
+    ])("is refused for a member that may not come back: %s", async (cause, prepare) => {
+        const api = await ApiServer.start();
+        prepare(api);
+        expect((await api.quorum(`restart ${B}`)).stderr).toContain(
+            `${B} is not restarted: it may not come back. ${cause}`,
+        );
+        expect(api.changes).toEqual([]);
+    });
+
     test("names another way when two servers hang, for which the status advises a restart", async () => {
         const api = await ApiServer.start();
         for (const name of [B, C]) api.scene.of(name).server = undefined;

@@ -194,6 +194,16 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "pulumi up --refresh",
     ],
     [
+        "Secret orders-credentials is missing, so no member can start",
+        (s) => (s.more.secrets = ["orders-certificates"]),
+        "Restart no member",
+    ],
+    [
+        `${B} has not been ready for 10 min: it is offline`,
+        (s) => [s.of(B).observes({ unready: "it is offline" }), s.of(B).has("Ready", "False", 600)],
+        `quorum logs ${B}`,
+    ],
+    [
         "A pulumi destroy has closed the database, and has not ended",
         (s) => (s.record!["quorum.dev/closing"] = "1"),
         "Repeat pulumi destroy",

@@ -193,7 +193,10 @@ test("a report has objects and logs, but no password and no value of a setting",
         "host=old password=hunter2 postgresql://app:hunter2@old/app",
         'password authentication failed for user "app", see the key "app-password" there',
     ];
-    const secret = { data: { "app-password": btoa("hunter2-of-the-secret") } };
+    const secret = {
+        metadata: { name: "orders-credentials" },
+        data: { "app-password": btoa("hunter2-of-the-secret") },
+    };
     api.answer = ({ pathname }) => {
         if (pathname.endsWith("/secrets")) return { items: [secret] };
         return pathname.endsWith("/log") ? log.map((line) => at(1, line)).join("") : undefined;

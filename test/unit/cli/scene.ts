@@ -161,7 +161,13 @@ export class Scene {
         const local = this.members.filter(({ isRemote }) => !isRemote);
         const token = { projected: { sources: [{ configMap: { name: "kube-root-ca.crt" } }] } };
         const template = {
-            spec: { volumes: [{ configMap: { name: "orders-scripts-1" } }, token] },
+            spec: {
+                volumes: [
+                    { configMap: { name: "orders-scripts-1" } },
+                    { secret: { secretName: "orders-credentials" } },
+                    token,
+                ],
+            },
         };
         return {
             name: "orders",

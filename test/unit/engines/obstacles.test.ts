@@ -1,10 +1,12 @@
 // What each engine's agent makes of its server's answers about blocked writes. test/faults/blocked-writes.test.ts asks real servers.
 import { execaSync } from "execa";
+import { writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { obstacles as ofMongodb } from "../../../components/engines/mongodb/pod/agent/obstacles.js";
 import { ReplicaSet } from "../../../components/engines/mongodb/pod/replica-set.js";
 import * as mysql from "../../../components/engines/mysql/pod/agent/obstacles.js";
 import type { Context } from "../../../components/engines/postgresql/pod/agent/context.js";
+import { verifierOf } from "../../../components/engines/postgresql/pod/accounts.js";
 import * as postgresql from "../../../components/engines/postgresql/pod/agent/obstacles.js";
 import { DEFAULT_ACCESS_OPTIONS } from "../../../components/engines/postgresql/pod/session-options.js";
 import {
@@ -81,6 +83,14 @@ describe("MySQL", () => {
         expect(found({ isReadOnly: 1, ...findings }, record)).toEqual([]),
     );
 
+    test("names a password of root that was changed", async () => {
+        const scene = new MysqlScene("group");
+        scene.imitation.set(A, { failure: serverError(1045, "Access denied") });
+        expect(effectsOf(await mysql.obstacles(scene.ownServer(), PRIMARY))).toEqual(
+            one("root-password"),
+        );
+    });
+
     test("still finds a lock when the clients that wait for it have used up the connections", async () => {
         const scene = new MysqlScene("group");
         const own = scene.ownServer();
@@ -100,9 +110,14 @@ describe("PostgreSQL", () => {
         readOnlyBy: null,
         free: 1,
         commit: null,
+        unsafe: [],
+        receiver: null,
+        verifiers: null,
     };
     test.each([
         [{}, PRIMARY, []],
+        [{ unsafe: ["fsync"] }, REPLICA, one("ALTER SYSTEM RESET fsync")],
+        [{ receiver: 7 }, REPLICA, one("quorum restart")],
         [{ readOnlyBy: "system" }, PRIMARY, one("ALTER SYSTEM RESET", "acceptsWrites")],
         [{ readOnlyBy: "database" }, PRIMARY, one("ALTER DATABASE", "acceptsWrites")],
         [{ readOnlyBy: "file" }, PRIMARY, one("quorum:settings", "acceptsWrites")],
@@ -127,6 +142,16 @@ describe("PostgreSQL", () => {
             server: { openWithDefaultAccess },
         } as unknown as Context;
         expect(effectsOf(await postgresql.obstacles(context, PRIMARY))).toEqual(effects);
+    });
+
+    test("notices a password that differs from the mounted one, later than a rotation would end", () => {
+        const member = newMember();
+        writeFileSync(`${member.pod.paths.credentials}/replication-password`, "mounted");
+        const search = (replication: string) =>
+            postgresql.obstaclesIn({ ...FREE, verifiers: { replication } }, member, PRIMARY);
+        expect(search(verifierOf("mounted"))).toEqual([]);
+        expect(search("md5abc")).toEqual([]);
+        expect(search(verifierOf("other"))).toMatchObject([{ preventsStart: true, seconds: 180 }]);
     });
 
     test("asks in a session that does not hide the server's default", () => {

@@ -12,12 +12,24 @@ export const HIDE_STATEMENTS = "SET log_min_error_statement = panic";
  * What PostgreSQL stores of a password (RFC 5803). Statements contain it in place of the password, so neither an error message nor a
  * server's log can contain the password itself. Quorum's passwords are ASCII, which SASLprep does not change.
  */
-export function verifierOf(password: string): string {
-    const [salt, rounds] = [randomBytes(16), 4096];
+export function verifierOf(
+    password: string,
+    salt: Buffer = randomBytes(16),
+    rounds = 4096,
+): string {
     const salted = pbkdf2Sync(password, salt, rounds, 32, "sha256");
     const keyOf = (name: string) => createHmac("sha256", salted).update(name).digest();
     const stored = createHash("sha256").update(keyOf("Client Key")).digest("base64");
     return `SCRAM-SHA-256$${rounds}:${salt.toString("base64")}$${stored}:${keyOf("Server Key").toString("base64")}`;
+}
+
+/** Whether a stored verifier is that of another password. One that is not SCRAM's counts as unknown. */
+export function isOfOtherPassword(verifier: string, password: string): boolean {
+    const [, rounds, salt] = /^SCRAM-SHA-256\$(\d+):([^$]+)\$/.exec(verifier) ?? [];
+    return (
+        salt !== undefined &&
+        verifier !== verifierOf(password, Buffer.from(salt, "base64"), Number(rounds))
+    );
 }
 
 /**

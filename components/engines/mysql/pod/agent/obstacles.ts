@@ -3,12 +3,14 @@
 import type { Member } from "../../../../pod/agent/member";
 import {
     adminCommand,
+    changedPassword,
     memberCommand,
     noConnections,
     type Obstacle,
 } from "../../../../pod/agent/obstacles";
 import type { Observation } from "../../../../pod/report";
 import { errorNumber, literal, type Sql } from "../connection";
+import { isDenied } from "../servers";
 import type { OwnServer } from "./own-server";
 import { blockedApplier } from "./problems";
 
@@ -69,6 +71,7 @@ export async function obstacles(own: OwnServer, seen: Observation): Promise<Obst
     try {
         return await own.session(QUERY_SECONDS, search);
     } catch (error) {
+        if (isDenied(error)) return [changedPassword(member, "root@localhost", "root-password")];
         if (errorNumber(error) !== TOO_MANY_CONNECTIONS) throw error;
         // Clients that wait for a lock often use up the connections. Only the held one can still find that cause.
         const found = await own

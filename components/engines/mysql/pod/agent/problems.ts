@@ -1,7 +1,7 @@
 // What is wrong with a server that answers, and what a person can do about it.
 
 import { X509Certificate } from "node:crypto";
-import { adminCommand, type Obstacle } from "../../../../pod/agent/obstacles";
+import { adminCommand, changedPassword, type Obstacle } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
@@ -169,7 +169,28 @@ const missingTables: Check = async (sql, { member, servers }, { primary }) => {
     return missing.length === 0 ? [] : [problem(what, `Before that, ${COPY_AGAIN}`)];
 };
 
-const CHECKS = [otherSettings, stoppedImports, oldCertificate, idleEvents, missingTables];
+/** The accounts with which members reach one another, and the keys of their passwords. */
+const LOGINS = { quorum: "admin-password", replication: "replication-password" };
+
+/** The mounted passwords are valid during a rotation, too: an account keeps its previous one. */
+const changedPasswords: Check = async (_, { member, servers }, { primary }) => {
+    const problems: Problem[] = [];
+    for (const [user, key] of primary === member.name ? Object.entries(LOGINS) : []) {
+        const login = { user, password: member.pod.password(key) };
+        if (!(await servers.as(login).acceptsLogin(primary)))
+            problems.push(changedPassword(member, user, key));
+    }
+    return problems;
+};
+
+const CHECKS = [
+    changedPasswords,
+    otherSettings,
+    stoppedImports,
+    oldCertificate,
+    idleEvents,
+    missingTables,
+];
 
 /** The checks that cost too much for every probe. A check without an answer reports nothing, and runs again with the next inspection. */
 export async function inspect(sql: Sql, own: OwnServer, record: ClusterRecord): Promise<Problem[]> {

@@ -21,10 +21,15 @@ export interface ServerState {
     readonly archive: { readonly failedAt: string; readonly kept: string } | null;
 }
 
+/** A WAL receiver that works ends its stream after this much silence. One that hangs still says "streaming", and knows of no newer WAL. */
+export const RECEIVER_HANGS =
+    "now() - last_msg_receipt_time > nullif(current_setting('wal_receiver_timeout')::interval, '0')";
+
 const STATE = `SELECT pg_is_in_recovery() AS "isReplica", split_part(current_setting('server_version'), ' ', 1) AS version,
     current_setting('synchronous_standby_names') AS "standbyNames",
     (SELECT count(*)::int FROM pg_stat_get_wal_senders() WHERE sync_state IN ('quorum', 'sync')) AS confirming,
-    (SELECT greatest(0, latest_end_lsn - pg_last_wal_replay_lsn())::float8 FROM pg_stat_wal_receiver WHERE status = 'streaming') AS "lagBytes",
+    (SELECT greatest(0, latest_end_lsn - pg_last_wal_replay_lsn())::float8 FROM pg_stat_wal_receiver
+        WHERE status = 'streaming' AND (${RECEIVER_HANGS}) IS NOT TRUE) AS "lagBytes",
     extract(epoch FROM now() - pg_last_xact_replay_timestamp())::float8 AS "replayedSecondsAgo",
     (SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart) AS pending,
     (SELECT json_build_object('failedAt', to_char(last_failed_time, 'HH24:MI:SS'), 'kept', (SELECT pg_size_pretty(sum(size)) FROM pg_ls_waldir()))
@@ -93,12 +98,13 @@ function patronictl({ member: { pod, name, plan } }: Context, command: string, .
 
 function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[] {
     const { name, record } = context.member;
-    const paused = {
+    const paused: Problem = {
         what: `Patroni is paused on ${name}, so it replaces no lost primary`,
         remedy:
             record.closing === ""
                 ? patronictl(context, "resume")
                 : "Open the database again: pulumi up",
+        preventsStart: true,
     };
     return pause ? [paused] : [];
 }

@@ -3,6 +3,7 @@
 import type { Member } from "../../../../pod/agent/member";
 import {
     adminCommand,
+    changedPassword,
     commandIn,
     memberCommand,
     noConnections,
@@ -10,13 +11,19 @@ import {
 } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { Observation } from "../../../../pod/report";
+import { ADMIN, isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn } from "../plans";
 import { named, type Session } from "../session";
 import type { Context } from "./context";
+import { RECEIVER_HANGS } from "./observe";
 
 const CONTAINER = "postgresql";
 const READ_ONLY = "default_transaction_read_only";
 const TOO_MANY_CONNECTIONS = "53300";
+/** The accounts with which members reach one another, and the keys of their passwords. */
+const LOGINS = { [ADMIN]: "admin-password", replication: "replication-password" };
+/** In a rotation, the kubelet may take two minutes to mount the passwords that the server already has. */
+const MOUNT_SECONDS = 180;
 
 export interface Findings {
     /** What makes the transactions of the application's new sessions read-only. */
@@ -26,6 +33,12 @@ export interface Findings {
     readonly free: number;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
+    /** The settings by which `ALTER SYSTEM` lets the server acknowledge writes that it can lose. */
+    readonly unsafe: readonly string[];
+    /** The process of a WAL receiver that hangs. */
+    readonly receiver: number | null;
+    /** What the server stores of the passwords of {@link LOGINS}. */
+    readonly verifiers: Readonly<Record<string, string | null>> | null;
 }
 
 /** `$1` is the name of the application's database and role. The ranks are the precedence of PostgreSQL's defaults. */
@@ -43,7 +56,11 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
         - current_setting('reserved_connections')::int
         - (SELECT count(*)::int FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) AS free,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
-        ORDER BY query_start LIMIT 1) AS commit`;
+        ORDER BY query_start LIMIT 1) AS commit,
+    ARRAY(SELECT name FROM pg_settings WHERE sourcefile LIKE '%.auto.conf' AND (name = 'synchronous_standby_names'
+        OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local')) ORDER BY name) AS unsafe,
+    (SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND ${RECEIVER_HANGS}) AS receiver,
+    (SELECT json_object_agg(rolname, rolpassword) FROM pg_authid WHERE rolname IN ('${Object.keys(LOGINS).join("', '")}')) AS verifiers`;
 
 /** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
 export async function obstacles(
@@ -65,6 +82,9 @@ export async function obstacles(
 
 const run = (member: Member, ...statements: string[]): string =>
     adminCommand(member, CONTAINER, ...statements.flatMap((each) => ["--command", each]));
+
+const resetting = (member: Member, setting: string): string =>
+    `Reset it: ${run(member, `ALTER SYSTEM RESET ${setting}`, "SELECT pg_reload_conf()")}`;
 
 export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
     const { name, pod } = member;
@@ -93,6 +113,25 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
             remedy: `With synchronous_commit=remote_apply they wait for the replay, which a long query on a replica can delay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
         });
     }
+    for (const setting of findings.unsafe) {
+        found.push({
+            key: setting,
+            what: `acknowledged writes can be lost, because ALTER SYSTEM has set ${setting} on ${name}`,
+            remedy: resetting(member, setting),
+        });
+    }
+    if (findings.receiver !== null) {
+        found.push({
+            key: `receiver ${findings.receiver}`,
+            what: `${name} gets no new writes, because its WAL receiver hangs`,
+            remedy: `If its disk answers, restart it: ${memberCommand(member, "restart")}`,
+        });
+    }
+    for (const [role, key] of seen.role === "primary" ? Object.entries(LOGINS) : []) {
+        const verifier = findings.verifiers?.[role];
+        if (verifier && isOfOtherPassword(verifier, pod.password(key)))
+            found.push({ ...changedPassword(member, role, key), seconds: MOUNT_SECONDS });
+    }
     if (findings.free <= 0) {
         const ending = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '${pod.cluster.database}' AND state = 'idle'`;
         found.push(noConnections(member, { ending: run(member, ending), hasPooler: true }));
@@ -102,9 +141,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
 
 function remedyOfReadOnly(member: Member, origin: NonNullable<Findings["readOnlyBy"]>): string {
     if (origin === "file") return "Remove it from quorum:settings, or from Patroni's configuration";
-    if (origin === "system") {
-        return `Reset it: ${run(member, `ALTER SYSTEM RESET ${READ_ONLY}`, "SELECT pg_reload_conf()")}`;
-    }
+    if (origin === "system") return resetting(member, READ_ONLY);
     const application = named(member.pod.cluster.database);
     const object = {
         "role in database": `ROLE ${application} IN DATABASE ${application}`,
