@@ -87,7 +87,7 @@ function refuseIfUnsafe(situation: Situation, next: Member): void {
         (away.length > 0 &&
             `${away.map((each) => `${each.name} is not ready`).join(", ")}. ${way}`) ||
         (!next.pod && `it has no pod. ${advice}`) ||
-        (hindrance && `it may not come back. ${hindrance.what}. ${hindrance.remedy}`) ||
+        (hindrance && `${hindrance.what}. ${hindrance.remedy}`) ||
         (isUpdating(situation) && "a job of pulumi up runs. Try again when it has ended.");
     if (reason) throw new Failure(`${next.name} is not restarted: ${printable(reason)}`);
 }

@@ -47,11 +47,11 @@ export function problemsOf(situation: Situation): Problem[] {
     return problems.filter((problem) => problem !== undefined);
 }
 
-/** Why a member may not come back if it stops now. */
+/** Why a member must not stop now: it may not come back, or no other one can replace it. */
 export function hindranceOf(situation: Situation, member: Member): Problem | undefined {
     const reported = situation.members
         .flatMap(({ report }) => report?.problems ?? [])
-        .find(({ preventsStart }) => preventsStart);
+        .find(({ forbidsRestart }) => forbidsRestart);
     return missingMounts(situation)[0] ?? reported ?? cordoned(member);
 }
 

@@ -33,7 +33,7 @@ const REPORT: z.ZodType<Report> = z.object({
     disk: z.object({ free: z.number(), size: z.number(), isFull: z.boolean() }).optional(),
     certificates: z.object({ member: time, authority: time }).optional(),
     problems: z.array(
-        z.object({ what: text, remedy: text, preventsStart: z.literal(true).optional() }),
+        z.object({ what: text, remedy: text, forbidsRestart: z.literal(true).optional() }),
     ),
 });
 

@@ -7,8 +7,8 @@ export interface Problem {
     readonly what: string;
     /** What to do, as a sentence without its full stop, or as a command. */
     readonly remedy: string;
-    /** Set if a member that stops now may not come back. `quorum restart` then refuses. */
-    readonly preventsStart?: true | undefined;
+    /** Set if a member that stops now may not come back, or may not be replaced. `quorum restart` then refuses. */
+    readonly forbidsRestart?: true | undefined;
 }
 
 /** What a member's server says about itself. */

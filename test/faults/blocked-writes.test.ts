@@ -185,6 +185,24 @@ const MONGODB: readonly Cause[] = [
         ],
     },
     {
+        title: "writes need all members by default",
+        cause: onPrimary(
+            "db.adminCommand({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 3 } })",
+        ),
+        writes: "yes",
+        isSilent: true,
+        named: ["the default write concern is w: 3", "writes need all 3 members"],
+    },
+    {
+        title: "no secondary can be elected",
+        cause: onPrimary(
+            "c = rs.conf(); c.members.filter(m => m.host != db.hello().me).forEach(m => m.priority = 0); rs.reconfig(c)",
+        ),
+        writes: "yes",
+        isSilent: true,
+        named: ["the priority 0", "only a person replaces a lost primary"],
+    },
+    {
         title: "the writes of users are blocked",
         cause: onPrimary("db.adminCommand({ setUserWriteBlockMode: 1, global: true })"),
         writes: "no",

@@ -11,6 +11,8 @@ export interface Obstacle extends Problem {
     readonly key: string;
     /** What the report must deny. Left out if only some clients fail. */
     readonly denies?: "acceptsWrites" | "counts";
+    /** How many members must count because of it, if these are more than usual. */
+    readonly quorum?: number;
     /** How long it must last before it is reported. Default: {@link LASTING_SECONDS}. */
     readonly seconds?: number;
 }
@@ -66,11 +68,12 @@ export class Obstacles {
             ...server,
             acceptsWrites: server.acceptsWrites && allows("acceptsWrites"),
             counts: server.counts && allows("counts"),
+            quorum: Math.max(server.quorum, ...lasting.map(({ quorum = 0 }) => quorum)),
             problems: [
-                ...lasting.map(({ what, remedy, preventsStart }) => ({
+                ...lasting.map(({ what, remedy, forbidsRestart }) => ({
                     what,
                     remedy,
-                    preventsStart,
+                    forbidsRestart,
                 })),
                 ...(server.problems ?? []),
             ],
@@ -102,7 +105,7 @@ export const changedPassword = ({ pod }: Member, account: string, key: string): 
     key,
     what: `the password of ${account} was changed in the database, so a member that restarts cannot join`,
     remedy: `Set it back on the primary with ALTER USER. This prints it: kubectl --namespace ${pod.cluster.namespace} get secret ${pod.names.credentials} --output 'go-template={{index .data "${key}" | base64decode}}'`,
-    preventsStart: true,
+    forbidsRestart: true,
 });
 
 /** A server has no free connection. `ending` is the command that ends idle sessions; without it, only a restart helps at once. */

@@ -190,7 +190,11 @@ describe("restart", () => {
         expect(await restarted(api, C)).toEqual([C]);
     });
 
-    const PAUSED = { what: "Patroni is paused", remedy: "Resume it", preventsStart: true } as const;
+    const PAUSED = {
+        what: "Patroni is paused",
+        remedy: "Resume it",
+        forbidsRestart: true,
+    } as const;
     const CORDONED = {
         metadata: { name: "node-b" },
         spec: { unschedulable: true },
@@ -213,7 +217,7 @@ describe("restart", () => {
         const api = await ApiServer.start();
         prepare(api);
         expect((await api.quorum(`restart ${B}`)).stderr).toContain(
-            `${B} is not restarted: it may not come back. ${cause}`,
+            `${B} is not restarted: ${cause}`,
         );
         expect(api.changes).toEqual([]);
     });

@@ -151,7 +151,7 @@ describe("PostgreSQL", () => {
             postgresql.obstaclesIn({ ...FREE, verifiers: { replication } }, member, PRIMARY);
         expect(search(verifierOf("mounted"))).toEqual([]);
         expect(search("md5abc")).toEqual([]);
-        expect(search(verifierOf("other"))).toMatchObject([{ preventsStart: true, seconds: 180 }]);
+        expect(search(verifierOf("other"))).toMatchObject([{ forbidsRestart: true, seconds: 180 }]);
     });
 
     test("asks in a session that does not hide the server's default", () => {
@@ -169,7 +169,7 @@ describe("MongoDB", () => {
         const member = newMember();
         const members = [{ stateStr: "PRIMARY", optime: at(9) }];
         const set = new ReplicaSet(member.pod, () =>
-            Promise.resolve({ members, ...optimes(9, 9), ...answer }),
+            Promise.resolve({ members, config: { members: [] }, ...optimes(9, 9), ...answer }),
         );
         return ofMongodb({ member, set, files: member.disk }, seen);
     }
@@ -184,6 +184,31 @@ describe("MongoDB", () => {
         [optimes(9, 8), REPLICA, one("quorum logs", "counts")],
     ])("names the remedy for %j", async (answer, seen, effects) =>
         expect(effectsOf(await found(answer, seen))).toEqual(effects),
+    );
+
+    test.each([
+        ["majority", []],
+        [1, [{ what: expect.stringContaining("can be lost") as string }]],
+        [3, [{ quorum: 3 }]],
+    ])("judges the default write concern %s", async (w, expected) =>
+        expect(await found({ defaultWriteConcern: { w } }, PRIMARY)).toMatchObject(expected),
+    );
+
+    test.each([
+        [[1, 1, 1], []],
+        [[1, 1, 0], [undefined]],
+        [[1, 0, 0], [true]],
+    ])(
+        "forbids a restart only if no other voter can be elected: priorities %j",
+        async (priorities, expected) => {
+            const members = priorities.map((priority) => ({
+                host: `${B}:27017`,
+                votes: 1,
+                priority,
+            }));
+            const obstacles = await found({ config: { members } }, PRIMARY);
+            expect(obstacles.map(({ forbidsRestart }) => forbidsRestart)).toEqual(expected);
+        },
     );
 
     test("takes a majority that is behind and advances for no standstill", async () => {

@@ -12,6 +12,7 @@ import {
     primaryIn,
     takesPart,
 } from "../answers";
+import { nameOf } from "../configuration";
 import { MAX_VOTERS } from "../plans";
 import { remedyOfStale, TOO_STALE } from "../stale";
 import { isExpectedInSet } from "./removed";
@@ -29,17 +30,28 @@ export function observer(server: Server): () => Promise<Observation> {
         const hello = await set.hello(member.name);
         if (!takesPart(hello)) return absent(server, hello);
         const role = hello.isWritablePrimary ? "primary" : "replica";
-        const voters = (hello.hosts ?? []).map(memberAt);
-        const quorum = majorityOf(voters.length);
+        const electable = (hello.hosts ?? []).map(memberAt);
         const status = await set.status(member.name).catch((error: unknown) => {
             if (!hasCode(error, CODES.AuthenticationFailed)) throw error;
         });
         // All members have the same users. If this made them unready, the Services would lead nowhere, although clients can log in.
         if (!status) {
-            const [acceptsWrites, counts] = [hello.isWritablePrimary, voters.includes(member.name)];
+            const [acceptsWrites, counts] = [
+                hello.isWritablePrimary,
+                electable.includes(member.name),
+            ];
+            const quorum = majorityOf(electable.length);
             return { role, acceptsWrites, counts, quorum, problems: [refusedLogin(member)] };
         }
         version ??= await set.version(member.name);
+        // Only the configuration says whether a member that cannot be elected has a vote.
+        const voters =
+            status.members.length > electable.length
+                ? (await set.config(member.name)).members
+                      .filter(({ votes }) => votes > 0)
+                      .map(nameOf)
+                : electable;
+        const quorum = majorityOf(voters.length);
         const present = healthyIn(status).filter((each) => voters.includes(each));
         const lag = hello.isWritablePrimary ? undefined : lagOf(status, member.name);
         return {
@@ -50,6 +62,7 @@ export function observer(server: Server): () => Promise<Observation> {
             acceptsWrites: hello.isWritablePrimary && present.length >= quorum,
             counts: present.includes(member.name) && primaryIn(status) !== undefined,
             quorum,
+            needsManualFailover: electable.length === 1 && voters.length > 1 ? true : undefined,
             lagSeconds: lag,
             version,
         };

@@ -3,6 +3,7 @@
 import { adminCommand, memberCommand, type Obstacle } from "../../../../pod/agent/obstacles";
 import type { Observation } from "../../../../pod/report";
 import { isBefore, type Optime, primaryIn, type Status } from "../answers";
+import { nameOf } from "../configuration";
 import type { Server } from "./server";
 
 /** The value of `userWriteBlockMode` while writes are blocked. */
@@ -13,15 +14,62 @@ interface Progress extends Status {
     readonly optimes: Readonly<Record<"lastCommittedOpTime" | "durableOpTime", Optime>>;
 }
 
-export async function obstacles({ member, set }: Server, seen: Observation): Promise<Obstacle[]> {
+const mongosh = ({ member }: Server, script: string): string =>
+    adminCommand(member, "mongodb", "--eval", script);
+
+export async function obstacles(server: Server, seen: Observation): Promise<Obstacle[]> {
+    const blocking = await blocks(server, seen);
+    if (seen.role !== "primary" || blocking.length > 0) return blocking;
+    return [...(await otherWriteConcern(server)), ...(await unelectable(server))];
+}
+
+/** Clients that name no write concern get this one. */
+async function otherWriteConcern(server: Server): Promise<Obstacle[]> {
+    const { defaultWriteConcern: { w = "majority" } = {} } = await server.set.run<{
+        defaultWriteConcern?: { w?: number | string };
+    }>(server.member.name, { getDefaultRWConcern: 1, inMemory: true });
+    if (w === "majority") return [];
+    const effect =
+        w === 1 ? "acknowledged writes can be lost" : "the loss of a member can stop writes";
+    const reset =
+        'db.adminCommand({ setDefaultRWConcern: 1, defaultWriteConcern: { w: "majority" } })';
+    return [
+        {
+            key: "concern",
+            what: `${effect}, because the default write concern is w: ${w}`,
+            remedy: `Set it back: ${mongosh(server, reset)}`,
+            ...(typeof w === "number" && { quorum: w }),
+        },
+    ];
+}
+
+/** Quorum gives every voter the priority 1. Hidden and delayed members have 0. */
+async function unelectable(server: Server): Promise<Obstacle[]> {
+    const { members } = await server.set.config(server.member.name);
+    const passive = members.filter(({ votes, priority }) => votes > 0 && priority === 0);
+    if (passive.length === 0) return [];
+    const reset =
+        "c = rs.conf(); c.members.filter(m => m.votes && !m.priority).forEach(m => Object.assign(m, { priority: 1, hidden: false, secondaryDelaySecs: 0 })); rs.reconfig(c)";
+    return [
+        {
+            key: "priority",
+            what: `rs.reconfig has given ${passive.map(nameOf).join(", ")} the priority 0, and such a member replaces no lost primary`,
+            remedy: `Set it back: ${mongosh(server, reset)}`,
+            forbidsRestart:
+                members.filter(({ priority }) => priority > 0).length === 1 || undefined,
+        },
+    ];
+}
+
+async function blocks(server: Server, seen: Observation): Promise<Obstacle[]> {
+    const { member, set } = server;
     const { name } = member;
     const isPrimary = seen.role === "primary";
     const denies = isPrimary ? "acceptsWrites" : "counts";
-    const run = (script: string) => adminCommand(member, "mongodb", "--eval", script);
     if (await set.isLocked(name)) {
         const what = `${name} ${isPrimary ? "takes" : "confirms"} no writes, because fsyncLock has locked it`;
         // Each lock needs its own unlock.
-        const remedy = `Wait if it is a backup. Otherwise unlock it: ${run("while (db.fsyncUnlock().lockCount > 0) {}")}`;
+        const remedy = `Wait if it is a backup. Otherwise unlock it: ${mongosh(server, "while (db.fsyncUnlock().lockCount > 0) {}")}`;
         return [{ key: "lock", what, remedy, denies }];
     }
     if (isPrimary) {
@@ -30,7 +78,7 @@ export async function obstacles({ member, set }: Server, seen: Observation): Pro
         });
         if (repl?.userWriteBlockMode === BLOCKED) {
             const what = `${name} refuses writes, because setUserWriteBlockMode has blocked them`;
-            const remedy = `Allow them: ${run("db.adminCommand({ setUserWriteBlockMode: 1, global: false })")}`;
+            const remedy = `Allow them: ${mongosh(server, "db.adminCommand({ setUserWriteBlockMode: 1, global: false })")}`;
             return [{ key: "block", what, remedy, denies }];
         }
     }

@@ -104,7 +104,7 @@ function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[
             record.closing === ""
                 ? patronictl(context, "resume")
                 : "Open the database again: pulumi up",
-        preventsStart: true,
+        forbidsRestart: true,
     };
     return pause ? [paused] : [];
 }
