@@ -155,7 +155,7 @@ describe("PostgreSQL", () => {
     });
 
     test("asks in a session that does not hide the server's default", () => {
-        expect(DEFAULT_ACCESS_OPTIONS).not.toContain("read_only");
+        expect(DEFAULT_ACCESS_OPTIONS).not.toMatch(/read_only|synchronous_commit/);
         expect(DEFAULT_ACCESS_OPTIONS).toContain("search_path=pg_catalog");
     });
 });

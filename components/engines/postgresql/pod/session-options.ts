@@ -22,8 +22,8 @@ const SETTINGS = [
 /** The value of libpq's `options`, or of PGOPTIONS. For PostgreSQL 17 or newer: older servers have no `transaction_timeout`. */
 export const SESSION_OPTIONS = SETTINGS.join(" ").replace(/\w+=/g, "-c $&");
 
-/** The same for a session that must see the server's own `default_transaction_read_only`. A start-up option hides that value. */
-export const DEFAULT_ACCESS_OPTIONS = SESSION_OPTIONS.replace(
-    "-c default_transaction_read_only=off ",
+/** The same for a session that must see the server's own values of two settings. A start-up option hides such a value. */
+export const DEFAULT_ACCESS_OPTIONS = SESSION_OPTIONS.replaceAll(
+    / -c (default_transaction_read_only|synchronous_commit)=\w+/g,
     "",
 );
