@@ -4,7 +4,7 @@
 import type { KubeConfig } from "@kubernetes/client-node";
 import { load } from "js-yaml";
 import { existsSync, readFileSync } from "node:fs";
-import type { OutgoingHttpHeaders } from "node:http";
+import type { OutgoingHttpHeaders, RequestOptions } from "node:http";
 import { type ClientSettings, sourcesOf } from "../components/running/client";
 
 interface User {
@@ -30,7 +30,7 @@ export function withImpersonation(config: KubeConfig, settings: ClientSettings):
         headers[`Impersonate-Extra-${encodeURIComponent(key)}`] = values;
     }
     const apply = config.applyToHTTPSOptions.bind(config);
-    config.applyToHTTPSOptions = async (options) => {
+    config.applyToHTTPSOptions = async (options: RequestOptions) => {
         await apply(options);
         options.headers = { ...(options.headers as OutgoingHttpHeaders), ...headers };
     };

@@ -141,11 +141,7 @@ test.each(["mongodb", "cockroachdb", "yugabytedb"])(
 
 test("a scheduled pod whose files an update has deleted fails, and so blocks no later job", () => {
     const podOf = (name: string) =>
-        inputOf(
-            added,
-            `CronJob database-${name}`,
-            "spec.jobTemplate.spec.template.spec",
-        ) as unknown as {
+        inputOf(added, `CronJob database-${name}`, "spec.jobTemplate.spec.template.spec") as {
             volumes: { configMap?: { optional?: boolean } }[];
             initContainers: { name: string; command: string[] }[];
         };

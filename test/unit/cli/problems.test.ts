@@ -200,7 +200,10 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     [
         `${B} has not been ready for 10 min: it is offline`,
-        (s) => [s.of(B).observes({ unready: "it is offline" }), s.of(B).has("Ready", "False", 600)],
+        (s) => {
+            s.of(B).observes({ unready: "it is offline" });
+            s.of(B).has("Ready", "False", 600);
+        },
         `quorum logs ${B}`,
     ],
     [
