@@ -79,7 +79,7 @@ function refuseIfUnsafe(situation: Situation, next: Member): void {
     const advice = `This says what to do: ${quorum(situation, "status")}`;
     // The status advises a restart for a server that hangs, however many of them hang.
     const way =
-        next.state === "down" && next.pod
+        ["down", "unready"].includes(next.state) && next.pod
             ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${next.name}-0`)}`
             : advice;
     const hindrance = startOf(next) && hindranceOf(situation, next);

@@ -52,7 +52,9 @@ export function hindranceOf(situation: Situation, member: Member): Problem | und
     const reported = situation.members
         .flatMap(({ report }) => report?.problems ?? [])
         .find(({ forbidsRestart }) => forbidsRestart);
-    return missingMounts(situation)[0] ?? reported ?? cordoned(member);
+    // A restart is the remedy for a member that hangs, and that member has nothing to lose.
+    const ofHealthy = member.state === "ready" ? (reported ?? cordoned(member)) : undefined;
+    return missingMounts(situation)[0] ?? ofHealthy;
 }
 
 const volumesOf = ({ statefulSets }: Situation) =>
@@ -98,11 +100,14 @@ function missingObjects(situation: Situation): Problem[] {
 
 function missingMounts(situation: Situation): Problem[] {
     const volumes = volumesOf(situation);
-    const configMaps = volumes
-        .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
+    const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
+    const configMaps = [...volumes, ...sources]
         .flatMap(({ configMap }) => configMap?.name ?? [])
         .filter((name) => name.startsWith(`${situation.name}-`));
-    const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []);
+    const secrets = [
+        ...volumes.flatMap(({ secret }) => secret?.secretName ?? []),
+        ...sources.flatMap(({ secret }) => (secret?.optional ? [] : (secret?.name ?? []))),
+    ];
     return [
         ...missing(configMaps, namesOf(situation.configMaps)).map((name) => ({
             what: `ConfigMap ${name} was deleted, and no member can start without it`,

@@ -104,7 +104,7 @@ export const memberCommand = ({ pod, name }: Member, command: "logs" | "restart"
 export const changedPassword = ({ pod }: Member, account: string, key: string): Obstacle => ({
     key,
     what: `the password of ${account} was changed in the database, so a member that restarts cannot join`,
-    remedy: `Set it back on the primary with ALTER USER. This prints it: kubectl --namespace ${pod.cluster.namespace} get secret ${pod.names.credentials} --output 'go-template={{index .data "${key}" | base64decode}}'`,
+    remedy: `Set it back on the primary with ALTER USER. This prints it: kubectl --namespace ${pod.cluster.namespace} get secret ${pod.names.credentials} --output 'go-template={{or (index .data "servers.${key}") (index .data "${key}") | base64decode}}'`,
     forbidsRestart: true,
 });
 

@@ -201,7 +201,14 @@ describe("restart", () => {
         status: { conditions: [{ type: "Ready", status: "True" }] },
     };
     test.each<[string, (api: ApiServer) => unknown]>([
-        ["Secret orders-credentials is missing", ({ scene }) => (scene.more.secrets = [])],
+        [
+            "Secret orders-credentials is missing",
+            ({ scene }) => (scene.more.secrets = ["orders-certificates"]),
+        ],
+        [
+            "Secret orders-certificates is missing",
+            ({ scene }) => (scene.more.secrets = ["orders-credentials"]),
+        ],
         [
             "ConfigMap orders-scripts-1 was deleted",
             ({ scene }) => (scene.configMaps = ["orders-other"]),
@@ -220,6 +227,19 @@ describe("restart", () => {
             `${B} is not restarted: ${cause}`,
         );
         expect(api.changes).toEqual([]);
+    });
+
+    test("is not refused for a member that hangs while the others need one another", async () => {
+        const api = await ApiServer.start();
+        api.scene.of(A).report = { problems: [PAUSED] };
+        api.scene.of(C).observes({ unready: "it hangs" });
+        expect(await restarted(api, C)).toEqual([C]);
+    });
+
+    test("names another way when two members are not ready", async () => {
+        const api = await ApiServer.start();
+        for (const name of [B, C]) api.scene.of(name).observes({ unready: "it hangs" });
+        expect((await api.quorum(`restart ${B}`)).stderr).toContain(`delete pod ${B}-0`);
     });
 
     test("names another way when two servers hang, for which the status advises a restart", async () => {

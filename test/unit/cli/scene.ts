@@ -164,7 +164,8 @@ export class Scene {
             spec: {
                 volumes: [
                     { configMap: { name: "orders-scripts-1" } },
-                    { secret: { secretName: "orders-credentials" } },
+                    { projected: { sources: [{ secret: { name: "orders-credentials" } }] } },
+                    { secret: { secretName: "orders-certificates" } },
                     token,
                 ],
             },

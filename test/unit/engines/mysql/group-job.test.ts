@@ -202,6 +202,7 @@ describe("after an outage of all members", () => {
         const { output } = await later.update({ givenUp: [C] });
         expect(output).toContain(`["failover:${C}"] was for an earlier update, and is ignored`);
         expect(output).toContain(`REFUSED: no member is online, and ${C} does not answer`);
+        expect(output).toMatch(/REFUSED: .*first run pulumi up without it/);
         expect(later.api.record).toMatchObject({ members: [A, B, C], retired: [] });
         // The remedy works although the update without the entry fails.
         expect((await later.update()).hasSucceeded).toBe(false);

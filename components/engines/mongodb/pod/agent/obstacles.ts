@@ -29,14 +29,12 @@ async function otherWriteConcern(server: Server): Promise<Obstacle[]> {
         defaultWriteConcern?: { w?: number | string };
     }>(server.member.name, { getDefaultRWConcern: 1, inMemory: true });
     if (w === "majority") return [];
-    const effect =
-        w === 1 ? "acknowledged writes can be lost" : "the loss of a member can stop writes";
     const reset =
         'db.adminCommand({ setDefaultRWConcern: 1, defaultWriteConcern: { w: "majority" } })';
     return [
         {
             key: "concern",
-            what: `${effect}, because the default write concern is w: ${w}`,
+            what: `the default write concern is w: ${w}. With fewer than a majority acknowledged writes can be lost, and with more a lost member can stop writes`,
             remedy: `Set it back: ${mongosh(server, reset)}`,
             ...(typeof w === "number" && { quorum: w }),
         },
