@@ -237,11 +237,12 @@ function refusedBeginning(
     running: Running | undefined,
     stack: string | undefined,
 ): Finding[] {
-    const reason = running && (occupied(running, wanted, stack) ?? nothingToAdopt(running, wanted));
+    const kept = running?.reached && compared(running.reached.specification);
+    const reason =
+        running && (occupied(running, wanted, stack) ?? nothingToAdopt(running, wanted, kept));
     if (reason !== undefined) {
         return [{ severity: "refused", path: "", old: undefined, new: undefined, reason }];
     }
-    const kept = running?.reached && compared(running.reached.specification);
     const left = kept ? unadoptedMembers(planned(kept), planned(wanted), running) : [];
     const circumstances = { isSet, completed: false, isReached: true, isFormed: true };
     return [

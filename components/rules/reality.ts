@@ -398,7 +398,7 @@ export function checkPasswords(
     const { members, reached, record, claims } = running;
     const hasRun =
         members.length > 0 || Boolean(reached ?? record?.clusterId) || (wereChanged && !adopt);
-    // Quorum's own disks outlive their claims and the namespace.
+    // Quorum's own disks outlive their claims and the namespace. The change rules judge a driver other than that of the kept data.
     const hasDisks =
         STORAGE_DRIVERS[storage.driver].bindsAtOnce || claims.some(({ isBound }) => isBound);
     const entry = allowance("passwords", name);
@@ -580,12 +580,18 @@ export function occupied(
 }
 
 /** Why `adopt` cannot work here; `undefined` if it can. A platform that deletes its Kubernetes keeps the passwords elsewhere. */
-export function nothingToAdopt(running: Running, wanted: CompleteSpec): string | undefined {
+export function nothingToAdopt(
+    running: Running,
+    wanted: CompleteSpec,
+    kept = wanted,
+): string | undefined {
     if (!wanted.adopt || !PLATFORMS[wanted.platform].outlivesStack) return undefined;
-    const { name, namespace, storage } = wanted;
+    const { name, namespace } = wanted;
     const hasClaims = running.claims.length > 0;
     // Quorum's own disks outlive their claims and the namespace.
-    const mayHaveDisks = hasClaims || STORAGE_DRIVERS[storage.driver].bindsAtOnce;
+    const mayHaveDisks =
+        hasClaims ||
+        [wanted, kept].some(({ storage }) => STORAGE_DRIVERS[storage.driver].bindsAtOnce);
     if (mayHaveDisks && !lacksPasswords(running)) return undefined;
     const restore =
         `Secret ${objectNames(wanted).credentials} in namespace ${namespace} first ` +

@@ -390,6 +390,13 @@ describe("a new stack", () => {
             "there is nothing to adopt: namespace orders has no claims of orders.",
         );
     });
+    test("is not told to start empty if the data was kept on disks of another driver", () => {
+        const storage = { driver: "local" as const, nodes: { a: ["1"], b: ["2"], c: ["3"] } };
+        const onLocalDisks = { ...kept, claims: [], ...reachedBy({ ...base, storage }) };
+        expect(begin(onLocalDisks, { ...base, adopt: true }).join()).toMatch(
+            /storage.driver "local" -> .*an earlier stack kept the data/,
+        );
+    });
     test("misses the passwords if only another Kubernetes cluster has kept claims", () => {
         const running = { members: [], claims: NAMES.map(claim), jobs: [] };
         expect(said({ to: { ...base, adopt: true }, running }).join()).toContain(
