@@ -105,7 +105,7 @@ test("a list is green only if all its files have passed, and it names every comm
     const most = Object.fromEntries(others.map((file) => [file, GREEN]));
     const shown = (results: Results) => row(conformancePage([], results), "benchmarks")!;
     expect(shown({})[0]).toBe("not run");
-    expect(shown(most)[0]).toBe("only 6 of 7 files");
+    expect(shown(most)[0]).toBe("only 7 of 8 files");
     expect(shown({ ...most, [first!]: { ...GREEN, failed: 1 } })[0]).toBe("FAILED");
     const later = { ...GREEN, commit: "def", time: "2026-12-29T10:00:00Z" };
     expect(shown({ ...most, [first!]: later })).toEqual([

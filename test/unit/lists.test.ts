@@ -31,7 +31,10 @@ test("every file of `make test` exists", () => {
 });
 
 test("every benchmark is listed", () => {
-    expect(readFileSync("bench/main.ts", "utf8")).toContain(`= [${BENCHMARKS.join(", ")}];`);
+    const [, sections] = /const SECTIONS.*= \[([^\]]+)\]/.exec(
+        readFileSync("bench/main.ts", "utf8"),
+    )!;
+    expect(sections!.match(/\w+/g)).toEqual(BENCHMARKS);
 });
 
 test("a file fails if it has no result, or if vitest fails without a reason", () => {
