@@ -110,8 +110,8 @@ test("a list is green only if all its files have passed, and it names every comm
     const later = { ...GREEN, commit: "def", time: "2026-12-29T10:00:00Z" };
     expect(shown({ ...most, [first!]: later })).toEqual([
         "green",
-        "7, 0, 0",
-        "70 s",
+        "8, 0, 0",
+        "80 s",
         "2026-12-28",
         "abc, def",
     ]);
