@@ -398,7 +398,7 @@ export function checkPasswords(
     const { members, reached, record, claims } = running;
     const hasRun =
         members.length > 0 || Boolean(reached ?? record?.clusterId) || (wereChanged && !adopt);
-    // Quorum's own disks outlive their claims and the namespace. The change rules judge a driver other than that of the kept data.
+    // Quorum's own disks outlive their claims and the namespace.
     const hasDisks =
         STORAGE_DRIVERS[storage.driver].bindsAtOnce || claims.some(({ isBound }) => isBound);
     const entry = allowance("passwords", name);
@@ -588,7 +588,7 @@ export function nothingToAdopt(
     if (!wanted.adopt || !PLATFORMS[wanted.platform].outlivesStack) return undefined;
     const { name, namespace } = wanted;
     const hasClaims = running.claims.length > 0;
-    // Quorum's own disks outlive their claims and the namespace.
+    // Quorum's own disks outlive their claims and the namespace. The change rules judge a driver other than that of the kept data.
     const mayHaveDisks =
         hasClaims ||
         [wanted, kept].some(({ storage }) => STORAGE_DRIVERS[storage.driver].bindsAtOnce);
