@@ -13,7 +13,6 @@ import {
     reasonOf,
 } from "../components/running/client";
 import { Failure } from "./failure";
-import { withImpersonation } from "./impersonation";
 
 /** An object as it is sent: times are text. */
 type Json<T> = T extends Date
@@ -113,7 +112,7 @@ export class Kubernetes {
             );
         }
         try {
-            return new Kubernetes(withImpersonation(await readKubeconfig(settings), settings));
+            return new Kubernetes(await readKubeconfig(settings));
         } catch (error) {
             throw new Failure(
                 `Cannot use the kubeconfig: ${reasonOf(error)}. Check --kubeconfig and --context.`,

@@ -7,6 +7,7 @@ import { Agent } from "https";
 import { homedir } from "os";
 import * as path from "path";
 import { createSecureContext } from "tls";
+import { addToOptions, addToRequest, impersonationOf } from "./impersonation";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
 export interface ClientSettings {
@@ -39,6 +40,10 @@ export const sourcesOf = ({
               .split(path.delimiter)
               .filter(existsSync);
 
+/** The content of one of {@link sourcesOf}. */
+export const textOf = (source: string): string =>
+    existsSync(source) ? readFileSync(source, "utf8") : source;
+
 /** Whether there is any kubeconfig. Without one, the client is not loaded, which would take a second. */
 export const hasKubeconfig = (settings: ClientSettings): boolean =>
     sourcesOf(settings).length > 0 || existsSync(SERVICE_ACCOUNT);
@@ -56,11 +61,10 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
     const options = { onInvalidEntry: "filter" } as const;
     const parts = sourcesOf(settings).map((source) => {
         const part = new KubeConfig();
-        const isFile = existsSync(source);
-        const text = isFile ? readFileSync(source, "utf8") : source;
+        const text = textOf(source);
         // The client knows kubectl's key `tokenFile` only by another name.
         part.loadFromString(text.replaceAll(/\btokenFile(?="?\s*:)/g, "token-file"), options);
-        if (isFile) part.makePathsAbsolute(path.dirname(source));
+        if (existsSync(source)) part.makePathsAbsolute(path.dirname(source));
         return part;
     });
     if (parts.length === 0) {
@@ -86,6 +90,7 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
         throw new Error(`the kubeconfig has no ${name ? `context "${name}"` : "current context"}`);
     }
     tellPlugin(config);
+    addToOptions(config, impersonationOf(config, sourcesOf(settings).map(textOf)));
     return config;
 }
 
@@ -104,11 +109,13 @@ export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     const agent = login.getAgent()!;
     // Otherwise Node.js reads the certificates again for each request.
     if (agent instanceof Agent) agent.options.secureContext = createSecureContext(agent.options);
+    const impersonation = impersonationOf(config, sourcesOf(settings).map(textOf));
     // Every request passes through this function.
     config.applySecurityAuthentication = (request) => {
         for (const [name, value] of Object.entries(login.getHeaders())) {
             request.setHeaderParam(name, value);
         }
+        addToRequest(request, impersonation);
         request.setAgent(agent);
         request.setSignal(AbortSignal.timeout(TIMEOUT));
         return Promise.resolve();

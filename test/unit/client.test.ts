@@ -126,6 +126,19 @@ describe("a login program", () => {
     );
 });
 
+test("requests have the kubeconfig's whole impersonation, with one header for each value", async () => {
+    const user = { token: "known", as: "jane", "as-groups": ["readers", "cn=a,ou=b"] };
+    await lookAt({ kubeconfig: JSON.stringify(kubeconfig("one", { user })) }, spec);
+    expect(asked.length).toBeGreaterThan(1);
+    for (const { headersDistinct } of asked) {
+        expect({ ...headersDistinct }).toMatchObject({
+            authorization: ["Bearer known"],
+            "impersonate-user": ["jane"],
+            "impersonate-group": ["readers", "cn=a,ou=b"],
+        });
+    }
+});
+
 describe("KUBECONFIG with several files", () => {
     const reached = async (...files: string[]) => {
         vi.stubEnv("KUBECONFIG", files.join(path.delimiter));
