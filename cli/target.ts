@@ -8,13 +8,19 @@ import type { Kubernetes } from "./kubernetes";
 import { isBehindService, writersOf } from "./status/answers";
 import { type Member, type Situation, situationOf, startOf } from "./status/members";
 import { quorum } from "./status/remedies";
-import { readSnapshot } from "./status/snapshot";
+import { readSnapshot, type Scope } from "./status/snapshot";
 
 export type Described = Situation & { readonly description: Description };
 
 /** @throws Failure if this Kubernetes cluster does not have the cluster's description. */
-export async function readSituation(kubernetes: Kubernetes, cluster: Cluster): Promise<Described> {
-    const { description, ...situation } = situationOf(await readSnapshot(kubernetes, cluster));
+export async function readSituation(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    scope: Scope = { withSecrets: false },
+): Promise<Described> {
+    const { description, ...situation } = situationOf(
+        await readSnapshot(kubernetes, cluster, scope),
+    );
     if (description) return { ...situation, description };
     throw new Failure(
         `${cluster.name} is not complete here. This says why: ${quorum(cluster, "status")}`,

@@ -27,7 +27,8 @@ export async function restart(
     { print }: Terminal,
     clock: Clock = SYSTEM_CLOCK,
 ): Promise<void> {
-    let situation = await readSituation(kubernetes, cluster);
+    const read = () => readSituation(kubernetes, cluster, { withSecrets: true });
+    let situation = await read();
     const waiting = new Set(chosenOf(situation, member));
     while (waiting.size > 0) {
         const next = nextOf(situation, waiting);
@@ -37,7 +38,7 @@ export async function restart(
         let missing: string[] = [];
         const back = await waitFor({ seconds: timeout, every: 2, clock }, async () => {
             // A request that fails says nothing about the members.
-            const now = await readSituation(kubernetes, cluster).catch(() => undefined);
+            const now = await read().catch(() => undefined);
             if (!now) return undefined;
             const isOld = ({ pod }: Member) => pod?.metadata.uid === next.pod!.metadata.uid;
             missing = now.members.filter((each) => isOld(each) || !isUp(each)).map(stateText);

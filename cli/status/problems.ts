@@ -165,13 +165,15 @@ function reportedProblems(members: readonly Member[]): Problem[] {
     });
 }
 
-function silentServer(situation: Situation, member: Member): Problem | undefined {
-    const { name, report, state, pod, isRemote } = member;
-    if (state !== "down" || !report || report.problems.length > 0) return undefined;
+function secondsUnready(situation: Situation, { pod }: Member): number {
     const ready = conditionOf(pod, "Ready");
-    const seconds =
-        ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
-    if (!isRemote && seconds < SILENCE_SECONDS) return undefined;
+    return ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
+}
+
+function silentServer(situation: Situation, member: Member): Problem | undefined {
+    const { name, report, state, isRemote } = member;
+    if (state !== "down" || !report || report.problems.length > 0) return undefined;
+    if (!isRemote && secondsUnready(situation, member) < SILENCE_SECONDS) return undefined;
     return {
         what: `The server of ${name} does not answer: ${report.silence ?? ""}`,
         remedy: isRemote
@@ -181,13 +183,9 @@ function silentServer(situation: Situation, member: Member): Problem | undefined
 }
 
 /** The last resort for a cause that no agent knows. A copy can take hours, so the remedy is only to look. */
-function staysOutside(
-    situation: Situation,
-    { name, state, report, reason = "", pod }: Member,
-): Problem | undefined {
-    const ready = conditionOf(pod, "Ready");
-    const seconds =
-        ready?.status === "False" ? secondsSince(situation, ready.lastTransitionTime) : 0;
+function staysOutside(situation: Situation, member: Member): Problem | undefined {
+    const { name, state, report, reason = "" } = member;
+    const seconds = secondsUnready(situation, member);
     const isExplained = report?.problems.length || report?.disk?.isFull;
     if (state !== "unready" || isExplained || isUpdating(situation) || seconds < START_SECONDS)
         return undefined;

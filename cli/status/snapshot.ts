@@ -27,7 +27,16 @@ export interface Snapshot extends Cluster {
     readonly follower?: Resource<"configmaps"> | undefined;
 }
 
-export async function readSnapshot(kubernetes: Kubernetes, cluster: Cluster): Promise<Snapshot> {
+export interface Scope {
+    /** Whether to list the names of Secrets. Audit logs flag that, so a command that does not need them leaves it out. Default: true. */
+    readonly withSecrets?: boolean;
+}
+
+export async function readSnapshot(
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+    { withSecrets = true }: Scope = {},
+): Promise<Snapshot> {
     const { namespace } = cluster;
     const names = objectNames(cluster);
     const ours = [{ namespace }, { labelSelector: selectorText(cluster) }] as const;
@@ -43,7 +52,7 @@ export async function readSnapshot(kubernetes: Kubernetes, cluster: Cluster): Pr
         nodes,
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
-        secrets: readSecretNames(kubernetes, namespace),
+        secrets: withSecrets ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
         reports: configMap(names.reports),
         reached: configMap(names.reached),

@@ -124,6 +124,19 @@ test("requests have the kubeconfig's whole impersonation, with one header for ea
     });
 });
 
+test.each([
+    ["status", true],
+    [`logs ${A}`, false],
+    ["sql --admin", false],
+])("quorum %s lists Secrets: %s", async (line, lists) => {
+    const api = await ApiServer.start();
+    const paths: string[] = [];
+    api.answer = ({ pathname }) => void paths.push(pathname);
+    await api.quorum(`${line} --namespace shop`);
+    expect(paths).toContain("/api/v1/namespaces/shop/pods");
+    expect(paths.includes("/api/v1/namespaces/shop/secrets")).toBe(lists);
+});
+
 test("list has one row for each cluster", async () => {
     expect((await (await ApiServer.start()).quorum("list")).stdout).toBe(
         "NAMESPACE  NAME    ENGINE      READY  WRITES  VERDICT  STACK\n" +
