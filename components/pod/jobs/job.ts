@@ -1,9 +1,9 @@
 // What every job works with: progress messages, bounded waits, and the cluster record. A job ends at once by throwing `Refused`.
 
 import { messageOf, Refused } from "../log";
-import type { Allowed, Update } from "../plans";
+import type { Allowed, MembershipPlan, Update } from "../plans";
 import type { Pod } from "../pod";
-import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues } from "../record";
+import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, without } from "../record";
 
 /** The seconds between two lines about a wait. */
 const REPORT_SECONDS = 10;
@@ -32,7 +32,7 @@ export class Job<Plan extends { readonly timeout: number } = { readonly timeout:
     /** With `update`, the job ends as soon as a newer update has replaced it. */
     public constructor(
         public readonly pod: Pod,
-        public plan: Plan,
+        public readonly plan: Plan,
         public readonly update?: Update,
     ) {
         this.startedAt = this.movedAt = pod.clock.now();
@@ -190,6 +190,10 @@ export function unlessRefused(error: unknown): undefined {
 /** Whether quorum:allowChanges allows a change for all of these names. It allows none for no name. */
 export const isAllowed = (allowed: Allowed, ...names: readonly string[]): boolean =>
     names.length > 0 && names.every((name) => allowed.includes("*") || allowed.includes(name));
+
+/** The members that quorum:allowChanges gives up. An entry that an earlier update has used does not count again. */
+export const givenUpBy = ({ plan, record }: Job<MembershipPlan>): Allowed =>
+    without(plan.givenUp, ...record.usedUp);
 
 /** The configuration that allows a refused change, for these names only. */
 export const allowance = (rule: string, ...names: readonly string[]): string =>

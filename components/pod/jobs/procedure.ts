@@ -16,7 +16,7 @@ const CLAIM_SECONDS = 60;
 
 export async function runMembership(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     const { givenUp } = job.plan;
-    const note = await ignoreUsedUp(job);
+    const note = await noteUsedUp(job);
     await reachPlan(job, verbs).catch((error: unknown) => {
         // A refusal may advise the very entry that was ignored.
         if (note && error instanceof Error) error.message += `. ${note}`;
@@ -44,12 +44,11 @@ async function reachPlan(job: MembershipJob, verbs: MembershipVerbs): Promise<vo
 }
 
 /** A job also runs again with the same plan, as for a new release. An entry left in the configuration must not give up new writes. */
-async function ignoreUsedUp(job: MembershipJob): Promise<string | undefined> {
+async function noteUsedUp(job: MembershipJob): Promise<string | undefined> {
     const record = await job.readRecord();
     const usedUp = record.usedUp.filter((member) => job.plan.givenUp.includes(member));
     if (record.usedUp.length > 0) await job.changeRecord({ usedUp });
     if (usedUp.length === 0) return undefined;
-    job.plan = { ...job.plan, givenUp: without(job.plan.givenUp, ...usedUp) };
     const note = `${allowance("failover", ...usedUp)} was for an earlier update, and is ignored. To use it again, first run pulumi up without it.`;
     job.log(note);
     return note;

@@ -1,6 +1,6 @@
 // The data of an earlier stack (quorum:adopt): when it can be taken over, which members keep it, and which of them leads.
 
-import { allowance, isAllowed, isMajority } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed, isMajority } from "../../../../pod/jobs/job";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
 import type { Server } from "../state";
@@ -26,7 +26,7 @@ export const ifLost = ({ job }: Context): string =>
  */
 export async function findAdoptable(context: Context): Promise<Adoptable | undefined> {
     const { job, servers } = context;
-    const { adopt, members, givenUp } = job.plan;
+    const { adopt, members } = job.plan;
     if (!adopt) return undefined;
     const answers = await servers.statesOf(members);
     const silent = without(members, ...answers.keys());
@@ -37,7 +37,7 @@ export async function findAdoptable(context: Context): Promise<Adoptable | undef
         silent.length === 0 ||
         complete !== undefined ||
         answers.has(job.record.bootstrap) ||
-        isAllowed(givenUp, ...silent);
+        isAllowed(givenUpBy(job), ...silent);
     return first && isEnough ? { clusterId: first.cluster, states, complete } : undefined;
 }
 

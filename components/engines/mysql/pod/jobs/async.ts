@@ -1,6 +1,6 @@
 // The membership job with asynchronous replication. The record names the leader, and all other members replicate from it.
 
-import { allowance, isAllowed } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { leaves } from "../../../../pod/jobs/members";
 import { awaitRoom, awaitStayers, restartPod } from "../../../../pod/jobs/procedure";
 import { Refused } from "../../../../pod/log";
@@ -185,7 +185,8 @@ async function switchOver(context: Context, old: string): Promise<void> {
 /** Replaces a primary that is gone or empty. Transactions that no replica has received are lost, so this must be allowed. */
 async function failOver(context: Context, old: string): Promise<void> {
     const { job, servers } = context;
-    const { primary, givenUp, members } = job.plan;
+    const { primary, members } = job.plan;
+    const givenUp = givenUpBy(job);
     if (!isAllowed(givenUp, old)) {
         throw new Refused(
             `${old} leads and does not answer (or lost its data): what only it had would be lost. To give that up: ${allowance("failover", old)}`,

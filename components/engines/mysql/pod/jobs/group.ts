@@ -1,6 +1,6 @@
 // The membership job with group replication. The group elects its leader, and lists its members.
 
-import { allowance, isAllowed } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { leaves, retired } from "../../../../pod/jobs/members";
 import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
 import { messageOf, Refused } from "../../../../pod/log";
@@ -136,7 +136,7 @@ async function giveUp(
         );
     }
     if (answering.length === 0) throw new Refused("no member answers");
-    if (!isAllowed(job.plan.givenUp, ...silent)) {
+    if (!isAllowed(givenUpBy(job), ...silent)) {
         throw new Refused(
             `no member is online, and ${silent.join()} does not answer: the others wait for it, because it may have transactions that they lack. ` +
                 `When it is lost for good, allow going on without it: ${allowance("failover", ...silent)}`,

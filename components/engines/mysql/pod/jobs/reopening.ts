@@ -1,7 +1,7 @@
 // An update after an interrupted removal. That removal has closed the database (../marks.ts), and the procedure opens it. A majority that
 // kept the closing mark would let a later stack adopt the data without the primary and its newer rows. So the marks are changed first.
 
-import { allowance, isAllowed } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { union, without } from "../../../../pod/record";
 import { markOpened } from "../marks";
 import type { Server } from "../state";
@@ -10,7 +10,8 @@ import type { Context, Replication } from "./replication";
 
 export async function reopen({ job, servers }: Context, replication: Replication): Promise<void> {
     if (job.record.closing === "") return;
-    const { members: planned, givenUp, own } = job.plan;
+    const { members: planned, own } = job.plan;
+    const givenUp = givenUpBy(job);
     let unmarked: string[] = [];
     const what = () =>
         `the database stays closed: too few members answer${unmarked.length > 0 ? `, not ${unmarked.join(" ")}` : ""} ` +

@@ -1,5 +1,6 @@
 // What the membership job needs from each kind of replication (group.ts, async.ts), and the steps that both kinds share.
 
+import { givenUpBy } from "../../../../pod/jobs/job";
 import type { MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { blockersOf, describeBlocker } from "../locks";
@@ -52,7 +53,7 @@ export const hasEntered = async ({ job }: Context, member: string): Promise<bool
 
 /** Whether quorum:allowChanges gives this member up by its name. An entry for all members covers only those that do not answer. */
 export const isGivenUp = ({ job }: Context, member: string): boolean =>
-    job.plan.givenUp.includes(member);
+    givenUpBy(job).includes(member);
 
 const COPIED = `SELECT CONCAT(', ', 100 * data DIV estimate, ' % of the data is copied') AS text
 FROM performance_schema.clone_progress WHERE stage = 'FILE COPY' AND state = 'In Progress' AND estimate > 0`;

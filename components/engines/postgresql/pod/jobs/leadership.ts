@@ -1,6 +1,6 @@
 // The membership job and the leader: it waits for one, and moves leadership to the preferred member.
 
-import { allowance, isAllowed } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
 import { lastLeaderOf, NO_LAST_LEADER } from "../dcs";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
@@ -25,7 +25,7 @@ export async function ensureLeader(cluster: Cluster): Promise<void> {
         `${NO_LEADER}, and the API server does not say who led last`,
         async () => lastLeaderOf(await dcs.read("sync")),
     );
-    if (last !== "" && !isAllowed(job.plan.givenUp, last)) {
+    if (last !== "" && !isAllowed(givenUpBy(job), last)) {
         const what =
             `${last} led when it was lost, and other members are away that may have its last writes. ` +
             `Bring one of them back with its data, or give these writes up with ${allowance("failover", last)}: ${NO_LEADER}`;
