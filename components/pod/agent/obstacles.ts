@@ -100,7 +100,10 @@ export const adminCommand = (member: Member, container: string, ...args: string[
 export const memberCommand = ({ pod, name }: Member, command: "logs" | "restart"): string =>
     quorumCommand(command, { namespace: pod.cluster.namespace, name });
 
-/** An account of Quorum has another password than the Secret. Open connections go on working, so nothing else shows it. */
+/** The accounts with which members reach one another, and the keys of their passwords. */
+export const LOGINS = { quorum: "admin-password", replication: "replication-password" };
+
+/** One of {@link LOGINS} has another password than the Secret. Open connections go on working, so nothing else shows it. */
 export const changedPassword = ({ pod }: Member, account: string, key: string): Obstacle => ({
     key,
     what: `the password of ${account} was changed in the database, so a member that restarts cannot join`,

@@ -1,7 +1,12 @@
 // What is wrong with a server that answers, and what a person can do about it.
 
 import { X509Certificate } from "node:crypto";
-import { adminCommand, changedPassword, type Obstacle } from "../../../../pod/agent/obstacles";
+import {
+    adminCommand,
+    changedPassword,
+    LOGINS,
+    type Obstacle,
+} from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
@@ -168,9 +173,6 @@ const missingTables: Check = async (sql, { member, servers }, { primary }) => {
     const what = `${member.name} lacks what the primary has: ${missing.join(" ")}. These tables would be lost if it became the primary`;
     return missing.length === 0 ? [] : [problem(what, `Before that, ${COPY_AGAIN}`)];
 };
-
-/** The accounts with which members reach one another, and the keys of their passwords. */
-const LOGINS = { quorum: "admin-password", replication: "replication-password" };
 
 /** The mounted passwords are valid during a rotation, too: an account keeps its previous one. */
 const changedPasswords: Check = async (_, { member, servers }, { primary }) => {

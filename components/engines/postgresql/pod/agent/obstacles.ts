@@ -4,6 +4,7 @@ import type { Member } from "../../../../pod/agent/member";
 import {
     adminCommand,
     changedPassword,
+    LOGINS,
     commandIn,
     memberCommand,
     noConnections,
@@ -11,7 +12,7 @@ import {
 } from "../../../../pod/agent/obstacles";
 import { messageOf } from "../../../../pod/log";
 import type { Observation } from "../../../../pod/report";
-import { ADMIN, isOfOtherPassword } from "../accounts";
+import { isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn } from "../plans";
 import { named, type Session } from "../session";
 import type { Context } from "./context";
@@ -20,8 +21,6 @@ import { RECEIVER_HANGS } from "./observe";
 const CONTAINER = "postgresql";
 const READ_ONLY = "default_transaction_read_only";
 const TOO_MANY_CONNECTIONS = "53300";
-/** The accounts with which members reach one another, and the keys of their passwords. */
-const LOGINS = { [ADMIN]: "admin-password", replication: "replication-password" };
 /** In a rotation, the kubelet may take two minutes to mount the passwords that the server already has. */
 const MOUNT_SECONDS = 180;
 
