@@ -8,12 +8,13 @@ export const MIB = 1024 * 1024;
 /** In bytes. */
 export interface Space {
     readonly free: number;
+    /** What is used, and what is free. Blocks that the file system reserves do not count, so the used share is that of `df`. */
     readonly size: number;
 }
 
 export async function spaceOf(disk: string): Promise<Space> {
-    const { bsize, bavail, blocks } = await statfs(disk);
-    return { free: bavail * bsize, size: blocks * bsize };
+    const { bsize, bavail, bfree, blocks } = await statfs(disk);
+    return { free: bavail * bsize, size: (blocks - bfree + bavail) * bsize };
 }
 
 /**
