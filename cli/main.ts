@@ -3,9 +3,11 @@
 import { run } from "./program";
 import { standardOutput } from "./terminal";
 
-// `quorum logs | head` closes the pipe early, which is no failure.
+/** The exit code of a program that SIGPIPE has ended. A reader such as `head` has closed the pipe, and the command has not done all of its work. */
+const BROKEN_PIPE = 141;
+
 process.stdout.on("error", ({ code }: NodeJS.ErrnoException) =>
-    process.exit(code === "EPIPE" ? 0 : 3),
+    process.exit(code === "EPIPE" ? BROKEN_PIPE : 3),
 );
 
 void run(process.argv.slice(2), standardOutput(), process).then(

@@ -38,10 +38,12 @@ const PATTERNS = [
     // A statement for an account is in the log because it has failed, perhaps for its quotes. Its error repeats a part of it.
     /(\b(?:CREATE|ALTER)\s+(?:ROLE|USER|GROUP)\b.*?\b(?:PASSWORD|IDENTIFIED)\s).*/gis,
     /(\bat or near )\\*".*/gs,
+    // Any text in a logged statement may be a key, such as an option of a foreign server or an argument of pgp_sym_encrypt.
+    /(\b(?:STATEMENT|statement|QUERY|execute \S+|[Pp]arameters): [^'$]*)['$].*/gs,
     // The rest of a statement, because engines quote in different ways.
     /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD(?!")\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
     /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)[^\s"'\\]+/gi,
-    /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@]+:)[^\s@]+(?=@)/g,
+    /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@]+:)\S+(?=@)/g,
 ];
 
 /** Returns a function that hides these secrets in a text, and whatever looks like a password. */

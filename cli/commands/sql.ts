@@ -69,15 +69,20 @@ async function exec(
     const command = ["bash", `${PATHS.scripts}/${tty ? "client" : "piped"}.sh`, ...args];
     const words = command.map((word) => `&command=${encodeURIComponent(word)}`).join("");
     const path = pathOf("pods", { namespace, name: `${pod}/exec` }, query) + words;
+    const pieces = inPieces();
+    const withoutMark = untilMark(() => {
+        stdin.unpipe(pieces);
+        pieces.end();
+    });
     let result = "";
     const channels = await openChannels(kubernetes, path, (channel, data) => {
         if (channel === CHANNELS.result) result += data.toString();
         const output = { [CHANNELS.stdout]: stdout, [CHANNELS.stderr]: stderr }[channel];
-        output?.write(data);
+        output?.write(channel === CHANNELS.stderr ? withoutMark(data) : data);
         return output;
     });
     if (tty) attachTerminal(channels, stdin, stdout);
-    (tty ? stdin : stdin.pipe(inPieces())).pipe(channels.input(CHANNELS.stdin));
+    (tty ? stdin : stdin.pipe(pieces)).pipe(channels.input(CHANNELS.stdin));
     await channels.closed;
     if (tty) stdin.setRawMode(false);
     stdin.destroy();
@@ -96,6 +101,20 @@ const inPieces = (): Transform =>
             ),
         flush: (done) => done(null, "0\n"),
     });
+
+/** What piped.sh writes last to standard error, when the client has ended. */
+const MARK = Buffer.from("\0ended\0");
+
+/** Returns a function that removes {@link MARK} from each message, and calls `onMark` then. A message may end within the mark. */
+function untilMark(onMark: () => void): (data: Buffer) => Buffer {
+    let last = Buffer.alloc(0);
+    return (data) => {
+        last = Buffer.concat([last, data]).subarray(-MARK.length);
+        if (!last.equals(MARK)) return data;
+        onMark();
+        return data.subarray(0, -MARK.length);
+    };
+}
 
 /** Keys such as Ctrl-C go to the client, and so does the size of the window. */
 function attachTerminal(channels: Channels, keyboard: ReadStream, screen: WriteStream): void {

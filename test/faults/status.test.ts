@@ -219,6 +219,20 @@ for (const subject of SUBJECTS) {
             await expect.poll(clients, { timeout: 30_000 }).toEqual([]);
         });
 
+        test("sql ends with a client that leaves most of its input unread", async () => {
+            const input = "SELECT 1;\n".repeat(3_000_000);
+            const args = ["sql", name, "--admin", "--", subject.flag, "no such statement"];
+            const { exitCode, all } = await quorum(args, { input });
+            expect(exitCode, all).toBe(1);
+            expect(all).not.toContain("\0");
+        });
+
+        test("sql does not report success when the reader of its output ends early", async () => {
+            const running = quorum(["sql", name, "--admin", "--", subject.flag, subject.who]);
+            running.stdout.destroy();
+            expect((await running).exitCode).toBe(141);
+        });
+
         // These clients run a last statement without a semicolon when their input ends.
         test.runIf(engine !== "mongodb")("sql does not take a cut input for its end", async () => {
             const sql = async (input: string) => (await quorum(["sql", name], { input })).all;

@@ -7,8 +7,7 @@ exec 3>&2 2>/dev/null # Otherwise bash would report the signals.
 pieces() {
   while read -r length; do
     if [[ $length == 0 ]]; then return 0; fi
-    # 141 is SIGPIPE: the client reads no more, but may still be working.
-    head -c "$length" || return $(($? != 141))
+    head -c "$length" || return
   done
   return 1
 }
@@ -16,8 +15,8 @@ pieces() {
 { pieces || kill -KILL 0; } | {
   bash "${0%/*}/client.sh" "$@" 2>&3
   code=$?
-  # The client has ended, perhaps before its input.
-  trap '' TERM
-  kill 0
+  # Kubernetes holds the exit code back while much input is unread. This mark makes the command end its input (cli/commands/sql.ts).
+  printf '\0ended\0' >&3
+  cat >/dev/null
   exit "$code"
 }
