@@ -91,6 +91,15 @@ describe("a member that is out of its group", () => {
         },
     );
 
+    test("names transactions that no member of the group has", () => {
+        const scene = { own: { ...SERVER, ...having(`${ID}:1-10`) }, record: { primary: "b" } };
+        expect(told(decide(scene))).toContain(
+            `"a has transactions that the primary does not have (${ID}:10): it stays out"`,
+        );
+        const c = { ...ONLINE, ...having(`${ID}:1-10`) };
+        expect(told(decide({ ...scene, c }))).toEqual(['"a joins the group"', JOIN]);
+    });
+
     test("does not join while the group still has its previous server", () => {
         expect(told(decide({ c: WITH_A }))).toEqual([
             '"waits until the group has expelled its previous server"',

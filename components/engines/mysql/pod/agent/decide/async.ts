@@ -5,8 +5,8 @@ import { exclusion } from "../../../../../pod/agent/admission";
 import { isFull } from "../../../../../pod/agent/disk";
 import { type ClusterRecord, isFormed } from "../../../../../pod/record";
 import type { Server } from "../../state";
-import { formatTransactions, includes, isClosed, lacking } from "../../transactions";
-import { enter, foreignData, report, WAITS_FOR_FORMING } from "./member";
+import { includes, isClosed, lacking } from "../../transactions";
+import { enter, foreignData, hasErrant, report, WAITS_FOR_FORMING } from "./member";
 import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
 import {
@@ -137,10 +137,7 @@ function ifPastLogs(seen: Seen, survey: Survey): Step[] {
 function stayOut(self: string, own: Server, primary: Server): Step[] {
     const { channel, executed, held } = own;
     const errant = lacking(primary.executed, held);
-    const said = warn(
-        `${self} has transactions that the primary does not have (${formatTransactions(errant)}): it stays out`,
-        "Save the rows of those transactions if they are needed. Then copy the member again (docs/engines/mysql.md, recipes)",
-    );
+    const said = hasErrant(self, errant);
     if (!includes(executed, errant)) {
         return channel?.applies ? [said] : [said, { do: "apply the relay log" }];
     }

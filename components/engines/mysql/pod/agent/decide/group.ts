@@ -5,9 +5,9 @@ import { exclusion } from "../../../../../pod/agent/admission";
 import { isFull } from "../../../../../pod/agent/disk";
 import { isFormed } from "../../../../../pod/record";
 import { isIn, isOnline, lacksMajority, type Place, type Server } from "../../state";
-import { includes } from "../../transactions";
-import { enter, foreignData, othersOf, report, WAITS_FOR_FORMING } from "./member";
-import { repair, seed, withData } from "./seeding";
+import { includes, lacking } from "../../transactions";
+import { enter, foreignData, hasErrant, othersOf, report, WAITS_FOR_FORMING } from "./member";
+import { hasGoodData, repair, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
 import {
     after,
@@ -208,7 +208,20 @@ function join(seen: GroupSeen, survey: Survey, remembered: Memory): Decision {
               say(`${seen.self} joins the group`),
               { do: "join the group", name: seen.record.clusterId, seeds: knownOf(seen) },
           ];
-    return { steps: isDone ? [...steps, ...joining] : steps, memory };
+    // Only the group's answer is certain, so the member tries to join anyway.
+    const warning = hasGoodData(seen, survey.own) ? ifErrant(seen, survey) : [];
+    return { steps: isDone ? [...steps, ...warning, ...joining] : steps, memory };
+}
+
+/** The group refuses a server with transactions of its own, and only the server's log says why. */
+function ifErrant({ self, record }: Seen, { own, others }: Survey): Step[] {
+    const primary = others.get(record.primary);
+    const isKnown = [...others.values()].some(
+        (other) => isOnline(other) && includes(other.held, own.held),
+    );
+    return primary && isOnline(primary) && !isKnown
+        ? [hasErrant(self, lacking(primary.held, own.held))]
+        : [];
 }
 
 /**

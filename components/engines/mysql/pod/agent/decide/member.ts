@@ -4,6 +4,7 @@ import { exclusion } from "../../../../../pod/agent/admission";
 import { fullDiskNews } from "../../../../../pod/agent/disk";
 import { type ClusterRecord, union, without } from "../../../../../pod/record";
 import type { Server } from "../../state";
+import { formatTransactions, type Transactions } from "../../transactions";
 import type { Seen } from "./seen";
 import { mark, say, type Step, warn, write } from "./steps";
 
@@ -47,3 +48,10 @@ export function enter(seen: Seen): Step[] {
         ...unmark,
     ];
 }
+
+/** The warning about transactions that only this member has. */
+export const hasErrant = (self: string, errant: Transactions): Step =>
+    warn(
+        `${self} has transactions that the primary does not have (${formatTransactions(errant)}): it stays out`,
+        "Save the rows of those transactions if they are needed. Then copy the member again (docs/engines/mysql.md, recipes)",
+    );
