@@ -157,6 +157,26 @@ const POSTGRESQL: readonly Cause[] = [
         isSilent: true,
         named: [`ALTER SYSTEM has set ${setting}`],
     })),
+    ...[
+        ["--set", "synchronous_mode"],
+        ["--pg", "fsync"],
+    ].map(([option, setting]): Cause => ({
+        title: `patronictl turns ${setting!} off`,
+        cause: ({ inside, primary }) =>
+            inside(
+                primary,
+                "patronictl",
+                "--config-file",
+                "/run/quorum/patroni",
+                "edit-config",
+                "--force",
+                option!,
+                `${setting!}=off`,
+            ),
+        writes: "yes",
+        isSilent: true,
+        named: [`edit-config --force ${option!} ${setting!}=`],
+    })),
     {
         title: "a replica's WAL receiver hangs",
         cause: ({ admin, replicas }) => admin(replicas[0]!, signalling("walreceiver", "STOP")),

@@ -176,8 +176,7 @@ const FIXED_SETTINGS = {
  */
 export function clusterSettings(spec: ClusterSpec): PatroniSettings {
     const quorum = durabilityOf(spec) === "quorum";
-    return {
-        ...FIXED_SETTINGS,
+    const durability = {
         synchronous_mode: quorum ? "quorum" : "off",
         // A primary without replicas acknowledges no write. So the loss of one machine loses no acknowledged write.
         synchronous_mode_strict: quorum,
@@ -185,6 +184,11 @@ export function clusterSettings(spec: ClusterSpec): PatroniSettings {
         maximum_lag_on_failover: quorum ? Number.MAX_SAFE_INTEGER : MAX_LAG_ON_FAILOVER,
         // The replicas that must have a write: together with the primary, a majority.
         synchronous_node_count: Math.max(1, Math.floor(spec.replicas / 2)),
+    };
+    return {
+        ...FIXED_SETTINGS,
+        ...durability,
+        quorum_durability: durability,
         slots: spec.backup ? { [ARCHIVE_SLOT]: { type: "physical" } } : null,
         postgresql: { parameters: { ...spec.settings, ...walSettings(spec.storage.size) } },
     };

@@ -25,9 +25,12 @@ export type ServerSettings = Readonly<Record<string, string>>;
 export interface PatroniSettings {
     readonly [name: string]: unknown;
     readonly pause?: boolean | null;
-    readonly synchronous_mode?: string;
+    /** `patronictl edit-config` stores `off` as false. */
+    readonly synchronous_mode?: string | boolean;
     readonly synchronous_mode_strict?: boolean;
     readonly synchronous_node_count?: number;
+    /** A copy of the settings that `quorum:durability` depends on. Patroni ignores it. Agents report a setting that differs from its copy. */
+    readonly quorum_durability?: Readonly<Record<string, string | number | boolean>>;
 }
 
 export interface AgentPart {

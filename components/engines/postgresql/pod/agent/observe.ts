@@ -66,9 +66,15 @@ export async function observe(context: Context, isRefused: boolean): Promise<Obs
     }
 }
 
+/** One of Patroni's settings as `patronictl edit-config --set` takes it. */
+export const settingText = (value: unknown = false): string =>
+    typeof value === "boolean" ? (value ? "on" : "off") : `${value as string | number}`;
+
 /** With quorum commit a failover needs the votes of a majority (votes.ts): the primary and as many members as confirm a write. */
 const quorumOf = (settings: PatroniSettings): number =>
-    settings.synchronous_mode_strict ? (settings.synchronous_node_count ?? 1) + 1 : 1;
+    settings.synchronous_mode_strict && settingText(settings.synchronous_mode) !== "off"
+        ? (settings.synchronous_node_count ?? 1) + 1
+        : 1;
 
 type RolePart = Omit<Observation, "quorum">;
 
@@ -90,7 +96,11 @@ function ofReplica({ lagBytes, replayedSecondsAgo }: ServerState): RolePart {
     };
 }
 
-function patronictl({ member: { pod, name, plan } }: Context, command: string, ...args: string[]) {
+export function patronictl(
+    { member: { pod, name, plan } }: Pick<Context, "member">,
+    command: string,
+    ...args: string[]
+) {
     const inPod = `kubectl --namespace ${pod.cluster.namespace} exec ${podOf(name)} --container postgresql --`;
     const words = [command, pod.cluster.name, ...args].join(" ");
     return `${inPod} patronictl --config-file ${plan.own.home}/patroni ${words}`;

@@ -13,10 +13,10 @@ import {
 import { messageOf } from "../../../../pod/log";
 import type { Observation } from "../../../../pod/report";
 import { isOfOtherPassword } from "../accounts";
-import { dataDirectoryOn } from "../plans";
+import { dataDirectoryOn, type PatroniSettings } from "../plans";
 import { named, type Session } from "../session";
 import type { Context } from "./context";
-import { RECEIVER_HANGS } from "./observe";
+import { patronictl, RECEIVER_HANGS, settingText } from "./observe";
 
 const CONTAINER = "postgresql";
 const READ_ONLY = "default_transaction_read_only";
@@ -32,8 +32,8 @@ export interface Findings {
     readonly free: number;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
-    /** The settings by which `ALTER SYSTEM` lets the server acknowledge writes that it can lose. */
-    readonly unsafe: readonly string[];
+    /** The settings that let the server acknowledge writes that it can lose, and who has set each. */
+    readonly unsafe: Readonly<Record<string, "ALTER SYSTEM" | "Patroni's configuration">> | null;
     /** The process of a WAL receiver that hangs. */
     readonly receiver: number | null;
     /** What the server stores of the passwords of {@link LOGINS}. */
@@ -56,14 +56,15 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
         - (SELECT count(*)::int FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) AS free,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
         ORDER BY query_start LIMIT 1) AS commit,
-    ARRAY(SELECT name FROM pg_settings WHERE sourcefile LIKE '%.auto.conf' AND (name = 'synchronous_standby_names'
-        OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local')) ORDER BY name) AS unsafe,
+    (SELECT json_object_agg(name, CASE WHEN sourcefile LIKE '%.auto.conf' THEN 'ALTER SYSTEM' ELSE 'Patroni''s configuration' END)
+        FROM pg_settings WHERE source = 'configuration file' AND (name = 'synchronous_standby_names' AND sourcefile LIKE '%.auto.conf'
+        OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local'))) AS unsafe,
     (SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND ${RECEIVER_HANGS}) AS receiver,
     (SELECT json_object_agg(rolname, rolpassword) FROM pg_authid WHERE rolname IN ('${Object.keys(LOGINS).join("', '")}')) AS verifiers`;
 
 /** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
 export async function obstacles(
-    { member, server }: Context,
+    { member, server, data }: Context,
     seen: Observation,
 ): Promise<Obstacle[]> {
     let session: Session;
@@ -76,7 +77,30 @@ export async function obstacles(
     const [findings] = await session
         .rows<Findings>(FINDINGS, member.pod.cluster.database)
         .finally(() => session.end());
-    return obstaclesIn(findings!, member, seen);
+    const edited = seen.role === "primary" ? changedDurability(member, data.settings) : [];
+    return [...edited, ...obstaclesIn(findings!, member, seen)];
+}
+
+const editing = (member: Context["member"], option: "--set" | "--pg", change: string): string =>
+    `Set it back: ${patronictl({ member }, "edit-config", "--force", option, change)}`;
+
+/** Patroni's settings that a person has changed. An update sets them back only if its membership job has another reason to run. */
+export function changedDurability(
+    member: Context["member"],
+    settings: PatroniSettings,
+): Obstacle[] {
+    return Object.entries(settings.quorum_durability ?? {})
+        .map(([key, value]) => ({
+            key,
+            is: settingText(settings[key]),
+            wanted: settingText(value),
+        }))
+        .filter(({ is, wanted }) => is !== wanted)
+        .map(({ key, is, wanted }) => ({
+            key,
+            what: `quorum:durability does not hold, because Patroni's ${key} was changed to ${is}`,
+            remedy: editing(member, "--set", `${key}=${wanted}`),
+        }));
 }
 
 const run = (member: Member, ...statements: string[]): string =>
@@ -85,7 +109,11 @@ const run = (member: Member, ...statements: string[]): string =>
 const resetting = (member: Member, setting: string): string =>
     `Reset it: ${run(member, `ALTER SYSTEM RESET ${setting}`, "SELECT pg_reload_conf()")}`;
 
-export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
+export function obstaclesIn(
+    findings: Findings,
+    member: Context["member"],
+    seen: Observation,
+): Obstacle[] {
     const { name, pod } = member;
     const found: Obstacle[] = [];
     if (seen.role === "primary" && findings.readOnlyBy) {
@@ -112,11 +140,14 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
             remedy: `With synchronous_commit=remote_apply they wait for the replay, which a long query on a replica can delay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
         });
     }
-    for (const setting of findings.unsafe) {
+    for (const [setting, by] of Object.entries(findings.unsafe ?? {})) {
         found.push({
             key: setting,
-            what: `acknowledged writes can be lost, because ALTER SYSTEM has set ${setting} on ${name}`,
-            remedy: resetting(member, setting),
+            what: `acknowledged writes can be lost, because ${by} has set ${setting} on ${name}`,
+            remedy:
+                by === "ALTER SYSTEM"
+                    ? resetting(member, setting)
+                    : editing(member, "--pg", `${setting}=null`),
         });
     }
     if (findings.receiver !== null) {
