@@ -175,7 +175,7 @@ const POSTGRESQL: readonly Cause[] = [
             ),
         writes: "yes",
         isSilent: true,
-        named: [`edit-config --force ${option!} ${setting!}=`],
+        named: [`--force ${option!} ${setting!}=`],
     })),
     {
         title: "a replica's WAL receiver hangs",
