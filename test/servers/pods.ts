@@ -158,9 +158,10 @@ export class LocalCluster {
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
         const { bench, engine, spec } = this;
         const plans = archiveContainers(this, role);
+        const [scratch, rclone] = [bench.newFolder(), await this.rcloneFolder()];
         const shared = {
             [FOLDERS.run]: bench.newFolder(),
-            [FOLDERS.work]: role === "origin" ? this.disk : bench.newFolder(),
+            [FOLDERS.work]: role === "origin" ? this.disk : scratch,
         };
         const tools = await bench.start({
             image: recipeFor(engine.name)!,
@@ -181,7 +182,7 @@ export class LocalCluster {
                 ...this.filesOf(plans.own),
                 ...this.programMounts("backup"),
                 ...api.mounts,
-                [FOLDERS.rclone]: await this.rcloneFolder(),
+                [FOLDERS.rclone]: rclone,
             },
             env: {
                 ...api.env,
@@ -193,7 +194,12 @@ export class LocalCluster {
                 QUORUM_ARCHIVE: this.record,
             },
         });
-        const ended = program.ended.finally(tools.kill);
+        const ended = program.ended.finally(async () => {
+            await tools.kill();
+            // Each has some 100 MB, and one file of tests starts hundreds of pods.
+            for (const folder of [scratch, rclone])
+                fs.rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+        });
         return { ...program, ended, kill: () => program.kill().then(() => ended) };
     }
 
