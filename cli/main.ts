@@ -6,9 +6,11 @@ import { standardOutput } from "./terminal";
 /** The exit code of a program that SIGPIPE has ended. A reader such as `head` has closed the pipe, and the command has not done all of its work. */
 const BROKEN_PIPE = 141;
 
-process.stdout.on("error", ({ code }: NodeJS.ErrnoException) =>
-    process.exit(code === "EPIPE" ? BROKEN_PIPE : 3),
-);
+for (const output of [process.stdout, process.stderr]) {
+    output.on("error", ({ code }: NodeJS.ErrnoException) =>
+        process.exit(code === "EPIPE" ? BROKEN_PIPE : 3),
+    );
+}
 
 void run(process.argv.slice(2), standardOutput(), process).then(
     (code) => (process.exitCode = code),

@@ -39,7 +39,7 @@ const PATTERNS = [
     /(\b(?:CREATE|ALTER)\s+(?:ROLE|USER|GROUP)\b.*?\b(?:PASSWORD|IDENTIFIED)\s).*/gis,
     /(\bat or near )\\*".*/gs,
     // Any text in a logged statement may be a key, such as an option of a foreign server or an argument of pgp_sym_encrypt.
-    /(\b(?:STATEMENT|statement|QUERY|execute \S+|[Pp]arameters): [^'$]*)['$].*/gs,
+    /(\b(?:STATEMENT|statement|QUERY|CONTEXT|(?:parse|bind|execute) \S+|[Pp]arameters|Process \d+|was running): [^'$]*)['$].*/gs,
     // The rest of a statement, because engines quote in different ways.
     /(\b(?:IDENTIFIED(?: WITH \S+)? (?:BY|AS)|\w*PASSWORD(?!")\s*=?|pwd["']?\s*:)\s*)(?:[EN]|\\)?["'$].*/gi,
     /(\b\w*(?:password|passwd|secret|token|access_key)\w*\\?["']?\s*[=:]\s*\\?["']?)[^\s"'\\]+/gi,

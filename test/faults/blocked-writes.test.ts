@@ -100,6 +100,16 @@ const MYSQL: readonly Cause[] = [
         writes: "no",
         named: ["of app has run FLUSH TABLES WITH READ LOCK"],
     },
+    {
+        title: "commits are not flushed",
+        cause: onPrimary(
+            "SET GLOBAL sync_binlog=0",
+            "SET PERSIST innodb_flush_log_at_trx_commit=2",
+        ),
+        writes: "yes",
+        isSilent: true,
+        named: ["sync_binlog is 0", "innodb_flush_log_at_trx_commit is 2"],
+    },
     ALL_CONNECTIONS,
     changedPassword("IDENTIFIED BY"),
     {

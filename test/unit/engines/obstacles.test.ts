@@ -52,6 +52,7 @@ describe("MySQL", () => {
     const FREE: mysql.Findings = {
         ...{ isReadOnly: 0, isSuperReadOnly: 0, isElecting: 0, isOffline: 0, beginsReadOnly: 0 },
         ...{ connections: 19, mostConnections: 20, idle: [7, 8], locker: null, commit: null },
+        flushing: { sync_binlog: 1, innodb_flush_log_at_trx_commit: 1 },
     };
     function found(findings: Partial<mysql.Findings>, record = {}) {
         const member = newMember();
@@ -62,6 +63,7 @@ describe("MySQL", () => {
         [{}, []],
         [{ isReadOnly: 1 }, one("SET GLOBAL read_only=OFF", "acceptsWrites")],
         [{ isReadOnly: 1, isSuperReadOnly: 1 }, one("SET GLOBAL read_only=OFF", "acceptsWrites")],
+        [{ flushing: { ...FREE.flushing, sync_binlog: 0 } }, one("sync_binlog=1")],
         [{ isOffline: 1 }, one("SET GLOBAL offline_mode=OFF", "acceptsWrites")],
         [{ beginsReadOnly: 1 }, one("SET GLOBAL transaction_read_only=OFF", "acceptsWrites")],
         [{ locker: { id: 5, user: "app" } }, one("KILL 5", "acceptsWrites")],

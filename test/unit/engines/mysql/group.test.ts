@@ -139,6 +139,13 @@ describe("after an outage of all members", () => {
     const ALL_OUT = { b: SERVER, c: { ...SERVER, state: "ERROR" } } as const;
     const ahead = { ...SERVER, ...having(`${ID}:1-10`) };
 
+    test("a member says so if it and the last primary each have transactions that the other lacks", () => {
+        const own = { ...SERVER, ...having(`${ID}:1-9:20`) };
+        expect(told(decide({ ...ALL_OUT, record: { primary: "b" }, own, b: ahead }))).toEqual([
+            `"a has transactions that the primary does not have (${ID}:20): it stays out"`,
+        ]);
+    });
+
     test("the member with the most transactions starts the group", () => {
         expect(done(decide({ ...ALL_OUT, own: ahead }))).toEqual(BRING_BACK);
         expect(told(decide({ ...ALL_OUT, record: LEADS, c: ahead }))).toEqual([

@@ -26,6 +26,8 @@ export interface Findings {
     readonly isElecting: number;
     readonly isOffline: number;
     readonly beginsReadOnly: number;
+    /** Each is 1 if every commit is flushed to the disk. */
+    readonly flushing: Readonly<Record<"sync_binlog" | "innodb_flush_log_at_trx_commit", number>>;
     /** The connections beside the one that asks. */
     readonly connections: number;
     readonly mostConnections: number;
@@ -41,6 +43,7 @@ export interface Findings {
 const findingsOf = (application: string): string =>
     `SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
     @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
+    JSON_OBJECT('sync_binlog', @@global.sync_binlog, 'innodb_flush_log_at_trx_commit', @@global.innodb_flush_log_at_trx_commit) AS flushing,
     EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
         OR EXISTS (SELECT 1 FROM performance_schema.replication_connection_status WHERE channel_name = 'group_replication_applier'
             AND NOT GTID_SUBSET(received_transaction_set, @@global.gtid_executed)) AS isElecting,
@@ -115,6 +118,14 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
     if (findings.isOffline) isOn("offline_mode", "refuses clients");
     if (findings.beginsReadOnly)
         isOn("transaction_read_only", "refuses the writes of new sessions");
+    for (const [variable, value] of Object.entries(findings.flushing)) {
+        if (value === 1) continue;
+        found.push({
+            key: variable,
+            what: `acknowledged writes can be lost, because ${variable} is ${value} on ${name}`,
+            remedy: `Set it back: ${run(member, `SET PERSIST ${variable}=1; RESET PERSIST ${variable}`)}`,
+        });
+    }
     if (locker) {
         stopsWrites(
             `lock ${locker.id}`,

@@ -252,6 +252,11 @@ function bringBack(seen: GroupSeen, { own, others }: Survey): Step[] {
         const isEqual = other.cluster === own.cluster && includes(other.held, own.held);
         return !includes(own.held, other.held) || (isEqual && precedes(name));
     });
+    // If each of two members has transactions that the other lacks, both would wait for ever.
+    const last = others.get(record.primary)?.held ?? own.held;
+    if (!includes(last, own.held) && !includes(own.held, last)) {
+        return [hasErrant(self, lacking(last, own.held))];
+    }
     if (better !== undefined) return [say(`leaves it to ${better} to bring the group back`)];
     if (record.bootstrap !== "") {
         return [say(`${record.bootstrap} has claimed to bring the group back`)];
