@@ -1,0 +1,74 @@
+// Root writes on a member that is out of its MySQL group. The status names those transactions, also when they keep the group from starting
+// after an outage, and a new copy repairs the member.
+import { expect, test } from "vitest";
+import { health } from "../../automation/health.js";
+import { kubeconfigPath } from "../../sandbox/index.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { mysqlGroup } from "../cluster/subjects.js";
+import { openTrial } from "../cluster/trial.js";
+
+const { engine, image, container, config } = mysqlGroup;
+const trial = openTrial({
+    cluster: "my-errant",
+    container,
+    images: [engine],
+    config: { engine, image, ...config },
+});
+const { name, namespace } = trial;
+const [A, C] = [trial.member("a"), trial.member("c")];
+
+const asRoot = (member: string, statements: string) =>
+    trial.inside(
+        member,
+        "bash",
+        "/quorum/scripts/client.sh",
+        "--admin",
+        "--skip-column-names",
+        "--execute",
+        statements,
+    );
+
+/** Waits until the status has this verdict, and its JSON has this text. */
+const shows = (verdict: string, text = "") =>
+    eventually(`the verdict ${verdict}`, 240, async () => {
+        const status = await health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
+        const json = JSON.stringify(status);
+        if (status.verdict !== verdict || !json.includes(text)) throw new Error(json);
+        return true;
+    });
+
+const ERRANT = `${C} has transactions that the primary does not have`;
+
+test("the status names the transactions for which the group refuses a member", async () => {
+    await trial.up();
+    await asRoot(A, "CREATE TABLE app.t (n INT PRIMARY KEY)");
+    await shows("healthy");
+    await asRoot(
+        C,
+        "STOP GROUP_REPLICATION; SET GLOBAL super_read_only=OFF; CREATE DATABASE errant; SET GLOBAL super_read_only=ON",
+    );
+    await shows("warning", ERRANT);
+});
+
+test("after an outage it names them again, and a new copy brings the group back with its rows", async () => {
+    await asRoot(A, "INSERT INTO app.t VALUES (1)");
+    const members = [...(await namespace.members()).keys()];
+    await namespace.takeAway(members);
+    await namespace.bringBack(members);
+    await shows("critical", ERRANT);
+    await namespace.kubectl(
+        "exec",
+        `${C}-0`,
+        "--container=agent",
+        "--",
+        "node",
+        "/quorum/program/agent.js",
+        "copy-anew",
+    );
+    await namespace.deletePod(C);
+    await shows("healthy");
+    for (const member of members) {
+        const seen = await asRoot(member, "SELECT n FROM app.t; SHOW DATABASES LIKE 'errant'");
+        expect(seen.trim(), member).toBe("1");
+    }
+});
