@@ -3,7 +3,7 @@
 import { run } from "./program";
 import { standardOutput } from "./terminal";
 
-/** The exit code of a program that SIGPIPE has ended. A reader such as `head` has closed the pipe, and the command has not done all of its work. */
+/** The exit code after SIGPIPE. A reader such as `head` has closed the pipe, so the command may not have done all of its work. */
 const BROKEN_PIPE = 141;
 
 for (const output of [process.stdout, process.stderr]) {

@@ -6,7 +6,7 @@ import { isFull } from "../../../../../pod/agent/disk";
 import { type ClusterRecord, isFormed } from "../../../../../pod/record";
 import type { Server } from "../../state";
 import { includes, isClosed, lacking } from "../../transactions";
-import { enter, foreignData, hasErrant, report, WAITS_FOR_FORMING } from "./member";
+import { enter, errantWarning, foreignData, report, WAITS_FOR_FORMING } from "./member";
 import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
 import {
@@ -137,7 +137,7 @@ function ifPastLogs(seen: Seen, survey: Survey): Step[] {
 function stayOut(self: string, own: Server, primary: Server): Step[] {
     const { channel, executed, held } = own;
     const errant = lacking(primary.executed, held);
-    const said = hasErrant(self, errant);
+    const said = errantWarning(self, errant);
     if (!includes(executed, errant)) {
         return channel?.applies ? [said] : [said, { do: "apply the relay log" }];
     }

@@ -6,7 +6,7 @@ import { isFull } from "../../../../../pod/agent/disk";
 import { isFormed } from "../../../../../pod/record";
 import { isIn, isOnline, lacksMajority, type Place, type Server } from "../../state";
 import { includes, lacking } from "../../transactions";
-import { enter, foreignData, hasErrant, othersOf, report, WAITS_FOR_FORMING } from "./member";
+import { enter, errantWarning, foreignData, othersOf, report, WAITS_FOR_FORMING } from "./member";
 import { hasGoodData, repair, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
 import {
@@ -220,7 +220,7 @@ function ifErrant({ self, record }: Seen, { own, others }: Survey): Step[] {
         (other) => isOnline(other) && includes(other.held, own.held),
     );
     return primary && isOnline(primary) && !isKnown
-        ? [hasErrant(self, lacking(primary.held, own.held))]
+        ? [errantWarning(self, lacking(primary.held, own.held))]
         : [];
 }
 
@@ -255,7 +255,7 @@ function bringBack(seen: GroupSeen, { own, others }: Survey): Step[] {
     // If each of two members has transactions that the other lacks, both would wait for ever.
     const last = others.get(record.primary)?.held ?? own.held;
     if (!includes(last, own.held) && !includes(own.held, last)) {
-        return [hasErrant(self, lacking(last, own.held))];
+        return [errantWarning(self, lacking(last, own.held))];
     }
     if (better !== undefined) return [say(`leaves it to ${better} to bring the group back`)];
     if (record.bootstrap !== "") {

@@ -50,7 +50,7 @@ export function enter(seen: Seen): Step[] {
 }
 
 /** The warning about transactions that only this member has. */
-export const hasErrant = (self: string, errant: Transactions): Step =>
+export const errantWarning = (self: string, errant: Transactions): Step =>
     warn(
         `${self} has transactions that the primary does not have (${formatTransactions(errant)}): it stays out`,
         "Save the rows of those transactions if they are needed. Then copy the member again (docs/engines/mysql.md, recipes)",
