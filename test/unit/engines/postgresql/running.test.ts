@@ -355,7 +355,8 @@ describe("the report", () => {
     async function observed(name: string, state: Partial<ServerState>, record: RecordValues = {}) {
         const { cluster, answers, member, verbs } = beside(name, record);
         cluster.write(name, {
-            "patroni.dynamic.json": '{"synchronous_mode_strict":true,"synchronous_node_count":1}',
+            "patroni.dynamic.json":
+                '{"synchronous_mode":"quorum","synchronous_mode_strict":true,"synchronous_node_count":1}',
         });
         answers.state = state;
         await member.readRecord();
