@@ -25,6 +25,8 @@ export async function health(
 ): Promise<Health> {
     const kubernetes = await Kubernetes.open({ kubeconfig, context });
     return judge(
-        await readSnapshot(kubernetes, await findCluster(kubernetes, { name, namespace })),
+        await readSnapshot(kubernetes, await findCluster(kubernetes, { name, namespace }), {
+            withSecrets: true,
+        }),
     );
 }

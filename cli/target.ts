@@ -16,7 +16,7 @@ export type Described = Situation & { readonly description: Description };
 export async function readSituation(
     kubernetes: Kubernetes,
     cluster: Cluster,
-    scope: Scope = { withSecrets: false },
+    scope?: Scope,
 ): Promise<Described> {
     const { description, ...situation } = situationOf(
         await readSnapshot(kubernetes, cluster, scope),

@@ -367,8 +367,8 @@ function fail(thrown: unknown): void {
     process.exitCode = 1;
 }
 
-// `make status | head` closes the pipe early, which is not a failure.
+// A reader such as `head` has closed the pipe, so `make up` may not have done all of its work. 141 is the exit code after SIGPIPE.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    process.exit(error.code === "EPIPE" ? 0 : 1);
+    process.exit(error.code === "EPIPE" ? 141 : 1);
 });
 program.parseAsync().catch(fail);

@@ -26,7 +26,7 @@ const SEARCH_SECONDS = 2;
 
 /** @throws Failure if neither a member nor a pod has this name. */
 async function checkName(kubernetes: Kubernetes, cluster: Cluster, wanted: string): Promise<void> {
-    const situation = situationOf(await readSnapshot(kubernetes, cluster, { withSecrets: false }));
+    const situation = situationOf(await readSnapshot(kubernetes, cluster));
     const names = [
         ...situation.members.flatMap(({ name }) => [name, `${name}-0`]),
         ...situation.pods.map(({ metadata }) => metadata.name),

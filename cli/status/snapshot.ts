@@ -28,14 +28,14 @@ export interface Snapshot extends Cluster {
 }
 
 export interface Scope {
-    /** Whether to list the names of Secrets. Audit logs flag that, so a command that does not need them leaves it out. Default: true. */
+    /** Whether to list the names of Secrets. Audit logs flag that, so only the commands that judge the cluster do it. */
     readonly withSecrets?: boolean;
 }
 
 export async function readSnapshot(
     kubernetes: Kubernetes,
     cluster: Cluster,
-    { withSecrets = true }: Scope = {},
+    { withSecrets }: Scope = {},
 ): Promise<Snapshot> {
     const { namespace } = cluster;
     const names = objectNames(cluster);

@@ -54,14 +54,17 @@ export const hasKubeconfig = (settings: ClientSettings): boolean =>
  * @throws Error if the kubeconfig cannot be read or does not have the context.
  * @internal
  */
-export async function readKubeconfig(settings: ClientSettings): Promise<KubeConfig> {
+export const readKubeconfig = async (settings: ClientSettings): Promise<KubeConfig> =>
+    (await read(settings)).config;
+
+async function read(settings: ClientSettings) {
     const { KubeConfig } = await import("@kubernetes/client-node");
     const config = new KubeConfig();
     // Like kubectl, ignores incomplete entries that are not needed, for example a context that only has a namespace.
     const options = { onInvalidEntry: "filter" } as const;
-    const parts = sourcesOf(settings).map((source) => {
+    const files = sourcesOf(settings).map((source) => ({ source, text: textOf(source) }));
+    const parts = files.map(({ source, text }) => {
         const part = new KubeConfig();
-        const text = textOf(source);
         // The client knows kubectl's key `tokenFile` only by another name.
         part.loadFromString(text.replaceAll(/\btokenFile(?="?\s*:)/g, "token-file"), options);
         if (existsSync(source)) part.makePathsAbsolute(path.dirname(source));
@@ -90,8 +93,10 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
         throw new Error(`the kubeconfig has no ${name ? `context "${name}"` : "current context"}`);
     }
     tellPlugin(config);
-    addToOptions(config, impersonationOf(config, sourcesOf(settings).map(textOf)));
-    return config;
+    const texts = files.map(({ text }) => text);
+    const impersonation = impersonationOf(config, texts);
+    addToOptions(config, impersonation);
+    return { config, impersonation };
 }
 
 /**
@@ -103,13 +108,12 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
  */
 export async function connect(settings: ClientSettings): Promise<KubeConfig> {
     const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
-    const config = await readKubeconfig(settings);
+    const { config, impersonation } = await read(settings);
     const login = new RequestContext(config.getCurrentCluster()!.server, HttpMethod.GET);
     await config.applySecurityAuthentication(login);
     const agent = login.getAgent()!;
     // Otherwise Node.js reads the certificates again for each request.
     if (agent instanceof Agent) agent.options.secureContext = createSecureContext(agent.options);
-    const impersonation = impersonationOf(config, sourcesOf(settings).map(textOf));
     // Every request passes through this function.
     config.applySecurityAuthentication = (request) => {
         for (const [name, value] of Object.entries(login.getHeaders())) {

@@ -103,7 +103,7 @@ export const memberCommand = ({ pod, name }: Member, command: "logs" | "restart"
 /** The accounts with which members reach one another, and the keys of their passwords. */
 export const LOGINS = { quorum: "admin-password", replication: "replication-password" };
 
-/** One of {@link LOGINS} has another password than the Secret. Open connections go on working, so nothing else shows it. */
+/** An account of Quorum, such as one of {@link LOGINS}, has another password than the Secret. Open connections go on working, so nothing else shows it. */
 export const changedPassword = ({ pod }: Member, account: string, key: string): Obstacle => ({
     key,
     what: `the password of ${account} was changed in the database, so a member that restarts cannot join`,

@@ -262,4 +262,15 @@ describe("the bundle", () => {
         );
         expect(stdout).toMatch(/^Accepts writes {3}yes: on orders-a-0\n/);
     });
+
+    test.each([
+        ["stdout", "--help"],
+        ["stderr", "no-such-command"],
+    ] as const)("ends with 141 if nobody reads its %s", async (output, argument) => {
+        const running = execa(process.execPath, [`${folder}/quorum.cjs`, argument], {
+            reject: false,
+        });
+        running[output].destroy();
+        expect((await running).exitCode).toBe(141);
+    });
 });

@@ -1,5 +1,6 @@
 // What this member reports about its server. At rest that is one query; Patroni is asked only when the server does not answer.
 
+import { commandIn } from "../../../../pod/agent/obstacles";
 import type { Observation, Problem } from "../../../../pod/report";
 import { MAX_LAG_BYTES, MAX_LAG_MB, type PatroniSettings } from "../plans";
 import { podOf } from "../view";
@@ -96,14 +97,17 @@ function ofReplica({ lagBytes, replayedSecondsAgo }: ServerState): RolePart {
     };
 }
 
+export const CONTAINER = "postgresql";
+
+/** The command line that runs `patronictl` in this member. */
 export function patronictl(
-    { member: { pod, name, plan } }: Pick<Context, "member">,
+    { member }: Pick<Context, "member">,
     command: string,
     ...args: string[]
 ) {
-    const inPod = `kubectl --namespace ${pod.cluster.namespace} exec ${podOf(name)} --container postgresql --`;
-    const words = [command, pod.cluster.name, ...args].join(" ");
-    return `${inPod} patronictl --config-file ${plan.own.home}/patroni ${words}`;
+    const options = ["--config-file", `${member.plan.own.home}/patroni`];
+    const words = [...options, command, member.pod.cluster.name, ...args];
+    return commandIn(member, CONTAINER, "patronictl", ...words);
 }
 
 function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[] {

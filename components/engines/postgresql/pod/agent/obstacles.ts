@@ -16,9 +16,8 @@ import { isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn, type PatroniSettings } from "../plans";
 import { named, type Session } from "../session";
 import type { Context } from "./context";
-import { patronictl, RECEIVER_HANGS, settingText } from "./observe";
+import { CONTAINER, patronictl, RECEIVER_HANGS, settingText } from "./observe";
 
-const CONTAINER = "postgresql";
 const READ_ONLY = "default_transaction_read_only";
 const TOO_MANY_CONNECTIONS = "53300";
 /** In a rotation, the kubelet may take two minutes to mount the passwords that the server already has. */
