@@ -8,7 +8,7 @@ import { manifestOf } from "../../components/pod/backup/catalogue.js";
 import { sealed, unsealed } from "../../components/pod/backup/checksums.js";
 import { ensureSandbox, storeKeys } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP } from "../cluster/backup.js";
-import { eventually } from "../cluster/kubernetes.js";
+import { ADMIN_CLIENT, eventually } from "../cluster/kubernetes.js";
 import { testUnless } from "../cluster/skipped.js";
 import { NO_MICROMAMBA } from "../lacks.js";
 import { succeeded } from "../cluster/stack.js";
@@ -41,8 +41,8 @@ describe("MongoDB", () => {
     /** Runs JavaScript as the administrator, on the member of a zone. That of zone a is the primary. */
     const asAdmin = ({ namespace, name }: Database, code: string, zone = "a") =>
         namespace.inside(
-            ...[`${name}-${zone}-0`, "mongodb", "bash", "/quorum/scripts/client.sh"],
-            ...["--admin", "--quiet", "--eval", `db = db.getSiblingDB("app"); ${code}`],
+            ...[`${name}-${zone}-0`, "mongodb", ...ADMIN_CLIENT],
+            ...["--quiet", "--eval", `db = db.getSiblingDB("app"); ${code}`],
         );
     const dump = async (count: number) => {
         await original.command("backupNow");

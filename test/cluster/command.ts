@@ -2,10 +2,10 @@
 import { execa } from "execa";
 import path from "node:path";
 import type { Readable } from "node:stream";
-import { health } from "../../automation/health.js";
+import { health, type Health } from "../../automation/health.js";
 import type { Report } from "../../components/pod/report.js";
 import { kubeconfigPath } from "../../sandbox/index.js";
-import { isReady, type Namespace } from "./kubernetes.js";
+import { eventually, isReady, type Namespace } from "./kubernetes.js";
 
 const QUORUM = path.resolve(import.meta.dirname, "../../cli/quorum.cjs");
 
@@ -29,13 +29,27 @@ export const quorum = (
 export const status = async ({ name }: Namespace): Promise<string> =>
     (await quorum(["status", "--namespace", name])).all;
 
+/** What `quorum status --json` prints for the cluster that has the name of its namespace. */
+export const healthOf = ({ name }: Namespace): Promise<Health> =>
+    health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
+
+/** Waits until the status has this verdict, and its JSON has this text. */
+export const showsVerdict = (
+    namespace: Namespace,
+    verdict: Health["verdict"],
+    seconds: number,
+    text = "",
+) =>
+    eventually(`the verdict ${verdict}`, seconds, async () => {
+        const status = await healthOf(namespace);
+        const json = JSON.stringify(status);
+        if (status.verdict !== verdict || !json.includes(text)) throw new Error(json);
+        return true;
+    });
+
 /** Whether so many members are ready, by their agents' reports and by their pods, and one of them accepts writes. */
 export async function allIn(namespace: Namespace, count: number): Promise<boolean> {
-    const { name } = namespace;
-    const { members, acceptsWrites } = await health(
-        { name, namespace: name },
-        { kubeconfig: kubeconfigPath() },
-    );
+    const { members, acceptsWrites } = await healthOf(namespace);
     const pods = [...(await namespace.members()).values()];
     const ready = [members.filter(({ state }) => state === "ready"), pods.filter(isReady)];
     return acceptsWrites.answer === "yes" && ready.every(({ length }) => length === count);

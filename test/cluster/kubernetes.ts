@@ -15,6 +15,9 @@ import { binary } from "../../sandbox/tools.js";
 import { ApiServer } from "./kube-client.js";
 import { sleep } from "./workload.js";
 
+/** The command that starts the engine's client as the administrator, in the database container of a member. */
+export const ADMIN_CLIENT = ["bash", "/quorum/scripts/client.sh", "--admin"];
+
 /** The fields of a pod that the tests use. */
 export interface Pod {
     metadata: {

@@ -1,6 +1,6 @@
 // A database cluster for tests of refusals. A refusal ends the update with a sentence, and changes nothing.
 import { afterAll, beforeAll, expect } from "vitest";
-import type { Namespace } from "./kubernetes.js";
+import { ADMIN_CLIENT, type Namespace } from "./kubernetes.js";
 import { memberOf, onlyInSandbox, usedPlace, type PlacedCluster } from "./place.js";
 import { testUnless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
@@ -126,6 +126,11 @@ export class Trial {
     /** Runs a command in the database container of a member. */
     public async inside(member: string, ...command: string[]): Promise<string> {
         return this.namespace.inside(member, this.subject.container, ...command);
+    }
+
+    /** Runs the engine's client on a member, as the administrator. */
+    public async admin(member: string, ...args: string[]): Promise<string> {
+        return this.inside(member, ...ADMIN_CLIENT, ...args);
     }
 
     /** The log of the latest membership job. */

@@ -24,15 +24,7 @@ const LONGEST_GAP = 10_000;
 const AFTERWARDS = 30_000;
 
 const asAdmin = (zone: string, code: string) =>
-    trial.inside(
-        trial.member(zone),
-        "bash",
-        "/quorum/scripts/client.sh",
-        "--admin",
-        "--quiet",
-        "--eval",
-        code,
-    );
+    trial.admin(trial.member(zone), "--quiet", "--eval", code);
 
 async function underWrites(work: () => Promise<unknown>): Promise<void> {
     const password = await namespace.secret(`${name}-credentials`, "app-password");

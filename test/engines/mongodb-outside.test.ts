@@ -79,6 +79,5 @@ test("the driver follows leadership, and is told the name of a new member", asyn
 test("the names leave the replica set together with the access", async () => {
     await trial.up({ access: {}, names: {} });
     const code = "rs.conf().members.filter(({ horizons }) => horizons).length";
-    const client = ["bash", "/quorum/scripts/client.sh", "--admin", "--quiet", "--eval", code];
-    expect(await trial.inside(trial.member("c"), ...client)).toBe("0");
+    expect(await trial.admin(trial.member("c"), "--quiet", "--eval", code)).toBe("0");
 });

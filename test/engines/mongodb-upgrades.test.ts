@@ -24,15 +24,7 @@ const trial = openTrial({
 const { name, namespace } = trial;
 const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");
 const asAdmin = (zone: string, code: string) =>
-    trial.inside(
-        trial.member(zone),
-        "bash",
-        "/quorum/scripts/client.sh",
-        "--admin",
-        "--quiet",
-        "--eval",
-        code,
-    );
+    trial.admin(trial.member(zone), "--quiet", "--eval", code);
 
 let acknowledged: readonly number[] = [];
 /** Afterwards every member must have every acknowledged write of this file. */

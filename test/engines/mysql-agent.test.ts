@@ -21,17 +21,7 @@ describe.each([mysqlGroup, mysqlAsync])("$title", (subject) => {
 
     const sql = async (member: string, statements: string) =>
         (
-            await trial.inside(
-                member,
-                ...[
-                    "bash",
-                    "/quorum/scripts/client.sh",
-                    "--admin",
-                    "--batch",
-                    "--skip-column-names",
-                ],
-                ...["--execute", statements],
-            )
+            await trial.admin(member, "--batch", "--skip-column-names", "--execute", statements)
         ).trim();
     const podOf = async (member: string) => (await namespace.members()).get(member)!;
     const logOf = (member: string) => namespace.kubectl("logs", `${member}-0`, "-c", "agent");

@@ -9,11 +9,7 @@ const config = { ...mysqlAsync.config, engine, image };
 const trial = openTrial({ cluster: "old-logs", images: [engine], container, config });
 const { namespace } = trial;
 const sql = (member: string, statements: string) =>
-    trial.inside(
-        member,
-        ...["bash", "/quorum/scripts/client.sh", "--admin", "--batch", "--skip-column-names"],
-        ...["--execute", statements],
-    );
+    trial.admin(member, "--batch", "--skip-column-names", "--execute", statements);
 
 test("a former primary that lost its disk gets the rows that it wrote itself", async () => {
     const [first, former] = [trial.member("a"), trial.member("b")];

@@ -15,8 +15,7 @@ const trial = openTrial({
 
 testUnless(NO_MICROMAMBA)("members run 17, and a setting is tried on 17", async () => {
     await trial.up();
-    const ask = ["/quorum/scripts/client.sh", "--admin", "-Atc", "SHOW server_version"];
-    expect(await trial.inside(trial.member("b"), "bash", ...ask)).toMatch(/^17\./);
+    expect(await trial.admin(trial.member("b"), "-Atc", "SHOW server_version")).toMatch(/^17\./);
     // New in 18.
     await trial.refused(
         { settings: { log_lock_failures: "on" } },

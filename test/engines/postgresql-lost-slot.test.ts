@@ -13,14 +13,7 @@ const trial = openTrial({
     config: { ...config, engine, image, replicas: 2 },
 });
 const sql = (...statements: string[]) =>
-    trial.inside(
-        trial.member("a"),
-        "bash",
-        "/quorum/scripts/client.sh",
-        "--admin",
-        "-qAt",
-        ...statements.flatMap((each) => ["-c", each]),
-    );
+    trial.admin(trial.member("a"), "-qAt", ...statements.flatMap((each) => ["-c", each]));
 const scale = (pods: number) =>
     trial.namespace.kubectl("scale", "statefulset", trial.member("b"), `--replicas=${pods}`);
 const streams = async () => (await sql("SELECT state FROM pg_stat_replication")) === "streaming";

@@ -17,17 +17,11 @@ const trial = openTrial({ cluster: "real", images: [engine, "kine"], container, 
 
 test("every member of a new cluster runs with quorum:settings", async () => {
     await trial.up();
-    const client = [
-        "bash",
-        "/quorum/scripts/client.sh",
-        "--admin",
-        "--skip-column-names",
-        "--execute",
-    ];
     for (const zone of ["a", "b", "c"]) {
-        const value = await trial.inside(
+        const value = await trial.admin(
             trial.member(zone),
-            ...client,
+            "--skip-column-names",
+            "--execute",
             "SELECT @@global.time_zone",
         );
         expect(value.trim()).toBe("+01:00");

@@ -2,9 +2,8 @@
 // it, and a real client succeeds after the printed remedy. No member restarts, and the primary stays.
 import { execa } from "execa";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { health } from "../../automation/health.js";
-import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
-import { quorum } from "../cluster/command.js";
+import { kubectl } from "../../sandbox/index.js";
+import { healthOf, quorum, showsVerdict } from "../cluster/command.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { openConnection } from "../cluster/mysql-client.js";
@@ -268,15 +267,13 @@ for (const subject of SUBJECTS) {
             config: { engine, image, ...config },
         });
         const { name, namespace } = trial;
-        const look = () => health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
-        const healthy = () =>
-            eventually("a healthy status", 60, async () => {
-                const status = await look();
-                if (status.verdict !== "healthy") throw new Error(JSON.stringify(status));
-                return true;
-            });
+        const healthy = () => showsVerdict(namespace, "healthy", 60);
         const members = async () =>
-            (await look()).members.map(({ name, role, restarts }) => ({ name, role, restarts }));
+            (await healthOf(namespace)).members.map(({ name, role, restarts }) => ({
+                name,
+                role,
+                restarts,
+            }));
 
         async function newScene(): Promise<Scene> {
             const all = await members();
@@ -287,15 +284,7 @@ for (const subject of SUBJECTS) {
             const inside = (member: string, ...command: string[]) =>
                 trial.inside(member, ...command);
             const admin = async (member: string, ...statements: string[]) => {
-                for (const each of statements)
-                    await inside(
-                        member,
-                        "bash",
-                        "/quorum/scripts/client.sh",
-                        "--admin",
-                        flag,
-                        each,
-                    );
+                for (const each of statements) await trial.admin(member, flag, each);
             };
             const [host, client] = [await namespace.serviceIp(name), subject.client(password)];
             return {
@@ -329,7 +318,7 @@ for (const subject of SUBJECTS) {
                 await cause(scene);
                 await expectEffect();
                 await eventually("the cause in the status", seconds, async () => {
-                    const status = JSON.stringify(await look());
+                    const status = JSON.stringify(await healthOf(namespace));
                     if (!named.every((part) => status.includes(part))) throw new Error(status);
                     return true;
                 });
@@ -341,7 +330,7 @@ for (const subject of SUBJECTS) {
                 // Members notice their causes at different times.
                 const done = new Set<string>();
                 await eventually("a healthy status after the remedies", seconds, async () => {
-                    const { problems, verdict } = await look();
+                    const { problems, verdict } = await healthOf(namespace);
                     for (const { what, remedy } of problems.filter(({ what }) => !done.has(what))) {
                         done.add(what);
                         await carryOut(remedy);

@@ -1,9 +1,8 @@
 // Root writes on a member that is out of its MySQL group. The status names those transactions, also when they keep the group from starting
 // after an outage, and a new copy repairs the member.
 import { expect, test } from "vitest";
-import { health } from "../../automation/health.js";
-import { kubeconfigPath } from "../../sandbox/index.js";
-import { eventually } from "../cluster/kubernetes.js";
+import type { Health } from "../../automation/health.js";
+import { showsVerdict } from "../cluster/command.js";
 import { mysqlGroup } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 
@@ -14,28 +13,14 @@ const trial = openTrial({
     images: [engine],
     config: { engine, image, ...config },
 });
-const { name, namespace } = trial;
+const { namespace } = trial;
 const [A, C] = [trial.member("a"), trial.member("c")];
 
 const asRoot = (member: string, statements: string) =>
-    trial.inside(
-        member,
-        "bash",
-        "/quorum/scripts/client.sh",
-        "--admin",
-        "--skip-column-names",
-        "--execute",
-        statements,
-    );
+    trial.admin(member, "--skip-column-names", "--execute", statements);
 
-/** Waits until the status has this verdict, and its JSON has this text. */
-const shows = (verdict: string, text = "") =>
-    eventually(`the verdict ${verdict}`, 240, async () => {
-        const status = await health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
-        const json = JSON.stringify(status);
-        if (status.verdict !== verdict || !json.includes(text)) throw new Error(json);
-        return true;
-    });
+const shows = (verdict: Health["verdict"], text?: string) =>
+    showsVerdict(namespace, verdict, 240, text);
 
 const ERRANT = `${C} has transactions that the primary does not have`;
 

@@ -3,7 +3,7 @@ import { execaCommand } from "execa";
 import { expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { faults } from "../cluster/faults.js";
-import { eventually, signalPod } from "../cluster/kubernetes.js";
+import { ADMIN_CLIENT, eventually, signalPod } from "../cluster/kubernetes.js";
 import { missingRows } from "../cluster/missing-rows.js";
 import { hasVoters } from "../cluster/patroni.js";
 import { LOCAL_STORAGE } from "../cluster/stack.js";
@@ -42,7 +42,7 @@ faults(postgresql, ROUNDS, (story) => {
     const inside = (member: string, ...command: string[]) =>
         story.namespace.inside(member, postgresql.container, ...command);
     const sqlIn = (member: string, sql: string) =>
-        inside(member, "bash", "/quorum/scripts/client.sh", "--admin", "-qAt", "-c", sql);
+        inside(member, ...ADMIN_CLIENT, "-qAt", "-c", sql);
 
     /** The leader is frozen first, so that it hands nothing over. */
     async function lose(leader: string) {
