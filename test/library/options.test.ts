@@ -63,7 +63,7 @@ describe("a database in the namespace of its program", () => {
         const [shown, all] = [await outputsOf(), await outputsOf("--show-secrets")];
         expect(shown).toMatchObject({ host: "shop.team.svc.cluster.local", password: "[secret]" });
         expect(shown["readme"]).toMatch(
-            /\| b \| shop-b-0 \|.*shop\.team\.svc\.cluster\.local:5432.*kubectl --namespace team.*has no backups.*## Cost/s,
+            /\| b \| shop-b-0 \|.*shop\.team\.svc\.cluster\.local:5432.*quorum sql shop --namespace team.*has no backups.*## Cost/s,
         );
         expect(shown["readme"]).not.toContain(all["password"]);
     });
