@@ -39,17 +39,18 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
         registerPolicy(cluster);
     }
     const remotes = registerRemoteClusters(cluster, passwords.values, args);
+    const places: Place[] = [{ cluster, access, base: [] }, ...remotes.clusters];
+    const files = places.flatMap((place) => registerFiles(place.cluster));
     const basis: pulumi.Resource[] = [
         passwords.resource,
-        ...registerFiles(cluster),
-        registerReports(cluster),
+        ...files,
+        registerReports(cluster.after(files)),
         ...access.base,
         record,
         ...remotes.base,
     ];
     const copies = remotes.clusters.flatMap(({ certificates }) => certificates);
     const certificates = new Certificates(cluster.after(basis), copies);
-    const places: Place[] = [{ cluster, access, base: [] }, ...remotes.clusters];
     return {
         passwords: passwords.values,
         access,

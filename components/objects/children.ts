@@ -76,7 +76,7 @@ export class Children {
                 ...(type === SECRET && { additionalSecretOutputs: SECRET_OUTPUTS }),
                 hooks: this.prerequisites.checking(child, this.hooksOf(child), this.current),
                 ...(/^(kubernetes|gcp):/.test(type) && {
-                    dependsOn: this.prerequisites.withoutMissingFiles(this.withFirst(opts)),
+                    dependsOn: this.prerequisites.toStore(child, this.withFirst(opts)),
                 }),
             },
         };

@@ -12,25 +12,25 @@ import { hasRun, triggersOf } from "./job";
 
 type DependsOn = NonNullable<pulumi.ResourceOptions["dependsOn"]>;
 
+/** A preview cannot tell a new resource from one that is left out. */
+const isChecked = () => !pulumi.runtime.isDryRun() && knowsHooks();
+
 /** The dependencies of one database's resources. */
 export class Prerequisites {
     private readonly children = new Map<string, pulumi.ResourceTransformationArgs>();
     private readonly applied = new Map<pulumi.Resource, Promise<boolean>>();
-    /** The ConfigMaps with the files of pods (config-maps.ts). Empty wherever nothing is checked. */
+    /** The ConfigMaps with the files of pods (config-maps.ts). */
     private readonly files = new Set<pulumi.Resource>();
     private hook: pulumi.ResourceHook | undefined;
 
-    /** Adds the check to the hooks of a resource. A preview cannot tell a new resource from one that is left out. */
+    /** Adds the check to the hooks of a resource. */
     public checking(
         child: pulumi.ResourceTransformationArgs,
         hooks: pulumi.ResourceHookBinding | undefined,
         { cluster, guard }: { readonly cluster: Cluster; readonly guard: Guard },
     ): pulumi.ResourceHookBinding | undefined {
-        if (pulumi.runtime.isDryRun() || !knowsHooks() || !child.type.startsWith("kubernetes:"))
-            return hooks;
+        if (!isChecked() || !child.type.startsWith("kubernetes:")) return hooks;
         this.children.set(`${child.type} ${child.name}`, child);
-        const component = at(child.props, ["metadata", "labels", "app.kubernetes.io/component"]);
-        if (component === "files") this.files.add(child.resource);
         this.hook ??= guard.hook("prerequisites", (step) => this.check(cluster, step));
         const { beforeCreate = [], beforeUpdate = [] } = hooks ?? {};
         return {
@@ -41,17 +41,25 @@ export class Prerequisites {
     }
 
     /**
-     * The dependencies that Pulumi may store. A changed set of files is a new resource. If `--exclude` leaves it out, Pulumi would still
-     * store it as a dependency of unchanged resources, and every later command would refuse that state. The check of a changed resource
-     * knows all of its dependencies, and refuses it.
+     * The dependencies that Pulumi gets to store. The check of a changed resource knows all of them. A changed set of files is a new
+     * resource, and two cases would end in a state that every later command refuses (CLI 3.260):
+     *
+     * - `--target` leaves out several resources that depend on the previous set. Pulumi then stores them in any order. So only the
+     *   ConfigMap with the reports depends on files, and everything else waits for that one.
+     * - `--exclude` leaves the new set out. Pulumi would still store it as a dependency.
      */
-    public withoutMissingFiles(dependsOn: DependsOn): DependsOn {
-        if (this.files.size === 0) return dependsOn;
-        const ifExisting = async (each: pulumi.Resource) =>
-            !this.files.has(each) || (await this.isApplied(each)) ? [each] : [];
+    public toStore(child: pulumi.ResourceTransformationArgs, dependsOn: DependsOn): DependsOn {
+        const component = at(child.props, ["metadata", "labels", "app.kubernetes.io/component"]);
+        if (component === "files") this.files.add(child.resource);
+        const isNoFile = (each: unknown) => !this.files.has(each as pulumi.Resource);
+        const isReports = component === "reports";
+        if (!isReports && Array.isArray(dependsOn)) return dependsOn.filter(isNoFile);
+        if (isReports && !isChecked()) return dependsOn;
+        const ifStored = async (each: pulumi.Resource) =>
+            isNoFile(each) || (isReports && (await this.isApplied(each))) ? [each] : [];
         return pulumi
             .output(dependsOn)
-            .apply(async (all) => (await Promise.all([all].flat().map(ifExisting))).flat());
+            .apply(async (all) => (await Promise.all([all].flat().map(ifStored))).flat());
     }
 
     private async check(cluster: Cluster, { type, name }: pulumi.ResourceHookArgs): Promise<void> {

@@ -10,7 +10,6 @@ import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
 import { copyCredentials } from "./credentials";
-import { registerFiles } from "./config-maps";
 import type { Holder } from "./lock";
 import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
@@ -86,7 +85,6 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         this.token = registerJobsToken(cluster);
         this.base = [
             copyCredentials(cluster, credentials),
-            ...registerFiles(cluster),
             ...registerMirror(cluster.below(access)),
             ...access.base,
             ...this.certificates,

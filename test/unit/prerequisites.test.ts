@@ -1,4 +1,4 @@
-// The dependencies that Pulumi gets to store, if an update has left a set of files out. test/library/partial.test.ts has the real CLI.
+// The dependencies that Pulumi gets to store, also if an update has left a set of files out. test/library/partial.test.ts has the real CLI.
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
@@ -16,25 +16,30 @@ await pulumi.runtime.setMocks({
     call: () => ({}),
 });
 
-test("no resource depends on a set of files that was not created, and all other dependencies stay", async () => {
-    const prerequisites = new Prerequisites();
-    const circumstances = { guard: { hook: () => ({}) } } as never;
-    const register = (name: string, props: k8s.core.v1.ConfigMapArgs) => {
-        const resource = new k8s.core.v1.ConfigMap(name, props);
-        const child = { type: "kubernetes:core/v1:ConfigMap", name, resource, props, opts: {} };
-        prerequisites.checking(child, undefined, circumstances);
-        return resource;
-    };
-    const metadata = { labels: { "app.kubernetes.io/component": "files" } };
-    const all = [
-        register("files", { metadata }),
-        register("files-left-out", { metadata }),
-        register("other-left-out", {}),
-    ];
-    const dependent = register("dependent", {});
+const prerequisites = new Prerequisites();
+
+function register(name: string, component: string) {
+    const props = { metadata: { labels: { "app.kubernetes.io/component": component } } };
+    const resource = new k8s.core.v1.ConfigMap(name, props);
+    const child = { type: "kubernetes:core/v1:ConfigMap", name, resource, props, opts: {} };
+    prerequisites.toStore(child, []);
+    return child;
+}
+
+const all = [
+    register("files", "files"),
+    register("files-left-out", "files"),
+    register("other-left-out", "other"),
+].map(({ resource }) => resource);
+
+test.each([
+    ["reports", ["files", "other-left-out"]],
+    ["member", ["other-left-out"]],
+])("a resource of the component %s depends on %j", async (component, expected) => {
+    const child = register(component, component);
     for (const given of [all, pulumi.output(Promise.resolve(all))]) {
-        const dependsOn = prerequisites.withoutMissingFiles(given);
-        const { urns } = await awaitDependencies(dependent, { dependsOn });
-        expect(urns.map((urn) => urn!.split("::").at(-1))).toEqual(["files", "other-left-out"]);
+        const dependsOn = prerequisites.toStore(child, given);
+        const { urns } = await awaitDependencies(child.resource, { dependsOn });
+        expect(urns.map((urn) => urn!.split("::").at(-1))).toEqual(expected);
     }
 });
