@@ -17,10 +17,12 @@ async function program() {
         members: database.memberDetails,
         endpoints: database.endpoints,
         credentials: database.credentials,
-        // For an application's stack (StackReference): host, port, username, password, database, uri, ca.
+        // For an application's stack (StackReference): host, port, username, password, database, uri, connection, ca.
         binding: database.binding,
         // To read it: pulumi stack output connection --show-secrets
         connection: database.connection,
+        // The same for each entry of quorum:users.
+        users: database.users,
         commands: database.commands,
         addons: database.addons,
         // Pulumi Cloud shows this as the stack's page.

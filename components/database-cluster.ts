@@ -12,7 +12,7 @@ import { acceptSpec } from "./rules/accept";
 import { checkClusters, checkComponentName } from "./rules/component";
 import { Guard } from "./rules/guard";
 import { checkOptions } from "./rules/options";
-import type { Binding } from "./objects/binding";
+import type { Binding, BindingOutputs } from "./objects/binding";
 import { Children } from "./objects/children";
 import { declareDatabase } from "./objects/location";
 import type { MemberResource } from "./objects/member";
@@ -45,11 +45,6 @@ export type DatabaseClusterArgs = Omit<SpecWithOutputs, "name"> & {
     readonly wording?: Wording;
 };
 
-/** {@link Binding} with an output for each part, so that only the password and the URI are secrets. */
-export type BindingOutputs = {
-    readonly [K in keyof Binding]: pulumi.Output<pulumi.Unwrap<NonNullable<Binding[K]>>>;
-};
-
 /**
  * A replicated database on Kubernetes: one StatefulSet, claim and Service per member, spread over zones.
  *
@@ -57,7 +52,7 @@ export type BindingOutputs = {
  * the change. The component looks at the running cluster for that, after the resources of `dependsOn` are there. {@link ClusterSpecInput}
  * documents each argument, and the effect of changing it. docs/library.md says what each of Pulumi's options does.
  *
- * A resource that uses `binding`, `connection`, `credentials` or `endpoints` is created after the database answers, and deleted before it.
+ * A resource that uses `binding`, `connection`, `users`, `credentials` or `endpoints` is created after the database answers, and deleted before it.
  *
  * @throws SpecError when the arguments are refused; the message lists every problem.
  * @example
@@ -86,6 +81,11 @@ export class DatabaseCluster extends pulumi.ComponentResource {
      * Mount the Secret `<cluster>-binding` there.
      */
     public readonly connection: pulumi.Output<string>;
+    /**
+     * The binding of each entry of `users`, by the user's name: `cluster.users.billing.connection`. The Secret `<cluster>-user-<name>` has
+     * the same content, in the cluster's namespace and in those that the entry names.
+     */
+    public readonly users: Readonly<Record<string, BindingOutputs>>;
     /** Calls of the command `quorum`: for a client, the status, a port-forward, and backups. */
     public readonly commands: pulumi.Output<Record<string, string>>;
     /** Outputs of the add-ons, by the add-on's name. */
@@ -169,7 +169,13 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         this.memberDetails = output((all) => all.memberDetails);
         this.endpoints = output((all) => all.endpoints);
         this.credentials = output((all) => all.credentials);
-        this.binding = parts([...BINDING, "ca"], ({ binding }) => binding) as BindingOutputs;
+        this.binding = parts(BINDING, ({ binding }) => binding) as BindingOutputs;
+        this.users = Object.fromEntries(
+            Object.keys(spec.users ?? {}).map((user) => [
+                user,
+                parts(BINDING, ({ users }) => users[user]) as BindingOutputs,
+            ]),
+        );
         this.connection = output((all) => all.connection);
         this.commands = output((all) => all.commands);
         this.addons = Object.fromEntries(
@@ -199,6 +205,8 @@ const BINDING = [
     "password",
     "database",
     "uri",
+    "connection",
+    "ca",
 ] satisfies (keyof Binding)[];
 
 const OUTPUTS = [
@@ -208,6 +216,7 @@ const OUTPUTS = [
     "credentials",
     "binding",
     "connection",
+    "users",
     "commands",
     "addons",
     "readme",

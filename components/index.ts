@@ -3,8 +3,8 @@
 export { findChanges, refusals } from "./rules/changes";
 export { ChangeRefusedError, type Remark } from "./rules/guard";
 export type { Finding } from "./rules/rule";
-export type { Binding } from "./objects/binding";
-export { DatabaseCluster, type BindingOutputs, type DatabaseClusterArgs } from "./database-cluster";
+export type { Binding, BindingOutputs } from "./objects/binding";
+export { DatabaseCluster, type DatabaseClusterArgs } from "./database-cluster";
 export type { AddonOutputs } from "./addons/outputs";
 export type { MemberOutput } from "./objects/outputs";
 export type { BackupOutput } from "./addons/backup";

@@ -10,7 +10,7 @@ import { reserveSteps } from "./running/steps";
 import { isProtected, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
 import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
-import { bindingOf, connectionOf, registerBinding } from "./objects/binding";
+import { applicationLogin, bindingAfter, bindingOf, registerBinding } from "./objects/binding";
 import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
@@ -31,6 +31,7 @@ import { readmeOf } from "./objects/readme";
 import { registerReached } from "./objects/record";
 import { type Place, placeOf } from "./objects/remote";
 import { registerRotation } from "./objects/rotation";
+import { registerUsers } from "./objects/users";
 import { openStorage } from "./storage";
 import { ADDONS } from "./addons";
 import type { AddonOutputs } from "./addons/outputs";
@@ -143,12 +144,15 @@ function registerResources(
     const database = [...formed, ...(rotation ? [rotation] : [])];
     const passwords = rotation?.values ?? base.passwords;
     kubernetes.vault?.keep(passwords, cluster);
-    const binding = bindingOf(cluster, passwords, base.authority);
+    const binding = bindingOf(cluster, applicationLogin(cluster, passwords), base.authority);
     const bindings = places.map((place) => registerBinding(place.cluster.after(database), binding));
     const client = new ClientPod(afterBase.after(database));
+    const { authority } = base;
+    const users = registerUsers(afterBase.after(database), { ...addOnArgs, running, authority });
+    const withUsers = [...database, ...(users ? [users] : [])];
     const listed = facts.members.map((member) => members.get(member)!);
     registerReached(
-        afterBase.after([...database, client]),
+        afterBase.after([...withUsers, client]),
         {
             stack,
             asked: input,
@@ -159,7 +163,10 @@ function registerResources(
     );
     registerFollower(afterBase, { ...addOnArgs, database });
     const addons: AddonOutputs = Object.fromEntries(
-        spec.addons.map((addon) => [addon, ADDONS[addon](afterBase, { ...addOnArgs, database })]),
+        spec.addons.map((addon) => [
+            addon,
+            ADDONS[addon](afterBase, { ...addOnArgs, database: withUsers, users }),
+        ]),
     );
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
@@ -176,20 +183,16 @@ function registerResources(
     const readme = pulumi
         .output({ members: memberDetails, endpoints, commands, archive: addons.backup?.url })
         .apply((parts) => readmeOf(cluster, { ...parts, cost: kubernetes.cost }));
-    const bound = after(bindings);
+    const bound = bindingAfter(binding, bindings);
     const outputs = {
         spec,
         members: listed,
         memberDetails,
         endpoints,
-        credentials: bound.apply(() => objectNames(spec).credentials),
-        binding: Object.fromEntries(
-            Object.entries(binding).map(([part, value]) => [
-                part,
-                bound.apply((): unknown => value),
-            ]),
-        ),
-        connection: bound.apply(() => connectionOf(cluster, binding)),
+        credentials: after(bindings).apply(() => objectNames(spec).credentials),
+        binding: bound,
+        connection: bound.connection,
+        users: users?.bindings ?? {},
         commands,
         addons,
         readme,

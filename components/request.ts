@@ -25,6 +25,7 @@ import {
 import { acceptSpec } from "./rules/accept";
 import { acceptPlaced } from "./rules/places";
 import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
+import { checkReceivers } from "./rules/users";
 import { hasPolicy } from "./objects/admission-policy";
 import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
@@ -69,6 +70,7 @@ export async function requestOf(asked: Asked) {
     const running =
         inspection.running && isPending ? withoutForecast(inspection.running) : inspection.running;
     checkRights(running, checked, wording);
+    checkReceivers(running, checked, wording);
     const identity = await identify(asked, checked, { ...inspection, isPending });
     const accepted = acceptPlaced(input, inspection.running, wording);
     const { spec, engine, plan } = accepted;
@@ -183,6 +185,7 @@ const withoutForecast = ({ consents = {}, ...running }: Running): Running => ({
     inventory: undefined,
     quotas: [],
     missingRights: [],
+    refusedSecrets: {},
     isNamespaceExpected: true,
     consents: Object.fromEntries(
         Object.entries(consents).filter(([, consent]) => consent !== "no Secret"),

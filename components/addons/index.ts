@@ -14,5 +14,5 @@ type Register<Output> = (cluster: Cluster, addOnArgs: AddOnArgs) => Output;
 export const ADDONS = {
     backup: (cluster, addOnArgs): BackupOutput => new Backup(cluster, addOnArgs).output,
     kine: (cluster, { database }): KineOutput => new Kine(cluster, database).output,
-    pooler: (cluster, { database }): PoolerOutput => new Pooler(cluster, database).output,
+    pooler: (cluster, addOnArgs): PoolerOutput => new Pooler(cluster, addOnArgs).output,
 } satisfies Readonly<Record<AddonName, Register<unknown>>>;

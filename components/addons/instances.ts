@@ -7,6 +7,7 @@ import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
 import { hashOf } from "../engines/bundle";
 import type { Cluster } from "../objects/cluster";
+import type { Users } from "../objects/users";
 import {
     inZones,
     LOST_NODE,
@@ -25,6 +26,8 @@ const NOBODY = 65534;
 export interface AddOnArgs {
     /** The resources of the running database. */
     readonly database: readonly pulumi.Resource[];
+    /** Left out if the cluster has no users beside the application's. */
+    readonly users?: Users | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
     /** How the program reads the log of a job, to show its progress. */
@@ -118,7 +121,7 @@ export interface Instances {
     /** Time in which clients may finish, in seconds. */
     readonly graceSeconds: number;
     /** Annotations of the pod. Another value restarts the instances. */
-    readonly annotations?: Record<string, string>;
+    readonly annotations?: Record<string, pulumi.Input<string>>;
     readonly initContainers?: k8s.types.input.core.v1.Container[];
     readonly containers: k8s.types.input.core.v1.Container[];
     readonly volumes: k8s.types.input.core.v1.Volume[];
@@ -192,10 +195,14 @@ export function registerInstances(
 }
 
 /**
- * Opens ports of the instances to every address, because clients may be outside of the pod network. The add-on itself
- * decides which clients it accepts.
+ * Opens ports of the instances. By default they are open to every address, because clients may be outside of the pod network. The add-on
+ * itself decides which clients it accepts.
  */
-export function openPorts(addOn: ClusterAddOn, ports: readonly number[]): void {
+export function openPorts(
+    addOn: ClusterAddOn,
+    ports: readonly number[],
+    from?: k8s.types.input.networking.v1.NetworkPolicyPeer[],
+): void {
     const { cluster, kind, name } = addOn;
     new k8s.networking.v1.NetworkPolicy(
         cluster.named(`${name}-ingress`),
@@ -204,7 +211,12 @@ export function openPorts(addOn: ClusterAddOn, ports: readonly number[]): void {
             spec: {
                 podSelector: { matchLabels: selectorOf(addOn) },
                 policyTypes: ["Ingress"],
-                ingress: [{ ports: ports.map((port) => ({ port, protocol: "TCP" })) }],
+                ingress: [
+                    {
+                        ports: ports.map((port) => ({ port, protocol: "TCP" })),
+                        ...(from && { from }),
+                    },
+                ],
             },
         },
         cluster.options,

@@ -5,14 +5,18 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
+import { PATHS } from "../pod/paths";
 import { running } from "../engines/containers";
 import type { ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
 import { clusterEnvironment } from "../engines/shared";
+import { pooledDatabases } from "../rules/addons/pooler";
 import type { Cluster } from "../objects/cluster";
+import { podsOfClients } from "../objects/network-policy";
 import { container, RESTRICTED, volumes } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
 import {
+    type AddOnArgs,
     addOnOf,
     openPorts,
     reachable,
@@ -74,15 +78,15 @@ export class Pooler extends pulumi.ComponentResource {
     /** The outputs are known once the pooler is ready. */
     public readonly output: PoolerOutput;
 
-    public constructor(cluster: Cluster, database: readonly pulumi.Resource[]) {
+    public constructor(cluster: Cluster, args: AddOnArgs) {
         const { name } = addOnOf(cluster, "pooler");
         super("quorum:index:Pooler", cluster.named(name), {}, { parent: cluster.parent });
-        this.output = registerPooler(cluster.below(this), database);
+        this.output = registerPooler(cluster.below(this), args);
         this.registerOutputs();
     }
 }
 
-function registerPooler(cluster: Cluster, database: readonly pulumi.Resource[]): PoolerOutput {
+function registerPooler(cluster: Cluster, { database, users: accounts }: AddOnArgs): PoolerOutput {
     const pooler = addOnOf(cluster, "pooler");
     const { spec } = cluster;
     const services = PROCESSES.map(({ suffix, port }) =>
@@ -105,21 +109,27 @@ function registerPooler(cluster: Cluster, database: readonly pulumi.Resource[]):
     openPorts(
         pooler,
         PROCESSES.map(({ port }) => port),
+        podsOfClients(spec),
     );
     registerBudget(pooler);
     const files = `${pooler.name}-configuration`;
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
+    const passwords = accounts?.passwords;
     const users: ContainerPlan = {
         name: "users",
         ...running(cluster.facts, "agent", "pooler-users", USERS),
         env: clusterEnvironment(cluster.facts),
         credentials: true,
+        secrets: passwords && { [PATHS.userPasswords]: objectNames(spec).users },
         scratch: { [SCRATCH]: PRIVATE },
     };
     const deployment = registerInstances(pooler, {
         replicas: spec.pooler!.replicas,
         graceSeconds: GRACE_SECONDS,
-        annotations: { "quorum.dev/checksum": configuration.checksum },
+        annotations: {
+            "quorum.dev/checksum": configuration.checksum,
+            ...(passwords && { "quorum.dev/users": passwords }),
+        },
         initContainers: [container(cluster, users)],
         containers: PROCESSES.map((process) => processContainer(spec, process)),
         volumes: [
@@ -192,7 +202,8 @@ function processContainer(
 /** PgBouncer's configuration (https://www.pgbouncer.org/config.html). */
 export function poolerConfiguration(spec: ClusterSpec, host: string, port: number): string {
     const { connections, replicas } = spec.pooler!;
-    const share = Math.floor(connections / 2 / replicas);
+    const databases = pooledDatabases(spec);
+    const share = Math.floor(connections / 2 / replicas / databases.length);
     const settings = {
         listen_addr: "*",
         listen_port: port,
@@ -221,7 +232,7 @@ export function poolerConfiguration(spec: ClusterSpec, host: string, port: numbe
     };
     return [
         "[databases]",
-        `${spec.database} = host=${host} port=${PORT}`,
+        ...databases.map((name) => `${name} = host=${host} port=${PORT}`),
         "",
         "[pgbouncer]",
         ...Object.entries(settings).map(([key, value]) => `${key} = ${value}`),

@@ -1,6 +1,7 @@
 // The engine contract: everything that Quorum knows about one database, as data and pure functions.
 // Engines never import a platform. The commands of a database are only in its engine's folder.
 
+import type { Right } from "../specification/keys/users";
 import type { Problem } from "../specification/problems";
 import type {
     ClusterSpec,
@@ -44,7 +45,7 @@ export interface ClientService {
 export const endpointName = ({ suffix }: Pick<ClientService, "suffix">): string =>
     suffix === "" ? "write" : suffix.slice(1);
 
-/** Names that are refused for `database`. The application's user has the same name as its database. */
+/** Names that are refused for databases and for users. */
 export interface ReservedNames {
     readonly names: readonly string[] | RegExp;
     /** Why the name is refused, as a clause that begins with "is". */
@@ -56,6 +57,8 @@ export interface Credential {
     /** The key in the Secret, and the name of the file. */
     readonly key: string;
     readonly length: number;
+    /** Whether `credentials.rotate` leaves it as it is. Default: false. */
+    readonly isPermanent?: true;
 }
 
 /** A probe of a container: it sends an HTTP request, or opens a connection. */
@@ -276,6 +279,20 @@ export interface RotationPart {
     readonly effect: string;
 }
 
+/** Further users and databases (`quorum:users`, `quorum:databases`). The engine's jobs have the verbs `users`. */
+export interface UsersPart {
+    /** The rights on the whole server that it has. */
+    readonly rights: readonly Right[];
+    /** The database in the binding of a user without access to any. */
+    readonly emptyDatabase: string;
+    /** Parameters in the URLs of these users, in addition to those of the {@link Protocol}. */
+    readonly parameters?: Readonly<Record<string, string>>;
+    /** The engine's part of the job. */
+    readonly job: (facts: JobFacts) => JobPart;
+    /** What the job may do in Kubernetes, beside reading the cluster record and the passwords. */
+    readonly access?: (facts: JobFacts) => readonly AccessRule[];
+}
+
 /** Configuration keys that only some engines accept. A key that is missing here is refused. */
 export interface Choices {
     /** The values of `replication`. */
@@ -290,6 +307,12 @@ export interface Choices {
     readonly timeSeriesDatabase?: true;
     /** `licence` is accepted. */
     readonly licence?: true;
+    /** `users` is accepted. */
+    readonly users?: UsersPart;
+    /** `databases` is accepted. */
+    readonly databases?: { readonly hasExtensions: boolean };
+    /** `logicalDecoding` is accepted. */
+    readonly logicalDecoding?: true;
     /** `credentials` is accepted. */
     readonly credentials?: RotationPart;
     /**

@@ -15,6 +15,7 @@ import { membershipHash } from "./membership";
 import type { Platform } from "./platform";
 import { type Newest, registerRecord } from "./record";
 import { type Place, registerRemoteClusters } from "./remote";
+import { usersHash } from "./users";
 
 export interface BaseArgs {
     readonly input: AcceptedSpec["input"];
@@ -64,7 +65,7 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
     };
 }
 
-function newestOf(cluster: Cluster, { input, hasAdmissionPolicy }: BaseArgs): Newest {
+function newestOf(cluster: Cluster, { input, hasAdmissionPolicy, running }: BaseArgs): Newest {
     const { facts, files, spec, surroundings } = cluster;
     return {
         plan: membershipHash(cluster),
@@ -74,6 +75,7 @@ function newestOf(cluster: Cluster, { input, hasAdmissionPolicy }: BaseArgs): Ne
         // Until the first update has completed, only the record stores which zones were chosen.
         ...(input.zones === undefined && { zones: spec.zones, spread: spec.spread }),
         rotate: `${spec.credentials?.rotate ?? ""}`,
+        users: usersHash(cluster, running),
         outside: certifiedOutside(facts, surroundings).apply((names) => names || undefined),
     };
 }

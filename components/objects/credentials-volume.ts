@@ -1,14 +1,18 @@
 // How pods mount the Secret with the passwords (credentials.ts).
 
 import type * as k8s from "@pulumi/kubernetes";
-import type { Engine } from "../engines/engine";
+import type { Credential, Engine } from "../engines/engine";
 
 /** Prefix of the keys with the servers' passwords (pod/jobs/passwords.ts). */
 export const SERVERS = "servers.";
 /** Folder within the mounted passwords. It has each KEY as people may have edited it. */
 const WRITTEN = "written";
 
-export const keysOf = ({ credentials }: Engine): string[] => credentials.map(({ key }) => key);
+/** The passwords that a job can change. */
+export const rotatedBy = ({ credentials }: Engine): Credential[] =>
+    credentials.filter(({ isPermanent }) => !isPermanent);
+
+export const keysOf = (engine: Engine): string[] => rotatedBy(engine).map(({ key }) => key);
 
 /** Files of a later source overwrite those of an earlier one; a missing key overwrites nothing. */
 export function credentialsVolume(

@@ -5,7 +5,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
-import { ownerIn } from "../plan/names";
+import { ownerIn, SOURCE_LABEL } from "../plan/names";
 import { clientOf } from "../running/provider";
 import { Connection } from "../running/connection";
 import { type ObjectName, readMetadata } from "../running/objects";
@@ -44,10 +44,13 @@ export function foreignObjectsHook(guard: Guard, provider: pulumi.ProviderResour
     const connection = new Connection(clientOf(provider));
     return guard.hook("strangers", async ({ newInputs }) => {
         const inputs = asKnown(await revealed(newInputs)) as Inputs;
-        const owner = ownerIn(inputs.metadata?.labels);
+        const labels = inputs.metadata?.labels;
+        const owner = ownerIn(labels);
         for (const object of owner === undefined ? [] : objectsOf(inputs)) {
             const found = await connection.demand((config) => readMetadata(config, object));
-            if (!found || ownerIn(found.labels) === owner) continue;
+            // Database clusters of several namespaces can have the same name.
+            const hasSameSource = found?.labels?.[SOURCE_LABEL] === labels?.[SOURCE_LABEL];
+            if (!found || (ownerIn(found.labels) === owner && hasSameSource)) continue;
             throw new Refusal(
                 `${owner!}: ${object.kind} ${object.metadata.name} exists and is not this database's, which needs that name: choose another name for the database. If an update has begun to create it, run pulumi destroy first.`,
             );

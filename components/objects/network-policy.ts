@@ -5,6 +5,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { clusterSelector, memberSelector } from "../plan/names";
 import { EXPOSURES, isOpen, policySeesNodes, type Surroundings } from "../plan/outside";
+import { clientNamespaces } from "../plan/users";
 import type { Port } from "../engines/engine";
 import type { Cluster } from "./cluster";
 
@@ -68,23 +69,34 @@ export function registerWayOut({ spec, named, metadata, options }: Cluster): pul
  * balancer restricts access.
  */
 export function clientsOf(
-    { access, platform }: Pick<ClusterSpec, "access" | "platform">,
+    spec: ClusterSpec,
     surroundings: Pick<Surroundings, "nodeRanges" | "peerRanges">,
 ): k8s.types.input.networking.v1.NetworkPolicyPeer[] | undefined {
+    const { access, platform } = spec;
+    const namespaces = podsOfClients(spec);
     const nodeRanges = policySeesNodes(platform)
         ? [...surroundings.nodeRanges, ...surroundings.peerRanges]
         : [];
     const exposures = EXPOSURES.map((name) => access[name]).filter(isOpen);
     const isBalanced = exposures.some(({ type }) => type === "LoadBalancer");
     const isUnbounded = exposures.some(({ sourceRanges }) => sourceRanges.length === 0);
-    if (exposures.length === 0 || isUnbounded || (isBalanced && nodeRanges.length === 0)) {
-        return undefined;
-    }
+    if (exposures.length === 0) return namespaces;
+    // The rules refuse `access.namespaces` in these cases.
+    if (isUnbounded || (isBalanced && nodeRanges.length === 0)) return undefined;
     const ranges = new Set([
         ...exposures.flatMap(({ sourceRanges }) => sourceRanges),
         ...nodeRanges,
     ]);
-    return [{ namespaceSelector: {} }, ...[...ranges].map(ipBlock)];
+    return [...(namespaces ?? [{ namespaceSelector: {} }]), ...[...ranges].map(ipBlock)];
+}
+
+/** The pods that `access.namespaces` lets in; `undefined` without that key. */
+export function podsOfClients(
+    spec: ClusterSpec,
+): k8s.types.input.networking.v1.NetworkPolicyPeer[] | undefined {
+    const values = clientNamespaces(spec);
+    const matchExpressions = [{ key: "kubernetes.io/metadata.name", operator: "In", values }];
+    return values && [{ namespaceSelector: { matchExpressions } }];
 }
 
 const ipBlock = (cidr: string) => ({ ipBlock: { cidr } });

@@ -43,10 +43,10 @@ export const LOST_NODE = ["not-ready", "unreachable"].map((state) => ({
  * The labels and annotations of a pod. They keep service meshes (Istio, Linkerd, Consul) from adding a container. With such a container, a
  * job's pod would never end. Members do not need it, because they encrypt their traffic themselves.
  */
-export const podMetadata = (
+export const podMetadata = <Value extends pulumi.Input<string> = string>(
     { pod }: Pick<PodSpec, "pod">,
     labels: Readonly<Record<string, string>>,
-    annotations: Readonly<Record<string, string>> = {},
+    annotations: Readonly<Record<string, Value>> = {},
 ) => ({
     labels: { ...pod.labels, ...labels, "sidecar.istio.io/inject": "false" },
     annotations: {

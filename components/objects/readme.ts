@@ -2,6 +2,7 @@
 
 import type { CostOutput } from "../rules/gke/cost-table";
 import { objectNames } from "../plan/names";
+import { userSecret } from "../plan/users";
 import type { Cluster } from "./cluster";
 import type { MemberOutput } from "./outputs";
 
@@ -23,6 +24,11 @@ export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string 
     const zones = [...new Set(members.map(({ zone }) => zone))].sort();
     const namesIn = (zone: string) =>
         members.filter((member) => member.zone === zone).map(({ name }) => name);
+    const users = Object.entries(spec.users ?? {}).map(([name, { access, rights }]) => [
+        name,
+        [...Object.entries(access).map((entry) => entry.join(": ")), ...rights].join(", "),
+        `\`${userSecret(spec, name)}\``,
+    ]);
     return [
         `# ${spec.name}`,
         `${engine.title} with the image \`${spec.image}\`, in namespace \`${spec.namespace}\`. Each member has a disk of ${spec.storage.size}.`,
@@ -37,6 +43,7 @@ export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string 
             Object.entries(endpoints).map(([name, address]) => [name, `\`${address}\``]),
         ),
         `The database and its user are called \`${spec.database}\`. The Secret \`${objectNames(spec).binding}\` has the password.`,
+        ...(users.length > 0 ? [table(["User", "Access", "Secret"], users)] : []),
         "## Commands",
         "The command `quorum` is part of Quorum's package, and needs only a kubeconfig. In a checkout it is `npm run quorum --`.",
         ["```sh", ...Object.values(commands), "```"].join("\n"),

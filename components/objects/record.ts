@@ -14,7 +14,7 @@ import { isKept } from "./namespace";
 /** What the cluster record says about the newest update. */
 export interface Newest
     extends
-        Pick<ClusterRecord, "plan" | "pods" | "first" | "hasPolicy" | "rotate">,
+        Pick<ClusterRecord, "plan" | "pods" | "first" | "hasPolicy" | "rotate" | "users">,
         Partial<Pick<ClusterRecord, "zones" | "spread">> {
     /** `undefined` if the certificates contain no name or address outside of Kubernetes. */
     readonly outside: pulumi.Output<string | undefined>;

@@ -12,6 +12,7 @@ import { unknownText } from "../running/update";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
+import { rotatedBy } from "./credentials-volume";
 import { idAfter } from "./identity";
 import { ofUpdate, registerJob } from "./job";
 
@@ -45,7 +46,7 @@ class Rotation extends pulumi.ComponentResource {
         const plan: Omit<RotationPlan, "own"> = {
             timeout: spec.membershipTimeout,
             number: `${number}`,
-            lengths: Object.fromEntries(engine.credentials.map(({ key, length }) => [key, length])),
+            lengths: Object.fromEntries(rotatedBy(engine).map(({ key, length }) => [key, length])),
         };
         const job = registerJob(cluster, {
             name,

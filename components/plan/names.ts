@@ -88,6 +88,7 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     reached: `${spec.name}-reached`,
     membership: `${spec.name}-membership`,
     rotation: `${spec.name}-rotation`,
+    users: `${spec.name}-users`,
     client: `${spec.name}-client`,
     recordAccess: `${spec.name}-record-access`,
     remotes: `${spec.name}-remotes`,
@@ -102,6 +103,9 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
  * pools set them, and the members' pods select and tolerate them.
  */
 export const MEMBERS_LABEL = "quorum.dev/members";
+
+/** Label of an object in another namespace: the namespace of its database cluster. */
+export const SOURCE_LABEL = "quorum.dev/namespace";
 
 /** Annotation of the lock: `project/stack` of the stack that has it. */
 export const STACK_ANNOTATION = "quorum.dev/stack";

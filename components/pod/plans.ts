@@ -1,6 +1,8 @@
 // What the Pulumi program tells the programs in pods. Both sides compile against these types. A plan is JSON in the environment variable
 // QUORUM_PLAN. Its part `own` has the engine's type.
 
+import type { Database, User } from "../plan/users";
+
 /** The variables QUORUM_CLUSTER, QUORUM_NAMESPACE and so on. Shell scripts read them, too. */
 export interface ClusterNames {
     readonly name: string;
@@ -70,6 +72,15 @@ export interface RotationPlan<Own = unknown> extends JobPlan<Own> {
     readonly lengths: Readonly<Record<string, number>>;
 }
 
+/** A user as the database knows it. */
+export type Account = Omit<User, "namespaces">;
+
+export interface UsersPlan<Own = unknown> extends JobPlan<Own> {
+    /** The Secret `<cluster>-users` has their passwords. */
+    readonly users: readonly Account[];
+    readonly databases: readonly Database[];
+}
+
 export interface KinePlan<Own = unknown> extends JobPlan<Own> {
     readonly database: string;
     readonly user: string;
@@ -118,6 +129,6 @@ export interface CertificatesPlan {
  * value in the record, the job is out of date.
  */
 export interface Update {
-    readonly field: "plan" | "pods" | "rotate" | "outside";
+    readonly field: "plan" | "pods" | "rotate" | "users" | "outside";
     readonly value: string;
 }

@@ -54,6 +54,8 @@ const PLANNED = {
     plan: text("plan"),
     /** The number of the passwords that the newest update asks for. */
     rotate: text("rotate"),
+    /** The hash of the input of the newest update's job for users and databases. Empty if the cluster has never had that job. */
+    users: text("users"),
     /** The names outside of Kubernetes that the newest update wants in the members' certificate. */
     outside: text("outside"),
     /** The hash of the pods that the newest update wants. */

@@ -29,6 +29,7 @@ import { layoutProblems } from "./layouts";
 import { originProblems } from "./origin";
 import { PLATFORMS } from "./platforms";
 import { STORAGE_DRIVERS } from "./storage";
+import { usersProblems, whyReserved } from "./users";
 
 /** An accepted specification, with its engine and its plan. */
 export interface AcceptedSpec {
@@ -49,6 +50,7 @@ const ANY_NAME = "database";
 const INDEPENDENT_OF_REPLICAS = [
     ...["image", "resources", "settings", "licence", "credentials", "privileged", "pod", "addons"],
     ...["replication", "durability", "finalizeUpgrade", "database", "timeSeriesDatabase", "origin"],
+    ...["databases", "users", "logicalDecoding"],
 ];
 
 /**
@@ -218,6 +220,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...nameProblems(spec, engine, plan),
         ...membershipProblems(spec, engine, plan),
         ...choiceProblems(spec, engine),
+        ...usersProblems(spec, engine),
         ...spec.addons.flatMap((name) => ADDONS[name].engineProblems(spec, engine)),
         ...originProblems(spec, engine),
         ...layoutProblems(spec, engine),
@@ -262,12 +265,10 @@ function nameProblems(spec: CompleteSpec, engine: Engine, plan: Plan): Problem[]
     const { database, timeSeriesDatabase, clusterDomain } = spec;
     for (const path of ["database", "timeSeriesDatabase"] as const) {
         const name = spec[path] ?? "";
-        const reserved = engine.reservedNames.find(({ names }) =>
-            names instanceof RegExp ? names.test(name) : names.includes(name),
-        );
-        if (reserved) {
+        const reserved = whyReserved(name, engine.reservedNames);
+        if (reserved !== undefined) {
             const what = path === "database" ? "database and user" : "database";
-            const reason = `${reserved.reason}: choose another name for the application's ${what}`;
+            const reason = `${reserved}: choose another name for the application's ${what}`;
             problems.push({ path, value: name, reason });
         }
     }
@@ -363,6 +364,11 @@ const NO_CHOICE: Readonly<Record<keyof Choices, (title: string) => string>> = {
     durability: (title) => `${title} leaves no choice here`,
     privileged: (title) => `${title} needs no privileges`,
     timeSeriesDatabase: (title) => `${title} has no databases for time series`,
+    users: (title) =>
+        `Quorum manages no further users of ${title}. Create them with quorum sql --admin`,
+    databases: (title) =>
+        `Quorum manages no further databases of ${title}. Create them with quorum sql --admin`,
+    logicalDecoding: (title) => `only PostgreSQL needs it, not ${title}`,
     licence: (title) => `${title} takes no licence`,
     settings: (title) => `${title} takes no settings from Quorum`,
     credentials: (title) =>

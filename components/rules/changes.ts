@@ -40,6 +40,7 @@ import { STORAGE_DRIVERS } from "./storage";
 import { DYNAMIC_RULES } from "./storage/dynamic";
 import { GCE_DISK_RULES } from "./storage/gce-disk";
 import { LOCAL_RULES } from "./storage/local";
+import { USERS_RULES } from "./users";
 
 const ALL_WELL: Circumstances = {
     isSet: () => true,
@@ -628,6 +629,7 @@ export const RULES: RulesOf<Key> = {
     platform: ["refused", identity("platform")],
     clusterDomain: ["refused", immutable("clusterDomain")],
     database: ["refused", immutable("database")],
+    ...USERS_RULES,
     timeSeriesDatabase: [
         "runs the membership job again; the previous database stays",
         announced("timeSeriesDatabase", ({ timeSeriesDatabase: before }) =>

@@ -24,6 +24,7 @@ import { PLATFORMS } from "./platforms";
 import { awayRule, driftOf, nothingToAdopt, occupied, startOf, unadoptedMembers } from "./reality";
 import { shortages } from "./room";
 import type { Circumstances, Compared, Finding } from "./rule";
+import { firstUsers } from "./users";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
 export class ChangeRefusedError extends Refusal {
@@ -167,11 +168,12 @@ export function remarksOn(
         ];
         return refused.length > 0
             ? refused.map((finding) => said("error", describe(finding), finding))
-            : // For a new cluster, preview announces the chosen zones, the access from outside, the origin, dumps, and the Secrets that pods read.
+            : // For a new cluster, preview announces the chosen zones, the access from outside, users, the origin, dumps, and the Secrets that pods read.
               [
                   ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
                   ...experimentsOf(wanted),
                   ...openings(wanted),
+                  ...firstUsers(wanted),
                   ...beginningOf(wanted),
                   ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
                   ...reads.map(({ reason }) => reason),

@@ -3,6 +3,7 @@
 
 import type { KubeConfig } from "@kubernetes/client-node";
 import type { CompleteSpec } from "../specification/spec";
+import { receiversOf, usersOf } from "../plan/users";
 import { unlessRefused } from "./client";
 
 /** Group and resource of everything that a cluster has in its namespace (docs/namespace.md has the Role). */
@@ -46,4 +47,35 @@ export async function missingRights(
         }),
     );
     return answers.filter(({ isAllowed }) => !isAllowed).map(({ resource }) => resource);
+}
+
+/**
+ * The namespaces that would refuse a user's Secret, with the reason. A dry run shows it, and creates nothing. A full quota is no reason,
+ * because it may count that Secret already.
+ *
+ * @internal
+ */
+export async function refusedSecrets(
+    config: KubeConfig,
+    spec: CompleteSpec,
+): Promise<Record<string, string>> {
+    const { CoreV1Api, V1Secret } = await import("@kubernetes/client-node");
+    const api = config.makeApiClient(CoreV1Api);
+    const body = Object.assign(new V1Secret(), { metadata: { generateName: "quorum-" } });
+    const ask = (namespace: string) =>
+        api.createNamespacedSecret({ namespace, body, dryRun: "All" }).then(
+            () => [],
+            (error: unknown) => {
+                const { code, body: answer } = error as { code?: number; body?: string };
+                if (code === 404) return [[namespace, "no namespace"] as const];
+                // A policy may refuse this empty Secret, and accept the real one.
+                if (code === 400 || code === 422) return [];
+                if (code !== 403) throw error;
+                const { message } = JSON.parse(answer!) as { message: string };
+                const isLasting = /cannot create resource|being terminated/.test(message);
+                return isLasting ? [[namespace, message] as const] : [];
+            },
+        );
+    const namespaces = new Set(usersOf(spec).flatMap((user) => receiversOf(spec, user)));
+    return Object.fromEntries((await Promise.all([...namespaces].map(ask))).flat());
 }

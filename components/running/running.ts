@@ -33,7 +33,7 @@ import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory } from "./inventory";
-import { missingRights } from "./rights";
+import { missingRights, refusedSecrets } from "./rights";
 import { sharedInUpdate } from "./update";
 
 /** The objects of a database cluster in Kubernetes. Of the other clusters of layout `cluster-per-zone`, it has only what belongs to members. */
@@ -73,6 +73,8 @@ export interface Running {
     readonly isCutOver?: boolean;
     /** `NAMESPACE/NAME` of each Secret that the specification names in another namespace -> whether it may be read. */
     readonly consents?: Readonly<Record<string, Consent>>;
+    /** Namespace that is to get a user's Secret -> why Kubernetes would refuse that: `no namespace`, or its own words. */
+    readonly refusedSecrets?: Readonly<Record<string, string>>;
     /** Whether the login may create an admission policy. Default: false. */
     readonly takesPolicies?: boolean;
     /**
@@ -207,7 +209,8 @@ async function readRunning(
     ]);
     const consents = answers.length > 0 && { consents: Object.fromEntries(answers) };
     const identity = (identifyingNamespace(spec) === namespace ? home : system)?.metadata?.uid;
-    const common = { identity, takesPolicies, inventory, ...consents };
+    const refused = spec.users && { refusedSecrets: await refusedSecrets(config, spec) };
+    const common = { identity, takesPolicies, inventory, ...consents, ...refused };
     if (home === undefined) {
         const rights = await missingRights(config, spec);
         return { members: [], claims: [], jobs: [], missingRights: rights, ...common };

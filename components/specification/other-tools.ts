@@ -12,6 +12,7 @@ export const OTHER_TOOLS: OtherWords = {
         image: "imageName dockerImage",
         replicas: "members instances replicaCount numberOfInstances nodes size count",
         database: "db dbName databaseName",
+        logicalDecoding: "walLevel replicationSlots",
         settings:
             "parameters configuration config args extraFlags postgresql additionalMongodConfig",
         finalizeUpgrade: "featureCompatibilityVersion",
@@ -34,8 +35,8 @@ export const OTHER_TOOLS: OtherWords = {
             "TLS is always on, with certificates that Quorum makes: docs/tls.md",
         "password rootPassword masterPassword auth secret existingSecret secretsName superuserSecret":
             "Quorum creates the passwords. The outputs binding and connection have the application's password: docs/connect.md",
-        "user username masterUsername owner users databases":
-            "The application has one user, with the name of its database (quorum:database). Create others with a client: docs/connect.md",
+        "user username masterUsername owner roles grants privileges":
+            "The application's user has the name of its database (quorum:database). quorum:users has further users, and their access: docs/users.md",
         "region regions availabilityZone availabilityZones multiAz":
             "Members are spread over zones: name them in quorum:zones",
         "affinity podAntiAffinity topologySpreadConstraints topologyKey schedulingPolicy":

@@ -12,6 +12,7 @@ import { localKeys } from "./keys/local";
 import { podSchema } from "./keys/pod";
 import { poolerSchema } from "./keys/pooler";
 import { pricesSchema } from "./keys/prices";
+import { databasesSchema, logicalDecodingSchema, usersSchema } from "./keys/users";
 import {
     asText,
     bytes,
@@ -342,12 +343,35 @@ export const specSchema = z.strictObject({
     privileged: z.boolean().default(false),
     /** The licence, for engines that have one (CockroachDB). Without it, the vendor's free terms apply. */
     licence: licenceSchema.optional(),
-    /** The passwords of the cluster's accounts, for engines that can change them while they run (MySQL, PostgreSQL). */
+    /** The passwords of the cluster's accounts, for engines that can change them while they run (MySQL, PostgreSQL, MongoDB). */
     credentials: credentialsSchema.optional(),
     /** How many members may be down at once. Upgrades and the disruption budget observe this limit. */
     maxUnavailable: z.int("must be a whole number").min(1, "must be at least 1").default(1),
     /** Name of the application's database and of its user. */
     database: databaseName.default("app"),
+    /**
+     * Further databases by name, for MySQL, PostgreSQL and MongoDB. An entry with the name of `database` gives that one extensions. A
+     * database that is taken out is never dropped: it stays with its data.
+     *
+     * @default none
+     * @example { billing: { extensions: ["pg_trgm"] } }
+     */
+    databases: databasesSchema.optional(),
+    /**
+     * Further users by name, for MySQL, PostgreSQL and MongoDB. Each gets a generated password, a Secret and an output. An account that
+     * exists already is taken over: it gets that password, and only these rights. A user that is taken out is locked, and its tables stay.
+     *
+     * @default none
+     * @example { billing: { access: { billing: "owner" }, namespaces: ["billing"] } }
+     */
+    users: usersSchema.optional(),
+    /**
+     * PostgreSQL: logical decoding, for change data capture and logical replication. Setting the key restarts each server once in its
+     * pod, with `wal_level` `logical`. That level stays if the key is removed.
+     *
+     * @default none
+     */
+    logicalDecoding: logicalDecodingSchema.optional(),
     /**
      * Name of a second database for the application, for engines that keep time series in separate databases (KaiwuDB). The
      * application's user has all rights in it.

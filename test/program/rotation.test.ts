@@ -112,7 +112,7 @@ test("a new cluster has new passwords, and its job finds nothing to do", async (
 }, 300_000);
 
 test.each([
-    [{ engine: "mongodb", version: "8.0.9" }, "MongoDB's passwords are changed by hand"],
+    [{ engine: "cockroachdb" }, "CockroachDB's passwords are changed by hand"],
     [{ credentials: '{"rotate":"one"}' }, "must be a whole number"],
 ])(
     "is refused with %o",

@@ -15,7 +15,7 @@ test("an edited password is ignored: applications keep the password of the serve
 });
 
 test.each([
-    ["mongodb", "multi-zone"],
+    ["cockroachdb", "multi-zone"],
     ["mysql", "cluster-per-zone"],
 ] as const)(
     "an edited password counts if passwords are changed by hand: %s, %s",

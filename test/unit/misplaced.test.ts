@@ -75,7 +75,8 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
             "must be an object: quorum:resources.cpu takes this (pulumi config set --path quorum:resources.cpu 2)",
         "access LoadBalancer":
             "must be an object: quorum:access.members.type or quorum:access.clients.type takes this (pulumi config set --path KEY LoadBalancer)",
-        "access everybody": "must be an object with members, clients, nodeRanges, peerRanges",
+        "access everybody":
+            "must be an object with members, clients, namespaces, nodeRanges, peerRanges",
         "licence ABCD-1234": "must be an object with organization, secret",
         "--path pod.nodeSelector disktype=ssd":
             'must be an object, such as {"name": "value"} (pulumi config set --path quorum:pod.nodeSelector.name value)',
@@ -151,9 +152,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         "enableConnectionPooler true": none(
             'To get a pooler for PostgreSQL, set quorum:addons ["pooler"]',
         ),
-        'users {"shop":[]}': none(
-            "The application has one user, with the name of its database (quorum:database). Create others with a client: docs/connect.md",
-        ),
+        'users {"shop":[]}': "must be an object: quorum:users.shop.rights takes this",
     },
     "MongoDB Community": {
         "members 3": write("replicas"),

@@ -35,12 +35,21 @@ const PROPERTIES: Record<string, Property> = {
         additionalProperties: { $ref: "pulumi.json#/Any" },
         secret: true,
         description:
-            "How the application's user reaches the database: type, provider, host, port, username, password, database, uri, ca.",
+            "How the application's user reaches the database: type, provider, host, port, username, password, database, uri, connection, ca.",
     },
     connection: {
         ...text,
         secret: true,
         description: "Connection string of the application's user.",
+    },
+    users: {
+        type: "object",
+        additionalProperties: {
+            type: "object",
+            additionalProperties: { $ref: "pulumi.json#/Any" },
+        },
+        secret: true,
+        description: "The binding of each entry of `users`, by the user's name.",
     },
     commands: {
         ...texts,

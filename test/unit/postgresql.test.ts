@@ -241,7 +241,13 @@ describe("access", () => {
     });
 
     test("the connection string is encrypted, binds the password to the connection, and goes to the write Service", () => {
-        expect(uriOf(postgresql, facts(spec()), "secret")).toBe(
+        expect(
+            uriOf(postgresql, facts(spec()), {
+                username: "app",
+                password: "secret",
+                database: "app",
+            }),
+        ).toBe(
             "postgresql://app:secret@orders.orders.svc.cluster.local:5432/app?sslmode=require&channel_binding=require",
         );
     });
@@ -271,7 +277,7 @@ describe("access", () => {
             "local all postgres peer",
             "local all all scram-sha-256",
             "hostssl replication replication all scram-sha-256",
-            "hostssl all postgres all reject",
+            "hostssl all postgres all scram-sha-256 clientcert=verify-ca",
             "hostssl all all all scram-sha-256",
         ]);
     });

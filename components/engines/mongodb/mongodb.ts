@@ -17,6 +17,7 @@ import {
     PORT,
     PRIVATE,
     PRIVATE_FILES,
+    USERS_DATABASE,
 } from "./pod/plans";
 
 const MONGODB: Port = { name: "mongodb", port: PORT, scope: "client" };
@@ -272,8 +273,8 @@ export const mongodb: Engine = {
         { suffix: "-read", ports: [MONGODB], target: { kind: "ready" } },
     ],
     credentials: [
-        // The members among themselves
-        { key: "keyfile", length: 512 },
+        // The members among themselves. They read it only when they start.
+        { key: "keyfile", length: 512, isPermanent: true },
         // quorum: jobs and agents
         { key: "admin-password", length: 32 },
         // The application's user.
@@ -296,6 +297,18 @@ export const mongodb: Engine = {
     clusterPerZoneRefusal: () => undefined,
     upgradeRefusal,
     choices: {
+        users: {
+            // A change stream needs only the access `read`.
+            rights: ["monitor"],
+            emptyDatabase: USERS_DATABASE,
+            parameters: { authSource: USERS_DATABASE },
+            job: () => ({ own: {} }),
+        },
+        databases: { hasExtensions: false },
+        credentials: {
+            job: () => ({ own: {} }),
+            effect: "connections go on, and new ones need the new password at once. The members' keyfile stays",
+        },
         finalizeUpgrade: {
             series: seriesOf,
             effect: "setFeatureCompatibilityVersion, after which no older series can read the data",

@@ -287,6 +287,12 @@ function validate(spec: CompleteSpec): Problem[] {
             reason: `MySQL needs at least ${least}`,
         });
     }
+    // The application's user gets every database whose name begins with its own and an underscore (pod/jobs/application.ts).
+    for (const name of Object.keys(spec.databases ?? {})) {
+        if (!name.startsWith(`${spec.database}_`)) continue;
+        const reason = `begins with ${spec.database}_, so the user ${spec.database} would have all rights in it: choose another name`;
+        problems.push({ path: `databases.${name}`, value: name, reason });
+    }
     return problems;
 }
 
@@ -363,6 +369,8 @@ export const mysql: Engine = {
             permanent: PERMANENT,
             stored: STORED,
         },
+        users: { rights: ["monitor", "replication"], emptyDatabase: "", job: () => ({ own: {} }) },
+        databases: { hasExtensions: false },
         credentials: {
             job: () => ({ own: {} }),
             effect: "the current passwords stay valid until the next rotation, and the previous ones end now",

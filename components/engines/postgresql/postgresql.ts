@@ -43,6 +43,7 @@ import {
     REST_PORT,
     SQL_PORT,
     type UpgradeCheckPart,
+    type UsersPart,
 } from "./pod/plans";
 
 const SQL: Port = { name: "postgresql", port: SQL_PORT, scope: "client" };
@@ -189,7 +190,8 @@ export function clusterSettings(spec: ClusterSpec): PatroniSettings {
         ...FIXED_SETTINGS,
         ...durability,
         quorum_durability: durability,
-        slots: spec.backup ? { [ARCHIVE_SLOT]: { type: "physical" } } : null,
+        // The job for users and databases adds the logical slots.
+        slots: { [ARCHIVE_SLOT]: spec.backup ? { type: "physical" } : null },
         postgresql: { parameters: { ...spec.settings, ...walSettings(spec.storage.size) } },
     };
 }
@@ -210,6 +212,7 @@ const PATRONI_SETTINGS = new RegExp(
 /** Why `quorum:settings` cannot have a setting. Those in a member's own configuration would take precedence, so they are refused. */
 function settingRefusal(spec: CompleteSpec, name: string): string | undefined {
     const own = { ...memberParameters(spec), ...walSettings(spec.storage.size) };
+    if (name === "wal_level") return "is Quorum's to set: quorum:logicalDecoding makes it logical";
     return PATRONI_SETTINGS.test(name) || Object.hasOwn(own, name)
         ? "is Quorum's to set: durability, encryption or the start of a member depends on it"
         : undefined;
@@ -236,6 +239,7 @@ const memberParameters = (spec: Pick<PodSpec, "resources">) => ({
     ssl: "on",
     ssl_cert_file: CERTIFICATE.certfile,
     ssl_key_file: CERTIFICATE.keyfile,
+    ssl_ca_file: AUTHORITY,
     // A pod may not use huge pages that it has not requested. With the default, `try`, the server ends with a bus error on a node that
     // has some.
     huge_pages: "off",
@@ -280,7 +284,7 @@ function configuration({ spec }: PodFacts): Record<string, string> {
             listen: `0.0.0.0:${SQL.port}`,
             data_dir: PGDATA,
             pgpass: `${PRIVATE}/pgpass`,
-            // The superuser connects by the socket only, where there is no peer to verify.
+            // Patroni connects as the superuser by the socket only, where there is no peer to verify.
             authentication: { replication: VERIFIED, rewind: VERIFIED },
             // `use_unix_socket_repl` stays off. Patroni asks its own server for the timeline as the user `replication`, for which
             // VERIFIED requires channel binding, and a socket has none.
@@ -291,7 +295,9 @@ function configuration({ spec }: PodFacts): Record<string, string> {
                 "local all postgres peer",
                 "local all all scram-sha-256",
                 "hostssl replication replication all scram-sha-256",
-                "hostssl all postgres all reject",
+                // For the job that creates users and extensions. With the members' certificate and a password, a job can also change
+                // Patroni's settings, and so run any command on a member.
+                "hostssl all postgres all scram-sha-256 clientcert=verify-ca",
                 "hostssl all all all scram-sha-256",
             ],
             // This command stops the server before Patroni does, also for a switchover. It saves up to two seconds: Patroni checks only
@@ -427,12 +433,23 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
     ];
 }
 
+/** A job's access to Patroni's ConfigMaps. */
+const patroniAccess = ({ spec }: PodFacts, ...keys: readonly string[]): AccessRule => ({
+    apiGroup: "",
+    resource: "configmaps",
+    names: keys.map((key) => `${spec.name}-${key}`),
+    verbs: ["get", "patch"],
+});
+
 function membership(facts: JobFacts): JobPart {
     const { spec } = facts;
     const own: MembershipPart = { patroni: clusterSettings(spec), hasOrigin: Boolean(spec.origin) };
-    if (!spec.settings) return { own };
+    const values = spec.logicalDecoding
+        ? { ...spec.settings, wal_level: "logical" }
+        : spec.settings;
+    if (!values) return { own };
     const memory = Math.floor(parseQuantity(spec.resources.memory) / MIB);
-    const settings = { values: spec.settings, ofMembers: memberParameters(spec), memory };
+    const settings = { values, ofMembers: memberParameters(spec), memory };
     const needs = programs(facts);
     return {
         own: { ...own, settings } satisfies MembershipPart,
@@ -460,8 +477,25 @@ const WITHOUT_PATRONI = /^(docker\.io\/)?(library\/)?postgres(?=[:@]|$)/;
 /** Before 4.1, Patroni ignores the lag in a readiness probe (patroni/api.py). */
 const WITH_OLD_PATRONI = /\bspilo-\d+:([1-3]\.|4\.0\b)/;
 
-function validate({ image, version }: CompleteSpec): Problem[] {
-    const problems: Problem[] = [];
+/** Extensions of PostgreSQL's own that can be created without their library, and then fail at every use. */
+const PRELOADED = ["pg_stat_statements"];
+
+function unloadedExtensions({ databases = {}, settings }: CompleteSpec): Problem[] {
+    const loaded = settings?.["shared_preload_libraries"]?.split(/[\s,"']+/).filter(Boolean) ?? [];
+    return Object.entries(databases).flatMap(([name, { extensions }]) =>
+        extensions
+            .filter((each) => PRELOADED.includes(each) && !loaded.includes(each))
+            .map((each) => ({
+                path: `databases.${name}.extensions`,
+                value: extensions,
+                reason: `${each} works only if the servers load it at their start: pulumi config set --path quorum:settings.shared_preload_libraries ${[...loaded, each].join(",")}`,
+            })),
+    );
+}
+
+function validate(spec: CompleteSpec): Problem[] {
+    const { image, version } = spec;
+    const problems = unloadedExtensions(spec);
     if (!MAJORS.includes(majorOf(version))) {
         const reason = `must be PostgreSQL ${MAJORS.join(" or ")}, for example ${DEFAULT_VERSION}`;
         problems.push({ path: "version", value: version, reason });
@@ -540,7 +574,7 @@ export const postgresql: Engine = {
         { suffix: "-read", ports: [SQL], target: { kind: "ready" } },
     ],
     credentials: [
-        // postgres: Patroni, and operators inside a member's pod
+        // postgres: Patroni, and the job for users and databases
         { key: "superuser-password", length: 32 },
         // replication: the replicas' streams
         { key: "replication-password", length: 32 },
@@ -577,6 +611,16 @@ export const postgresql: Engine = {
     choices: {
         durability: ["quorum", "async"],
         settings: { refusal: settingRefusal, taken: "at once" },
+        users: {
+            rights: ["monitor", "replication"],
+            emptyDatabase: "postgres",
+            job: ({ spec }) => ({
+                own: { slots: spec.logicalDecoding?.slots ?? {} } satisfies UsersPart,
+            }),
+            access: (facts) => [patroniAccess(facts, "config")],
+        },
+        databases: { hasExtensions: true },
+        logicalDecoding: true,
         credentials: {
             job: () => ({ own: {} }),
             effect: "connections go on, and new ones need the new password within minutes",
@@ -594,15 +638,8 @@ export const postgresql: Engine = {
     memberAccess,
     client: (facts) => ({ ...programs(facts), credentials: true, certificates: true }),
     membership,
-    jobAccess: (facts) => [
-        // Patroni's settings, and its note of the last leader, which the job removes when that leader is lost for good.
-        {
-            apiGroup: "",
-            resource: "configmaps",
-            names: [`${facts.spec.name}-config`, `${facts.spec.name}-sync`],
-            verbs: ["get", "patch"],
-        },
-    ],
+    // Patroni's settings, and its note of the last leader, which the job removes when that leader is lost for good.
+    jobAccess: (facts) => [patroniAccess(facts, "config", "sync")],
     certificates: { keys: "EC", reloaded: true },
     protocol: {
         name: "postgresql",

@@ -3,19 +3,21 @@
 //   node jobs.js membership      forms the cluster, lets members join, and retires them
 //   node jobs.js upgrade-check   refuses if a restart of the members would do harm
 //   node jobs.js rotation        gives all accounts new passwords
+//   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js kine            creates Kine's database
 
 import { readFileSync } from "node:fs";
 import { keepSecret } from "../log";
-import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan } from "../plans";
+import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan, UsersPlan } from "../plans";
 import { type Pod, runCommand } from "../pod";
 import { Passwords } from "./passwords";
 import { runMembership } from "./procedure";
 import { startJob } from "./start";
 import { runUpgradeCheck } from "./upgrade-check";
+import { runUsers } from "./users";
 import type { Jobs } from "./verbs";
 
-export function runJobs({ membership, upgradeCheck, rotate, prepareKine }: Jobs): void {
+export function runJobs({ membership, upgradeCheck, rotate, users, prepareKine }: Jobs): void {
     runCommand({
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
@@ -33,6 +35,12 @@ export function runJobs({ membership, upgradeCheck, rotate, prepareKine }: Jobs)
                 job.log(
                     `done: the passwords are those of number ${job.plan.number} (quorum:credentials.rotate)`,
                 );
+            },
+        }),
+        ...(users && {
+            users: async (pod: Pod) => {
+                const job = await startJob<UsersPlan<never>>(pod);
+                await runUsers(job, users(job));
             },
         }),
         ...(prepareKine && {

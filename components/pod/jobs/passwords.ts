@@ -14,8 +14,8 @@ export type PasswordSet = Readonly<Record<string, string>>;
 
 /** Passwords are letters and digits, because they are written into option files, URLs and SQL. */
 const CHARACTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-/** For servers that require one character of each kind (MySQL's validate_password). */
-const ENDING = "-Aa1";
+/** The end of a password, for servers that require one character of each kind (MySQL's validate_password). */
+export const ENDING = "-Aa1";
 
 export class Passwords {
     private constructor(

@@ -1,6 +1,14 @@
 // What an engine implements for its jobs. The order of the steps, and the state of members in the record, are not the engine's business.
 
-import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan } from "../plans";
+import type { Database } from "../../plan/users";
+import type {
+    Account,
+    KinePlan,
+    MembershipPlan,
+    RotationPlan,
+    UpgradeCheckPlan,
+    UsersPlan,
+} from "../plans";
 import type { Changes } from "../record";
 import type { Job } from "./job";
 import type { Passwords } from "./passwords";
@@ -8,6 +16,7 @@ import type { Passwords } from "./passwords";
 export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
 export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;
 export type RotationJob<Own = unknown> = Job<RotationPlan<Own>>;
+export type UsersJob<Own = unknown> = Job<UsersPlan<Own>>;
 export type KineJob<Own = unknown> = Job<KinePlan<Own>>;
 
 /** A cluster that was formed or found. */
@@ -71,12 +80,44 @@ export interface UpgradeCheckVerbs {
     checkCluster(): Promise<void>;
 }
 
+/**
+ * What the steps of the job for users and databases mean to one database (users.ts). A verb goes to the primary unless it names a member. It
+ * may be called again at any time, and is called again if it rejects.
+ */
+export interface UsersVerbs {
+    /** Whether a primary accepts writes. */
+    isWritable(): Promise<boolean>;
+    /** Name -> comment of each account. The comment is empty if there is none. */
+    accounts(member?: string): Promise<ReadonlyMap<string, string>>;
+    /** Stores a comment that the user cannot change. An account that is missing is created, locked and without any right. */
+    comment(user: string, text: string): Promise<void>;
+    /** Ends the user's logins. What it has created goes on working. */
+    lock(user: string): Promise<void>;
+    /** Takes all rights away. */
+    revoke(user: string): Promise<void>;
+    /** Adds the rights that the user lacks. */
+    grant(user: Account): Promise<void>;
+    /** Ends the user's sessions on a member. */
+    disconnect(user: string, member: string): Promise<void>;
+    /** Creates a database that is missing. Left out if a database exists by its first write. */
+    createDatabase?(name: string): Promise<void>;
+    /** The steps inside a database, which its owner can disturb. Resolves to sentences about what was left out. */
+    prepareDatabase?(database: Database): Promise<readonly string[]>;
+    /** Runs when all databases are prepared. */
+    finish?(): Promise<void>;
+    /** Unlocks the user. With `keepsPrevious`, an engine that can have two passwords also keeps the one that applications still use. */
+    setPassword(user: string, password: string, keepsPrevious: boolean): Promise<void>;
+    /** Logs in as the user, and verifies the server. */
+    logIn(user: string, password: string): Promise<void>;
+}
+
 /** The jobs of one engine. Each gets the `own` part of its plan from the engine's definition. */
 export interface Jobs {
     readonly membership: (job: MembershipJob<never>) => MembershipVerbs;
     readonly upgradeCheck: (job: UpgradeCheckJob<never>) => UpgradeCheckVerbs;
     /** Gives new passwords to the servers and to the Secret. It may run again at any point, and also when it is done. */
     readonly rotate?: (job: RotationJob<never>, passwords: Passwords) => Promise<void>;
+    readonly users?: (job: UsersJob<never>) => UsersVerbs;
     /** Creates Kine's database, its user and the schema where they are missing. */
     readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
 }

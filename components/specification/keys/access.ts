@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { alignedRange, isAligned } from "../ranges";
 import { dnsName, mapValue, QUALIFIED_NAME } from "../schema";
+import { clientNamespace } from "./users";
 
 /** The types of a Service. */
 export const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
@@ -101,6 +102,15 @@ export const accessSchema = z.strictObject({
     members: membersSchema.prefault({}),
     /** Access through the clients' Services: `<cluster>` for writes, and `<cluster>-read` if the engine has one. */
     clients: clientsSchema.prefault({}),
+    /**
+     * The only namespaces whose pods may connect to the database and to its pooler, beside the cluster's own and those that get a user's
+     * Secret. So `[]` lets only those in. A network policy enforces this, if the network plugin supports policies. After a change, clients in
+     * other namespaces are cut off.
+     *
+     * @default every namespace
+     * @example ["shop"]
+     */
+    namespaces: z.array(clientNamespace).optional(),
     /**
      * Networks of the nodes' addresses. Traffic from a load balancer reaches a member through a node, so the network policy
      * must let nodes in. If the key is set, the policy lets in only these networks, all pods, and the `sourceRanges`. If it is

@@ -18,8 +18,8 @@ export const poolerSchema = z.strictObject({
         .max(MAX_POOLERS, `must be at most ${MAX_POOLERS}`)
         .default(2),
     /**
-     * Largest number of connections to the database for all instances together: half for writes, half for reads. PostgreSQL
-     * accepts 100 in total.
+     * Largest number of connections to the database for all instances together: half for writes, half for reads, and the
+     * same share for each database. PostgreSQL accepts 100 in total.
      */
     connections: z
         .int("must be a whole number")

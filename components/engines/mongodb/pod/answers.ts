@@ -70,10 +70,12 @@ export const isBefore = ({ ts: one }: Optime, { ts: other }: Optime): boolean =>
     one.t < other.t || (one.t === other.t && one.i < other.i);
 
 export const CODES = {
+    UserNotFound: 11,
     Unauthorized: 13,
     AuthenticationFailed: 18,
     AlreadyInitialized: 23,
     NewReplicaSetConfigurationIncompatible: 103,
+    RoleExists: 51002,
     UserExists: 51003,
 } as const;
 

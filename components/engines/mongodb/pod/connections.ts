@@ -3,7 +3,7 @@
 import { MongoClient, type MongoClientOptions } from "mongodb";
 import type { Pod } from "../../../pod/pod";
 import { within } from "../../../pod/wait";
-import { isServerError } from "./answers";
+import { CODES, hasCode, isServerError } from "./answers";
 import { PORT } from "./plans";
 
 export interface Target {
@@ -12,6 +12,8 @@ export interface Target {
     readonly database?: string;
     /** Whether the command is sent without a login. Default: it is sent as the user `quorum`. */
     readonly isAnonymous?: boolean;
+    /** Another login, of an account in the database `admin`. */
+    readonly login?: { readonly username: string; readonly password: string };
     /** The name for which the server's certificate must be valid. Default: the member's host name. */
     readonly certifiedAs?: string;
 }
@@ -36,13 +38,13 @@ const OPTIONS: MongoClientOptions = {
 /** `authorities` returns the certificates that are trusted now. */
 export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
     const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
-    const open = ({ member, isAnonymous, certifiedAs }: Target) => {
+    const open = ({ member, isAnonymous, login, certifiedAs }: Target) => {
         const client = new MongoClient(`mongodb://${pod.hostOf(member)}:${PORT}`, {
             ...OPTIONS,
             ca: authorities(),
             ...(certifiedAs !== undefined && { servername: certifiedAs }),
             ...(!isAnonymous && {
-                auth: { username: "quorum", password: pod.password("admin-password") },
+                auth: login ?? { username: "quorum", password: pod.password("admin-password") },
             }),
         });
         // After a refused connection the driver would try again until its time is up.
@@ -53,7 +55,8 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         return { client, opened: within(COMMAND_SECONDS, opened) };
     };
     return async (target, command) => {
-        const key = [target.member, target.isAnonymous, target.certifiedAs].join();
+        const { member, isAnonymous, login, certifiedAs } = target;
+        const key = JSON.stringify([member, isAnonymous, login, certifiedAs]);
         const entry = clients.get(key) ?? open(target);
         clients.set(key, entry);
         const drop = (error: unknown): never => {
@@ -65,8 +68,11 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         const answer = entry.client
             .db(target.database ?? "admin")
             .command(command, { ignoreUndefined: true });
+        // A client keeps its password for further connections. After a rotation only a new client has the right one.
+        const isUsable = (error: unknown) =>
+            isServerError(error) && (isAnonymous ?? !hasCode(error, CODES.AuthenticationFailed));
         return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer).catch(
-            (error: unknown) => (isServerError(error) ? Promise.reject(error) : drop(error)),
+            (error: unknown) => (isUsable(error) ? Promise.reject(error as Error) : drop(error)),
         );
     };
 }

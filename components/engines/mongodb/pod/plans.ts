@@ -14,6 +14,9 @@ export const PRIVATE_FILES = {
     authority: "ca.crt",
 } as const;
 
+/** Where the accounts of quorum:users are defined. In the application's database, the application's user could change their passwords. */
+export const USERS_DATABASE = "admin";
+
 /** The most voting members: "only 7 voting members" (https://www.mongodb.com/docs/v8.0/replica-set-configuration/). */
 export const MAX_VOTERS = 7;
 

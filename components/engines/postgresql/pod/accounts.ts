@@ -8,6 +8,10 @@ export const ADMIN = "quorum";
 /** Without this the server would log a statement that fails, and so a password's verifier. */
 export const HIDE_STATEMENTS = "SET log_min_error_statement = panic";
 
+/** The same for the superuser, who can also keep its statements out of `log_statement` and of the statistics that `pg_monitor` reads. */
+export const HIDE_ALL_STATEMENTS = `${HIDE_STATEMENTS}; SET log_statement = none; SET log_min_duration_statement = -1;
+    SET pg_stat_statements.track_utility = off`;
+
 /**
  * What PostgreSQL stores of a password (RFC 5803). Statements contain it in place of the password, so neither an error message nor a
  * server's log can contain the password itself. Quorum's passwords are ASCII, which SASLprep does not change.
@@ -34,7 +38,7 @@ export function isOfOtherPassword(verifier: string, password: string): boolean {
 
 /**
  * The statements by which the superuser creates {@link ADMIN}. The account may create databases and roles, and can connect when all other
- * connections are in use. It is no superuser: superusers can connect only from inside the pod (pg_hba).
+ * connections are in use. It is no superuser, so it needs no certificate (pg_hba).
  */
 export const adminCreation = (password: string): string[] => [
     HIDE_STATEMENTS,

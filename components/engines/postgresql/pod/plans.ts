@@ -31,6 +31,8 @@ export interface PatroniSettings {
     readonly synchronous_node_count?: number;
     /** A copy of the settings that `quorum:durability` depends on. Patroni ignores it. Agents report a setting that differs from its copy. */
     readonly quorum_durability?: Readonly<Record<string, string | number | boolean>>;
+    /** The names of the slots of `quorum:logicalDecoding`. Patroni ignores them. Slots that people have added are not among them. */
+    readonly quorum_slots?: readonly string[] | null;
 }
 
 export interface AgentPart {
@@ -56,6 +58,13 @@ export interface MembershipPart {
     readonly settings?: UserSettings;
     /** Whether a job has put the data of `quorum:origin` on the first disk. That job refuses a disk with other data. */
     readonly hasOrigin: boolean;
+}
+
+export interface UsersPart {
+    /** The logical slots by name. */
+    readonly slots: Readonly<
+        Record<string, { readonly database: string; readonly plugin: string }>
+    >;
 }
 
 export interface UpgradeCheckPart {

@@ -4,6 +4,7 @@
 // Whoever stops a server as planned pauses the pooler before. The member that leads afterwards resumes it, and also looks regularly for a
 // pause that was forgotten. Every command has a time limit and no command fails, so no member waits for the pooler for ever.
 
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Pod } from "../../../pod/pod";
 import { ADMIN, verifierOf } from "./accounts";
 import { type Network, withSession } from "./network";
@@ -14,10 +15,24 @@ const PAUSE_SECONDS = 5;
 
 export type Traffic = keyof typeof POOLER_PORTS;
 
-/** PgBouncer's list of users. It needs the application's password to log in at members. Of Quorum's password it gets only the verifier. */
-export const poolerUsers = (pod: Pod): string =>
-    `"${pod.cluster.database}" "${pod.password("app-password")}"\n` +
-    `"${ADMIN}" "${verifierOf(pod.password("patroni-password"))}"\n`;
+/** PgBouncer's own database, for its commands. */
+const CONSOLE = "pgbouncer";
+
+/** PgBouncer's list of users. It needs the users' passwords to log in at members. Of Quorum's password it gets only the verifier. */
+export function poolerUsers(pod: Pod): string {
+    const folder = pod.paths.userPasswords;
+    // The kubelet's own files begin with a dot.
+    const users = (existsSync(folder) ? readdirSync(folder) : []).filter(
+        (name) => !name.startsWith("."),
+    );
+    return [
+        [pod.cluster.database, pod.password("app-password")],
+        ...users.map((name) => [name, readFileSync(`${folder}/${name}`, "utf8")]),
+        [ADMIN, verifierOf(pod.password("patroni-password"))],
+    ]
+        .map(([name, password]) => `"${name!}" "${password!}"\n`)
+        .join("");
+}
 
 export class Pooler {
     public constructor(
@@ -29,18 +44,18 @@ export class Pooler {
         return (await this.instances()).length > 0;
     }
 
-    public async pause(...traffic: Traffic[]): Promise<void> {
-        await this.tell(`PAUSE ${this.pod.cluster.database}`, traffic);
+    public pause(...traffic: Traffic[]): Promise<void> {
+        return this.tell("PAUSE", traffic);
     }
 
-    public async resume(...traffic: Traffic[]): Promise<void> {
-        await this.tell(`RESUME ${this.pod.cluster.database}`, traffic);
+    public resume(...traffic: Traffic[]): Promise<void> {
+        return this.tell("RESUME", traffic);
     }
 
-    /** Whether an instance says that it is paused. */
+    /** Whether an instance says that one of its databases is paused. */
     public async isPaused(traffic: Traffic): Promise<boolean> {
-        const rows = await this.tell<{ name: string; paused: number }>("SHOW DATABASES", [traffic]);
-        return rows.some(({ name, paused }) => name === this.pod.cluster.database && paused === 1);
+        const answers = await this.atEach([traffic], (ask) => databasesAt(ask));
+        return answers.flat().some(({ paused }) => paused === 1);
     }
 
     /** With the dot at the end of the name, the resolver tries no other name. */
@@ -49,20 +64,37 @@ export class Pooler {
         return this.network.addressesOf(`${service}.`).catch(() => []);
     }
 
-    /** Sends a command to all instances at the same time. */
-    private async tell<Row extends object>(command: string, traffic: readonly Traffic[]) {
-        const ask = (host: string, port: number) => {
-            const password = this.pod.password("patroni-password");
-            const login = { host, port, database: "pgbouncer", user: ADMIN, password };
-            return withSession(
-                this.network,
-                { to: "pooler", ...login, seconds: PAUSE_SECONDS },
-                (session) => session.rows<Row>(command),
-            ).catch(() => []);
-        };
-        const answers = (await this.instances()).flatMap((host) =>
-            traffic.map((each) => ask(host, POOLER_PORTS[each])),
+    /** Sends a command for all databases at the same time, because a pause waits for the transactions of its database. */
+    private async tell(command: string, traffic: readonly Traffic[]): Promise<void> {
+        await this.atEach(traffic, async (ask) =>
+            Promise.all((await databasesAt(ask)).map(({ name }) => ask(`${command} ${name}`))),
         );
-        return (await Promise.all(answers)).flat();
+    }
+
+    /** Does something with all instances at the same time. */
+    private async atEach<T>(traffic: readonly Traffic[], work: (ask: Ask) => Promise<T>) {
+        const askAt =
+            (host: string, port: number): Ask =>
+            <Row extends object>(command: string) => {
+                const password = this.pod.password("patroni-password");
+                const login = { host, port, database: CONSOLE, user: ADMIN, password };
+                return withSession(
+                    this.network,
+                    { to: "pooler", ...login, seconds: PAUSE_SECONDS },
+                    (session) => session.rows<Row>(command),
+                ).catch(() => []);
+            };
+        const answers = (await this.instances()).flatMap((host) =>
+            traffic.map((each) => work(askAt(host, POOLER_PORTS[each]))),
+        );
+        return Promise.all(answers);
     }
 }
+
+/** Sends a command to one process of PgBouncer. It resolves to no rows if the command fails. */
+type Ask = <Row extends object>(command: string) => Promise<Row[]>;
+
+const databasesAt = async (ask: Ask) =>
+    (await ask<{ name: string; paused: number }>("SHOW DATABASES")).filter(
+        ({ name }) => name !== CONSOLE,
+    );

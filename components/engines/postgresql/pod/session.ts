@@ -4,7 +4,7 @@ import pg from "pg";
 import { SESSION_OPTIONS } from "./session-options";
 import { SQL_PORT } from "./plans";
 
-export const { escapeIdentifier: named } = pg;
+export const { escapeIdentifier: named, escapeLiteral: literal } = pg;
 
 const CONNECT_SECONDS = 5;
 
@@ -26,6 +26,8 @@ export type Login = Target &
               readonly password: string;
               /** The certificate of the CA that has signed the server's. */
               readonly authority: string;
+              /** The members' certificate and its key, without which the superuser cannot log in. */
+              readonly identity?: { readonly cert: string; readonly key: string };
               readonly replication?: "true";
           }
         // PgBouncer's certificate is of another CA, which members and jobs do not have.
@@ -91,7 +93,7 @@ function transportOf(login: Login): pg.ClientConfig {
             return {
                 options: SESSION_OPTIONS,
                 // Without `host`, Node.js would compare the certificate of an address with "localhost".
-                ssl: { host: login.host, ca: login.authority },
+                ssl: { host: login.host, ca: login.authority, ...login.identity },
                 enableChannelBinding: true,
                 ...(login.replication && { replication: login.replication }),
             };

@@ -210,11 +210,12 @@ test("the configuration file has no secret", () => {
 test("the connection string lets the driver find the primary, and can verify the server", () => {
     const known = facts(spec());
     const service = "mongodb://app:secret@orders.orders.svc.cluster.local:27017/app";
-    expect(uriOf(mongodb, known, "secret")).toBe(
+    const login = { username: "app", password: "secret", database: "app" };
+    expect(uriOf(mongodb, known, login)).toBe(
         `${service}?replicaSet=orders&authSource=app&tls=true&tlsInsecure=true`,
     );
     const verifying = mongodb.protocol.verifying("/bindings/orders/ca.crt", known.spec);
-    expect(uriOf(mongodb, known, "secret", verifying)).toBe(
+    expect(uriOf(mongodb, known, login, verifying)).toBe(
         `${service}?replicaSet=orders&authSource=app&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
     );
 });

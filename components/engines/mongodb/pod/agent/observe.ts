@@ -71,7 +71,7 @@ export function observer(server: Server): () => Promise<Observation> {
 
 const refusedLogin = ({ name, pod }: Server["member"]): Problem => ({
     what: `${name} refuses the password of the user quorum, so its lag is unknown and it cannot hand over`,
-    remedy: `Put that user's password into the key admin-password of Secret ${pod.names.credentials}`,
+    remedy: `After new passwords (quorum:credentials.rotate), wait two minutes. Otherwise put that user's password into the keys of Secret ${pod.names.credentials} that end with admin-password`,
 });
 
 /** A member that is neither PRIMARY nor SECONDARY. */

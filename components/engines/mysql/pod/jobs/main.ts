@@ -7,10 +7,12 @@ import { prepareKine } from "./kine";
 import { membershipVerbs } from "./membership";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrade-check";
+import { usersVerbs } from "./users";
 
 runJobs({
     membership: (job) => membershipVerbs({ job, servers: new Servers(job.pod, NETWORK) }),
     upgradeCheck: (job) => upgradeCheckVerbs(job, new Servers(job.pod, NETWORK)),
     rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
+    users: (job) => usersVerbs(new Servers(job.pod, NETWORK)),
     prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
 });

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { type Log, messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
-import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
+import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../accounts";
 import type { Traffic } from "../pooler";
 import { named } from "../session";
 import { podOf } from "../view";
@@ -60,7 +60,7 @@ export class Leader {
             return `ALTER ROLE ${named(name)} PASSWORD '${verifier}'`;
         });
         // Without followers a commit would wait for ever. The next leader sets the passwords again.
-        const settings = [HIDE_STATEMENTS, "SET synchronous_commit = local"];
+        const settings = [HIDE_ALL_STATEMENTS, "SET synchronous_commit = local"];
         await server.run(STATEMENT_SECONDS, [...settings, "BEGIN", ...changes, "COMMIT"]);
         this.given = rotate;
         member.log(

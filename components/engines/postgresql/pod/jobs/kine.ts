@@ -24,6 +24,7 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
         runEach(session, [
             // Kine's statements must see what others committed between them, whatever isolation an operator sets for other databases.
             `ALTER DATABASE ${named(plan.database)} SET default_transaction_isolation = 'read committed'`,
+            `REVOKE CONNECT ON DATABASE ${named(plan.database)} FROM PUBLIC`,
             "SET search_path = public",
             plan.schema,
         ]),

@@ -6,10 +6,12 @@ import { prepareKine } from "./kine";
 import { membershipVerbs } from "./membership";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrade-check";
+import { usersVerbs } from "./users/verbs";
 
 runJobs({
     membership: (job) => membershipVerbs(job, networkOf(job.pod)),
     upgradeCheck: (job) => upgradeCheckVerbs(job, networkOf(job.pod)),
     rotate: (job, passwords) => rotate(job, passwords, networkOf(job.pod)),
+    users: (job) => usersVerbs(job, networkOf(job.pod)),
     prepareKine: (job, password) => prepareKine(job, password, networkOf(job.pod)),
 });

@@ -85,7 +85,10 @@ export class Settings {
         await job.changeRecord(({ settings }) => ({
             settings: ["-", ...this.names(settings)].join(","),
         }));
-        const parameters = this.names().map((name) => [name, this.values[name] ?? null] as const);
+        const parameters = this.names()
+            // The level is never lowered: a server that still has a logical slot would not start again.
+            .filter((name) => name in this.values || name !== "wal_level")
+            .map((name) => [name, this.values[name] ?? null] as const);
         return dcs.configure({ postgresql: { parameters: Object.fromEntries(parameters) } });
     }
 

@@ -1,0 +1,101 @@
+// The verbs of MongoDB's job for users and databases. A database exists by its first write, and a role on it covers every collection.
+
+import { randomUUID } from "node:crypto";
+import type { AccessLevel } from "../../../../specification/keys/users";
+import { OWN_PREFIX } from "../../../../plan/users";
+import type { UsersJob, UsersVerbs } from "../../../../pod/jobs/verbs";
+import { CODES, hasCode } from "../answers";
+import { USERS_DATABASE } from "../plans";
+import type { ReplicaSet } from "../replica-set";
+
+/** `dbOwner` would also let an owner create users, which stay when the owner is locked. */
+const ROLES: Readonly<Record<AccessLevel, readonly string[]>> = {
+    read: ["read"],
+    write: ["readWrite"],
+    owner: ["readWrite", "dbAdmin"],
+};
+
+/** MongoDB's own role `clusterMonitor` can also read documents: those of the profiler, and those in the databases `local` and `config`. */
+const MONITOR = {
+    role: `${OWN_PREFIX}monitor`,
+    privileges: [
+        {
+            resource: { cluster: true },
+            actions: [
+                ...["serverStatus", "replSetGetStatus", "replSetGetConfig", "top", "inprog"],
+                ...["connPoolStats", "getCmdLineOpts", "getParameter", "hostInfo", "listDatabases"],
+            ],
+        },
+        {
+            resource: { db: "", collection: "" },
+            actions: ["dbStats", "collStats", "indexStats", "listCollections", "listIndexes"],
+        },
+    ],
+};
+
+interface UserInfo {
+    readonly user: string;
+    readonly customData?: { readonly comment?: unknown };
+}
+
+export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
+    const primary = () => set.primary(job.record.members);
+    const change = async (command: Readonly<Record<string, unknown>>) => {
+        await set.run(await primary(), { ...command, writeConcern: { w: "majority" } });
+    };
+    /** For `catch`: runs something else after one error. */
+    const after = (code: number, instead?: () => Promise<void>) => async (error: unknown) => {
+        if (!hasCode(error, code)) throw error;
+        await instead?.();
+    };
+    return {
+        isWritable: () => job.lookAtRecord().then(primary).then(Boolean),
+        accounts: async (member) => {
+            const { users } = await set.run<{ users: UserInfo[] }>(member ?? (await primary()), {
+                usersInfo: 1,
+            });
+            return new Map(
+                users.map(({ user, customData: { comment } = {} }) => [
+                    user,
+                    typeof comment === "string" ? comment : "",
+                ]),
+            );
+        },
+        comment: (user, comment) =>
+            change({ updateUser: user, customData: { comment } }).catch(
+                after(CODES.UserNotFound, () =>
+                    change({
+                        createUser: user,
+                        pwd: randomUUID(),
+                        roles: [],
+                        customData: { comment },
+                    }),
+                ),
+            ),
+        // MongoDB cannot lock an account, and a new password ends no login. The next comment creates the account again, as another one.
+        lock: (user) => change({ dropUser: user }).catch(after(CODES.UserNotFound)),
+        revoke: (user) => change({ updateUser: user, roles: [] }),
+        grant: async ({ name, access, rights }) => {
+            const roles = Object.entries(access).flatMap(([db, level]) =>
+                ROLES[level].map((role) => ({ role, db })),
+            );
+            if (rights.includes("monitor")) {
+                const { role, privileges } = MONITOR;
+                await change({ createRole: role, privileges, roles: [] }).catch(
+                    after(CODES.RoleExists, () =>
+                        change({ updateRole: role, privileges, roles: [] }),
+                    ),
+                );
+                roles.push({ role, db: USERS_DATABASE });
+            }
+            if (roles.length > 0) await change({ grantRolesToUser: name, roles });
+        },
+        disconnect: async (user, member) => {
+            await set.run(member, { killAllSessions: [{ user, db: USERS_DATABASE }] });
+        },
+        setPassword: (user, pwd) => change({ updateUser: user, pwd }),
+        logIn: async (username, password) => {
+            await set.run({ member: await primary(), login: { username, password } }, { ping: 1 });
+        },
+    };
+}

@@ -1,0 +1,91 @@
+// The verbs of MySQL's job for users and databases. A privilege on a database also covers the tables that are created later.
+
+import { randomUUID } from "node:crypto";
+import type { AccessLevel, Right } from "../../../../specification/keys/users";
+import { ENDING } from "../../../../pod/jobs/passwords";
+import type { UsersVerbs } from "../../../../pod/jobs/verbs";
+import { exactly, FOR_MACHINES } from "../accounts";
+import { literal } from "../connection";
+import { type Servers, WRITE_SERVICE } from "../servers";
+import { disconnect } from "../statements";
+
+/** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
+const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
+    read: "SELECT, SHOW VIEW",
+    write: "SELECT, SHOW VIEW, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES, LOCK TABLES",
+    owner: "ALL",
+};
+
+const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
+    monitor: ["PROCESS, REPLICATION CLIENT ON *.*", "SELECT ON performance_schema.*"],
+    replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
+};
+
+const ACCOUNTS = `SELECT user AS name, COALESCE(attribute->>'$.comment', '') AS comment
+    FROM information_schema.user_attributes WHERE host = '%'`;
+
+const accountOf = (user: string): string => `${literal(user)}@'%'`;
+
+export function usersVerbs(servers: Servers): UsersVerbs {
+    const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
+    const accepts = (user: string, password: string) =>
+        servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
+    return {
+        isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
+        accounts: async (member) => {
+            const rows = await servers.ask(member ?? WRITE_SERVICE, (sql) =>
+                sql<Record<"name" | "comment", string>>(ACCOUNTS),
+            );
+            return new Map(rows.map(({ name, comment }) => [name, comment]));
+        },
+        comment: (user, text) => {
+            const unknown = literal(`${randomUUID()}${ENDING}`);
+            const comment = `COMMENT ${literal(text)}`;
+            return run(
+                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${unknown} ACCOUNT LOCK ${comment}`,
+                `ALTER USER ${accountOf(user)} ${comment}`,
+            );
+        },
+        // The account keeps its privileges, because its views, triggers and routines run with them.
+        lock: (user) => run(`ALTER USER ${accountOf(user)} ACCOUNT LOCK`),
+        revoke: (user) =>
+            servers.change(WRITE_SERVICE, async (sql) => {
+                const roles = await sql<{ name: string; host: string }>(
+                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%'`,
+                );
+                for (const { name, host } of roles) {
+                    await sql(`REVOKE ${literal(name)}@${literal(host)} FROM ${accountOf(user)}`);
+                }
+                await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${accountOf(user)}`);
+            }),
+        grant: ({ name, access, rights }) =>
+            run(
+                ...[
+                    ...Object.entries(access).map(
+                        ([database, level]) => `${PRIVILEGES[level]} ON \`${exactly(database)}\`.*`,
+                    ),
+                    ...rights.flatMap((right) => RIGHTS[right]),
+                ].map((privileges) => `GRANT ${privileges} TO ${accountOf(name)}`),
+            ),
+        disconnect: (user, member) =>
+            servers.ask(member, (sql) => disconnect(sql, `user = ${literal(user)}`)),
+        createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),
+        setPassword: async (user, password, keepsPrevious) => {
+            const account = `ALTER USER ${accountOf(user)}`;
+            const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
+            const by = `BY ${literal(password)}`;
+            await run(`${account} ${FOR_MACHINES}`);
+            if (!keepsPrevious) {
+                const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
+                return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
+            }
+            await run(unlocking);
+            // MySQL keeps one previous password, so the same password must not be set twice.
+            if (await accepts(user, password)) return;
+            await run(`${account} IDENTIFIED ${by} RETAIN CURRENT PASSWORD`);
+        },
+        logIn: async (user, password) => {
+            if (!(await accepts(user, password))) throw new Error("the primary refuses it");
+        },
+    };
+}

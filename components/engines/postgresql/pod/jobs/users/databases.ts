@@ -1,0 +1,131 @@
+// Creates a database, and gives its roles their privileges. These sessions are the superuser's, so they read only the catalogue.
+
+import { ACCESS_LEVELS } from "../../../../../specification/keys/users";
+import { Refused } from "../../../../../pod/log";
+import type { UsersJob } from "../../../../../pod/jobs/verbs";
+import { ADMIN } from "../../accounts";
+import { runEach } from "../../network";
+import { named, type Session } from "../../session";
+import { roleOf } from "./roles";
+
+const KINDS = ["SCHEMA", "TABLE", "SEQUENCE"] as const;
+
+/** `pg_dump` needs SELECT on sequences. */
+const PRIVILEGES = {
+    read: { SCHEMA: ["USAGE"], TABLE: ["SELECT"], SEQUENCE: ["SELECT"] },
+    write: {
+        SCHEMA: ["USAGE"],
+        TABLE: ["SELECT", "INSERT", "UPDATE", "DELETE"],
+        SEQUENCE: ["SELECT", "USAGE"],
+    },
+};
+
+const DATABASE = `SELECT rolname AS owner, rolsuper AS "isOfSuperuser", has_database_privilege('public', d.oid, 'CONNECT') AS "isPublic"
+    FROM pg_database d JOIN pg_roles r ON r.oid = datdba WHERE datname = $1`;
+
+/** The accounts that people have created. */
+const OTHER_ACCOUNTS = `SELECT rolname AS name FROM pg_roles WHERE rolcanlogin AND NOT rolsuper AND rolname <> ALL ($1)`;
+
+/** The objects of the current database, without those of PostgreSQL and of extensions. */
+const OBJECTS = `SELECT kind, name, acl, rolname AS owner, rolsuper FROM (
+        SELECT 'SCHEMA', quote_ident(nspname), nspacl, nspowner, oid, tableoid, oid FROM pg_namespace
+        UNION ALL SELECT CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass::text, relacl, relowner, relnamespace, tableoid, oid
+            FROM pg_class WHERE relkind IN ('r', 'p', 'v', 'm', 'f', 'S')
+    ) AS o (kind, name, acl, owner, schema, class, id) JOIN pg_roles r ON r.oid = owner JOIN pg_namespace n ON n.oid = schema
+    WHERE nspname !~ '^(pg_|information_schema$)' AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND deptype = 'e')`;
+
+/** The objects of one kind on which a role lacks a privilege, by their owner. */
+const LACKING = `SELECT owner, string_agg(name, ', ') AS names FROM (${OBJECTS}) AS o WHERE kind = $1 AND NOT rolsuper
+    AND NOT ARRAY(SELECT privilege_type FROM aclexplode(acl) WHERE grantee = $2::regrole) @> $3 GROUP BY owner`;
+
+const OF_SUPERUSER = `SELECT count(*)::int AS count FROM (${OBJECTS}) AS o WHERE kind = 'TABLE' AND rolsuper`;
+
+/** `session` is in the database `postgres`. */
+export async function createDatabase(job: UsersJob, session: Session, name: string): Promise<void> {
+    const { pod } = job;
+    const roles = ACCESS_LEVELS.map((level) => roleOf(pod, name, level));
+    const owner = roleOf(pod, name, "owner");
+    for (const role of roles) {
+        const found = await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", role);
+        if (found.length === 0) await session.rows(`CREATE ROLE ${named(role)}`);
+    }
+    const [found] = await session.rows<{
+        owner: string;
+        isOfSuperuser: boolean;
+        isPublic: boolean;
+    }>(DATABASE, name);
+    const database = `DATABASE ${named(name)}`;
+    if (!found) {
+        await job.step(`create database ${name}`);
+        // Every user can connect to template1: an open session would stop the copy, and a large object would be copied.
+        await session.rows(
+            `CREATE ${database} OWNER ${named(owner)} TEMPLATE template0 ALLOW_CONNECTIONS false`,
+        );
+    } else if (found.owner !== owner && name !== pod.cluster.database) {
+        if (!found.isOfSuperuser) {
+            throw new Refused(
+                `database ${name} exists, and belongs to ${found.owner}. Take it out of quorum:databases, or run this in it as the superuser ` +
+                    `(it also hands over other databases of that role): REASSIGN OWNED BY ${named(found.owner)} TO ${named(owner)}`,
+            );
+        }
+        await session.rows(`ALTER ${database} OWNER TO ${named(owner)}`);
+    }
+    // Everybody may connect to a database by default. Accounts that people have created keep that right, unless the database is new.
+    const own = ["replication", "rewind", "kine", pod.cluster.database];
+    const isInUse = found?.isPublic && (await allowsConnections(session, name));
+    const others = isInUse
+        ? await session.rows<{ name: string }>(OTHER_ACCOUNTS, [
+              ...own,
+              ...job.plan.users.map((user) => user.name),
+          ])
+        : [];
+    const connecting = [...roles, ADMIN, ...others.map((other) => other.name)];
+    await session.rows(`GRANT CONNECT ON ${database} TO ${connecting.map(named).join(", ")};
+        REVOKE CONNECT ON ${database} FROM PUBLIC; ALTER ${database} ALLOW_CONNECTIONS true`);
+}
+
+const allowsConnections = async (session: Session, name: string): Promise<boolean> =>
+    (await session.rows("SELECT oid FROM pg_database WHERE datname = $1 AND datallowconn", name))
+        .length > 0;
+
+/**
+ * Gives the roles `read` and `write` their privileges on what exists, and on what the owners create later. `session` is in that database.
+ * Resolves to sentences about what they do not get.
+ */
+export async function grantPrivileges(job: UsersJob, session: Session, name: string) {
+    const { pod, plan } = job;
+    const users = plan.users.filter(({ access }) => access[name]);
+    // An owner's sessions begin with the owners' role, but may leave it.
+    const creators = [
+        roleOf(pod, name, "owner"),
+        ...users.filter(({ access }) => access[name] === "owner").map((user) => user.name),
+    ];
+    for (const level of ["read", "write"] as const) {
+        const role = named(roleOf(pod, name, level));
+        for (const kind of KINDS) {
+            const privileges = PRIVILEGES[level][kind];
+            const grant = `GRANT ${privileges.join(", ")} ON`;
+            const lacking = () =>
+                session.rows<{ owner: string; names: string }>(LACKING, kind, role, privileges);
+            await session.rows(
+                `ALTER DEFAULT PRIVILEGES FOR ROLE ${creators.map(named).join(", ")} ${grant} ${kind}S TO ${role}`,
+            );
+            // As their owner, because a name may lead to somebody else's table by now. GRANT runs none of the owner's code.
+            await runEach(
+                session,
+                (await lacking()).map(
+                    ({ owner, names }) =>
+                        `SET LOCAL ROLE ${named(owner)}; ${grant} ${kind} ${names} TO ${role}`,
+                ),
+            );
+            const [left] = await lacking();
+            if (left) throw new Error(`${role} lacks privileges on ${left.names.slice(0, 200)}`);
+        }
+    }
+    const [{ count } = { count: 0 }] = await session.rows<{ count: number }>(OF_SUPERUSER);
+    return count > 0 && users.length > 0
+        ? [
+              `Users got no access to the superuser's tables in ${name}, of which there are ${count}: change their owner to ${creators[0]!}`,
+          ]
+        : [];
+}

@@ -1,0 +1,53 @@
+// The users and databases that a specification asks for, beside the application's own. Pure.
+
+import { ACCESS_LEVELS } from "../specification/keys/users";
+import type { ClusterSpec } from "../specification/spec";
+
+/** An entry of `users`, with its name. */
+export type User = NonNullable<ClusterSpec["users"]>[string] & { readonly name: string };
+
+/** An entry of `databases`, with its name. */
+export type Database = NonNullable<ClusterSpec["databases"]>[string] & { readonly name: string };
+
+/** The beginning of the names of Quorum's own accounts and roles. A configuration cannot use it. */
+export const OWN_PREFIX = "quorum_";
+
+/** Sorted, so that the order in a configuration changes no plan. */
+const listed = <T>(entries: Readonly<Record<string, T>>) =>
+    Object.keys(entries)
+        .sort()
+        .map((name) => ({ name, ...entries[name]! }));
+
+/** All users with a password of their own. An add-on that needs an account adds it here, with {@link OWN_PREFIX}. */
+export const usersOf = ({ users = {} }: ClusterSpec): User[] => listed(users);
+
+/** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stays as it is. */
+export const databasesOf = ({ database, databases, users }: ClusterSpec): Database[] =>
+    (databases ?? users) ? listed({ [database]: { extensions: [] }, ...databases }) : [];
+
+/** The database in a user's binding: the first one with its highest access. `undefined` if it has no access. */
+export const mainDatabase = ({ access }: User): string | undefined =>
+    ACCESS_LEVELS.toReversed().flatMap((level) =>
+        Object.keys(access)
+            .filter((name) => access[name] === level)
+            .sort(),
+    )[0];
+
+/** Name of the Secret with a user's binding. It is the same in every namespace. */
+export const userSecret = ({ name }: Pick<ClusterSpec, "name">, user: string): string =>
+    `${name}-user-${user.replaceAll("_", "-")}`;
+
+/** The namespaces that get a copy of a user's Secret. */
+export const receiversOf = (spec: ClusterSpec, { namespaces }: User): string[] =>
+    [...new Set(namespaces)].filter((each) => each !== spec.namespace).sort();
+
+/** The namespaces whose pods may connect; `undefined` for all. */
+export const clientNamespaces = (spec: ClusterSpec): string[] | undefined =>
+    spec.access.namespaces &&
+    [
+        ...new Set([
+            spec.namespace,
+            ...spec.access.namespaces,
+            ...usersOf(spec).flatMap(({ namespaces }) => namespaces),
+        ]),
+    ].sort();

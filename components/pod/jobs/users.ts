@@ -1,0 +1,237 @@
+// The job for `databases` and `users`. It takes rights away first, and changes passwords last: applications get their Secrets only after
+// the job has succeeded.
+//
+// The job keeps no state outside of the database. The comment of each account says what the account was given. So the job finds the users
+// that it must lock also after an interruption, and in the data of a restore or of an earlier stack.
+
+import { ACCESS_LEVELS } from "../../specification/keys/users";
+import { decoded } from "../kubernetes";
+import { keepSecret, messageOf, Refused } from "../log";
+import type { Account } from "../plans";
+import { union, without } from "../record";
+import type { UsersJob, UsersVerbs } from "./verbs";
+
+/** Begins the comment of an account that this job manages. Words follow: its rights, and those below. */
+const MANAGED = "Managed by Quorum:";
+/** The account existed before, and may have any right. */
+const UNKNOWN = "unknown";
+/** Begins a word that says that the account's sessions must still be ended. */
+const DISCONNECT = "disconnect:";
+/** Begins a word with the identity of the cluster that has set the account's password. */
+const PASSWORD = "password:";
+
+/** How long a step may fail while a primary runs, in seconds. A failover takes less. */
+const STEP_SECONDS = 60;
+/** How long a member may take to get a change from the primary, in seconds. */
+const REPLICATION_SECONDS = 30;
+
+/** The words for what a user may do. A level of access includes the lower ones, so a higher level takes nothing away. */
+const rightsOf = ({ access, rights }: Account): string[] => [
+    ...Object.entries(access).flatMap(([database, level]) =>
+        ACCESS_LEVELS.slice(0, ACCESS_LEVELS.indexOf(level) + 1).map(
+            (each) => `${database}=${each}`,
+        ),
+    ),
+    ...rights,
+];
+
+const wordsIn = (comment = ""): string[] | undefined =>
+    comment.startsWith(MANAGED)
+        ? comment.slice(MANAGED.length).split(" ").filter(Boolean)
+        : undefined;
+
+const withoutAny = (words: readonly string[], beginning: string): string[] =>
+    words.filter((word) => !word.startsWith(beginning));
+
+const listOf = (names: readonly string[]): string => names.join(", ") || "none";
+
+export async function runUsers(job: UsersJob, verbs: UsersVerbs): Promise<void> {
+    const { users, databases } = job.plan;
+    const passwords = await readPasswords(job);
+    const accounts = await Accounts.read(job, verbs);
+    const names = users.map(({ name }) => name);
+    const removed = without(accounts.managed, ...names);
+
+    await accounts.lock([...removed, ...names.filter((name) => accounts.isForeign(name))]);
+    for (const { name } of databases) {
+        await accounts.attempt(`database ${name} cannot be created`, async () =>
+            verbs.createDatabase?.(name),
+        );
+    }
+    await accounts.giveRights(users);
+    for (const database of databases) {
+        const notes = await accounts.attempt(
+            `database ${database.name} cannot be prepared`,
+            async () => verbs.prepareDatabase?.(database),
+        );
+        accounts.notes.push(...(notes ?? []));
+    }
+    await verbs.finish?.();
+    for (const name of names) await accounts.setPassword(name, passwords[name]!);
+
+    const results = [
+        `these users have logged in: ${listOf(names)}`,
+        ...(removed.length > 0 ? [`These are locked: ${listOf(removed)}`] : []),
+        ...new Set(accounts.notes),
+    ];
+    job.log(`done: ${results.join(". ")}.`);
+}
+
+/** Reads the Secret itself. A mounted copy may be out of date. */
+async function readPasswords(job: UsersJob): Promise<Record<string, string>> {
+    const { home, names } = job.pod;
+    if (job.plan.users.length === 0) return {};
+    const secret = await job.retry(`Secret ${names.users} cannot be read`, () =>
+        home.find("secrets", names.users),
+    );
+    const values = secret ? decoded(secret) : {};
+    await job.readRecord();
+    const passwordOf = (user: string) => {
+        const password = values[user];
+        if (password) return keepSecret(password);
+        throw new Refused(
+            `Secret ${names.users} lacks the password of ${user}. Nothing was changed; pulumi up --refresh writes it again.`,
+        );
+    };
+    return Object.fromEntries(job.plan.users.map(({ name }) => [name, passwordOf(name)]));
+}
+
+/** The accounts of the database, with the words in their comments. */
+class Accounts {
+    /** Sentences for the job's last line. */
+    public readonly notes: string[] = [];
+    private readonly words = new Map<string, readonly string[]>();
+    private readonly existing = new Set<string>();
+
+    private constructor(
+        private readonly job: UsersJob,
+        private readonly verbs: UsersVerbs,
+    ) {}
+
+    public static async read(job: UsersJob, verbs: UsersVerbs): Promise<Accounts> {
+        const accounts = new Accounts(job, verbs);
+        const found = await accounts.attempt("the users cannot be listed", () => verbs.accounts());
+        for (const [name, comment] of found) {
+            const words = wordsIn(comment);
+            accounts.existing.add(name);
+            if (words) accounts.words.set(name, words);
+        }
+        return accounts;
+    }
+
+    public get managed(): string[] {
+        return [...this.words.keys()].sort();
+    }
+
+    /** Whether the account was created by somebody else, who may still know its password. */
+    public isForeign(name: string): boolean {
+        return this.wordsOf(name).includes(UNKNOWN);
+    }
+
+    public async lock(names: readonly string[]): Promise<void> {
+        for (const name of names) {
+            await this.job.step(`lock user ${name}`);
+            await this.attempt(`user ${name} cannot be locked`, () => this.verbs.lock(name));
+            await this.store(name, withoutAny(this.wordsOf(name), PASSWORD));
+        }
+        await this.disconnect(names);
+    }
+
+    public async giveRights(users: readonly Account[]): Promise<void> {
+        const { job, verbs } = this;
+        const losing: string[] = [];
+        for (const user of users) {
+            const { name } = user;
+            const [before, wanted] = [this.wordsOf(name), rightsOf(user)];
+            const lost = without(withoutAny(before, PASSWORD), ...wanted);
+            await job.step(`give user ${name} its rights`);
+            // The comment has each right before the account has it, and until the account has lost it.
+            await this.store(name, union(before, wanted));
+            await this.attempt(`user ${name} cannot get its rights`, async () => {
+                if (lost.length > 0) await verbs.revoke(name);
+                await verbs.grant(user);
+            });
+            if (lost.length === 0) continue;
+            await this.store(name, union(without(before, ...lost), wanted, [DISCONNECT]));
+            losing.push(name);
+        }
+        await this.disconnect(losing);
+    }
+
+    public async setPassword(name: string, password: string): Promise<void> {
+        const { job, verbs } = this;
+        const words = this.wordsOf(name);
+        // After a restore, the previous password is that of another cluster.
+        const own = `${PASSWORD}${job.record.clusterId}`;
+        await this.attempt(`user ${name} cannot log in with its password`, async () => {
+            await verbs.setPassword(name, password, words.includes(own));
+            await verbs.logIn(name, password);
+        });
+        await this.store(name, [...withoutAny(words, PASSWORD), own]);
+    }
+
+    /**
+     * Repeats an action until it succeeds. Waits for a primary as long as the job may run.
+     *
+     * @throws Refused with the action's error, if that lasts although a primary runs.
+     */
+    public async attempt<T>(what: string, action: () => Promise<T>): Promise<T> {
+        const { job, verbs } = this;
+        let cause = "";
+        await job.await("no primary takes writes", () => verbs.isWritable());
+        const ended = await job.waitUpTo(STEP_SECONDS, what, async () => {
+            try {
+                await job.lookAtRecord();
+                return { result: await action() };
+            } catch (error) {
+                cause = messageOf(error);
+                throw error;
+            }
+        });
+        if (ended) return ended.result;
+        throw new Refused(
+            `${what}: ${cause}. No data was deleted; run pulumi up again when that is fixed.`,
+        );
+    }
+
+    /**
+     * Ends sessions on every member, because a session can keep what its user has lost. A replica must have the change before that, or
+     * the user could connect again. It has the change when it shows a comment that was written afterwards.
+     */
+    private async disconnect(names: readonly string[]): Promise<void> {
+        const { job, verbs } = this;
+        if (names.length === 0) return;
+        const word = `${DISCONNECT}${crypto.randomUUID().slice(0, 8)}`;
+        const others = (name: string) => withoutAny(this.wordsOf(name), DISCONNECT);
+        for (const name of names) await this.store(name, [...others(name), word]);
+        const missed: string[] = [];
+        for (const member of job.record.members) {
+            const what = `the sessions of ${listOf(names)} on ${member} cannot be ended`;
+            const isDone = await job.waitUpTo(REPLICATION_SECONDS, what, async () => {
+                const found = await verbs.accounts(member);
+                if (!names.every((name) => wordsIn(found.get(name))?.includes(word))) return false;
+                for (const name of names) await verbs.disconnect(name, member);
+                return true;
+            });
+            if (!isDone) missed.push(member);
+        }
+        // A member that is down must not keep a user from being locked. The word stays, so the next job tries again.
+        for (const member of missed) {
+            this.notes.push(
+                `${member} does not answer or lags, so it may still serve ${listOf(names)} as before: restart it if it runs`,
+            );
+        }
+        if (missed.length === 0) for (const name of names) await this.store(name, others(name));
+    }
+
+    private wordsOf(name: string): readonly string[] {
+        return this.words.get(name) ?? (this.existing.has(name) ? [UNKNOWN] : []);
+    }
+
+    private async store(name: string, words: readonly string[]): Promise<void> {
+        await this.attempt(`user ${name} cannot be changed`, () =>
+            this.verbs.comment(name, [MANAGED, ...words].join(" ")),
+        );
+        this.words.set(name, words);
+    }
+}

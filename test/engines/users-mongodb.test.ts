@@ -1,0 +1,62 @@
+import { describe, expect, test } from "vitest";
+import { healthOf } from "../cluster/command.js";
+import { eventually } from "../cluster/kubernetes.js";
+import { isAllowed } from "../cluster/logins.js";
+import { mongodb } from "../cluster/subjects.js";
+import { BY_HAND, type Dialect, testUsers } from "./users.js";
+
+const MONGODB: Dialect = {
+    create: (table) => [{ insert: table, documents: [{ word: "first row" }] }],
+    read: (table) => ({ find: table }),
+    write: (table) => [
+        { insert: table, documents: [{ word: "new" }] },
+        { update: table, updates: [{ q: { word: "new" }, u: { word: "changed" } }] },
+        { delete: table, deletes: [{ q: { word: "changed" }, limit: 0 }] },
+    ],
+    alter: (table) => ({ collMod: table, validationLevel: "strict" }),
+    monitor: { serverStatus: 1 },
+    forbidden: (user) => [
+        { $db: "admin", find: "system.users" },
+        { $db: "local", find: "oplog.rs" },
+        { createUser: "intruder", pwd: "known", roles: ["read"] },
+        { $db: "admin", grantRolesToUser: user, roles: ["root"] },
+        { $db: "admin", updateUser: user, customData: {} },
+        { $db: "admin", updateUser: "migrator", pwd: "known" },
+        { $db: "another", insert: "any", documents: [{}] },
+        { aggregate: "later", pipeline: [{ $out: { db: "admin", coll: "any" } }], cursor: {} },
+        { $db: "admin", replSetStepDown: 60 },
+    ],
+    createByHand: [
+        "--eval",
+        `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
+    ],
+    client: `HOME=/tmp mongosh --quiet "$(<"$1/connection")&serverSelectionTimeoutMS=10000" --eval 'db.later.findOne()'`,
+    keepsPrevious: false,
+};
+
+describe.skipIf(mongodb.lack)("MongoDB", () => {
+    testUsers(mongodb, MONGODB, (scene) => {
+        test("neither the application's user nor the one for statistics gains a right", async () => {
+            const change = { $db: "admin", updateUser: "shop", pwd: "known" };
+            expect(await isAllowed(scene.run("app", "app", change))).toBe(false);
+            for (const [$db, find] of [
+                ["local", "oplog.rs"],
+                ["app", "system.profile"],
+            ]) {
+                expect(await isAllowed(scene.run("stat_reader", "admin", { $db, find }))).toBe(
+                    false,
+                );
+            }
+        });
+
+        test("the agents log in with their new password", async () => {
+            const { namespace, name } = scene.database;
+            const member = `${name}-c-0`;
+            await namespace.killContainer(member, mongodb.container);
+            await eventually("a healthy status", 240, async () => {
+                const { verdict, members } = await healthOf(namespace);
+                return verdict === "healthy" && members.every(({ version }) => version);
+            });
+        });
+    });
+});

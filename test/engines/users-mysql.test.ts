@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import { isAllowed } from "../cluster/logins.js";
+import { succeeded } from "../cluster/stack.js";
+import { mysqlGroup } from "../cluster/subjects.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
+
+const MYSQL: Dialect = {
+    create: (table) => [
+        `CREATE TABLE ${table} (id SERIAL PRIMARY KEY, word TEXT)`,
+        `INSERT INTO ${table} (word) VALUES ('first row')`,
+    ],
+    read: (table) => `SELECT word FROM ${table}`,
+    write: (table) => [
+        `INSERT INTO ${table} (word) VALUES ('new')`,
+        `UPDATE ${table} SET word = 'changed' WHERE word = 'new'`,
+        `DELETE FROM ${table} WHERE word = 'changed'`,
+    ],
+    alter: (table) => `ALTER TABLE ${table} COMMENT 'altered'`,
+    monitor: "SELECT count(*) FROM performance_schema.threads",
+    forbidden: (user) => [
+        "SELECT authentication_string FROM mysql.user",
+        "CREATE USER intruder",
+        "CREATE DATABASE another",
+        // An underscore in a grant would match any character.
+        "CREATE DATABASE our1archive",
+        "GRANT SELECT ON billing.* TO stat_reader",
+        `ALTER USER ${user} COMMENT 'Managed by nobody'`,
+        "ALTER USER migrator IDENTIFIED BY 'known-Aa1'",
+        "CREATE DEFINER = quorum VIEW stolen AS SELECT 1",
+        "SET GLOBAL max_connections = 10",
+        "SET sql_log_bin = 0",
+        "SHOW BINARY LOGS",
+        "FLUSH TABLES WITH READ LOCK",
+    ],
+    createByHand: [
+        "--execute",
+        `CREATE ROLE almighty; GRANT ALL ON *.* TO almighty; CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty;
+            GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
+    ],
+    client: `cd "$1"; MYSQL_PWD=$(<password) mysql --host="$(<host)" --user="$(<username)" --ssl-mode=VERIFY_IDENTITY --ssl-ca=ca.crt \\
+        --connect-timeout=5 "$(<database)" --execute='SELECT word FROM later'`,
+    keepsPrevious: true,
+};
+
+testUsers(mysqlGroup, MYSQL, (scene) => {
+    test("a user with the right `replication` reads the binary log", async () => {
+        const users = { ...USERS, changes: { rights: ["replication"] } };
+        const before = await scene.login("shop");
+        succeeded(await scene.database.up({ users }));
+        expect(await scene.run("changes", "", "SHOW BINLOG EVENTS LIMIT 1")).toHaveLength(1);
+        expect(await isAllowed(scene.run("changes", "", "SELECT 1 FROM app.early"))).toBe(false);
+        expect(await scene.login("shop")).toEqual(before);
+    });
+});

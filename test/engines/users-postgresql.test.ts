@@ -1,0 +1,138 @@
+import { expect, test } from "vitest";
+import { imageFor } from "../../sandbox/images/index.js";
+import { isAllowed, logIn, runAs } from "../cluster/logins.js";
+import { succeeded } from "../cluster/stack.js";
+import { postgresql } from "../cluster/subjects.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
+
+const POSTGRESQL: Dialect = {
+    create: (table) => [
+        `CREATE TABLE ${table} (id serial PRIMARY KEY, word text)`,
+        `INSERT INTO ${table} (word) VALUES ('first row')`,
+    ],
+    read: (table) => `SELECT word FROM ${table}`,
+    write: (table) => [
+        `INSERT INTO ${table} (word) VALUES ('new')`,
+        `UPDATE ${table} SET word = 'changed' WHERE word = 'new'`,
+        `DELETE FROM ${table} WHERE word = 'changed'`,
+    ],
+    alter: (table) => `COMMENT ON TABLE ${table} IS 'altered'`,
+    monitor: "SELECT count(*) FROM pg_ls_waldir()",
+    forbidden: (user) => [
+        "SELECT rolpassword FROM pg_authid",
+        "CREATE ROLE intruder",
+        "CREATE DATABASE another",
+        "GRANT quorum_billing_owner TO stat_reader",
+        `SET ROLE NONE; COMMENT ON ROLE ${user} IS 'Managed by nobody'`,
+        "ALTER ROLE migrator PASSWORD 'known'",
+        "SET ROLE quorum",
+        "CREATE EXTENSION file_fdw",
+        "COPY (SELECT 1) TO PROGRAM 'true'",
+        "SELECT pg_create_physical_replication_slot('held')",
+    ],
+    createByHand: [
+        "--command",
+        `CREATE ROLE reports LOGIN SUPERUSER REPLICATION PASSWORD '${BY_HAND}' IN ROLE pg_read_all_data;
+            CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'`,
+    ],
+    client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
+    keepsPrevious: false,
+    config: { settings: { shared_preload_libraries: "pg_stat_statements" } },
+};
+
+const SCHEMAS = `SELECT string_agg(extname || ' in ' || extnamespace::regnamespace, ', ' ORDER BY extname) AS found
+    FROM pg_extension WHERE extname <> 'plpgsql'`;
+
+testUsers(postgresql, POSTGRESQL, (scene) => {
+    const up = async (change: object) => succeeded(await scene.database.up({ ...change }));
+
+    test("an account that was made by hand still reaches the application's database, and no other", async () => {
+        const legacy = { ...(await scene.login("app")), username: "legacy", password: BY_HAND };
+        await runAs(legacy, "app", "SELECT 1");
+        expect(await isAllowed(runAs(legacy, "billing", "SELECT 1"))).toBe(false);
+    });
+
+    test("the superuser's password alone opens no session", async () => {
+        const { namespace, name } = scene.database;
+        const password = await namespace.secret(`${name}-credentials`, "superuser-password");
+        const login = { ...(await scene.login("app")), username: "postgres", password };
+        await expect(logIn(login, "postgres")).rejects.toThrow("valid client certificate");
+    });
+
+    test("users get tables in schemas that are created later, also by an owner that has left its role", async () => {
+        const creation = ["CREATE SCHEMA ledger", ...POSTGRESQL.create("ledger.entries")];
+        await scene.run("migrator", "billing", "SET ROLE NONE", ...creation);
+        await scene.run("shop", "billing", ...POSTGRESQL.write("ledger.entries"));
+        expect(await scene.run("reports", "billing", "TABLE ledger.entries")).toHaveLength(1);
+    });
+
+    test("extensions are created, the pooler serves every user and database, and a slot has the changes", async () => {
+        await up({
+            addons: ["backup", "pooler"],
+            pooler: { image: imageFor("pooler")!, replicas: 1 },
+            databases: {
+                billing: { extensions: ["pg_stat_statements", "pg_trgm", "xml2"] },
+                our_archive: { extensions: ["cube"] },
+            },
+            users: { ...USERS, changes: { access: { billing: "read" }, rights: ["replication"] } },
+            logicalDecoding: { slots: { audit: { database: "billing", plugin: "test_decoding" } } },
+        });
+        expect(await scene.run("billing", "billing", SCHEMAS)).toEqual([
+            { found: "pg_stat_statements in public, pg_trgm in public, xml2 in extensions" },
+        ]);
+        const calls = `SELECT similarity('a', 'a'), xml_valid('<a/>'), (SELECT count(*) > 0 FROM pg_stat_statements) AS counts`;
+        expect(await scene.run("reports", "billing", calls)).toEqual([
+            { similarity: 1, xml_valid: true, counts: true },
+        ]);
+        const leaked = "SELECT query FROM pg_stat_statements WHERE query ~ 'SCRAM-SHA-256\\$'";
+        expect(await scene.admin("--dbname=billing", "--tuples-only", "--command", leaked)).toMatch(
+            /^\s*$/,
+        );
+
+        const { namespace, name } = scene.database;
+        const pooled = {
+            host: `${name}-pooler.${name}.svc.cluster.local`,
+            "ca.crt": await namespace.secret(`${name}-pooler-certificates`, "ca.crt"),
+        };
+        const [shop, reports] = [await scene.login("shop"), await scene.login("reports")];
+        await runAs(
+            { ...shop, ...pooled },
+            "billing",
+            "INSERT INTO later (word) VALUES ('decoded')",
+        );
+        const deletion = "DELETE FROM later WHERE word = 'decoded'";
+        expect(await isAllowed(runAs({ ...reports, ...pooled }, "billing", deletion))).toBe(false);
+
+        // A client of the pooler keeps its connection when the primary moves, and the next primary has the slot.
+        const session = await logIn({ ...shop, ...pooled }, "billing");
+        await up({ primary: `${name}-b-0` });
+        await session.run(deletion);
+        await session.close();
+        const changes = "SELECT data FROM pg_logical_slot_get_changes('audit', NULL, NULL)";
+        const decoded = JSON.stringify(await scene.run("changes", "billing", changes));
+        expect(decoded).toMatch(/INSERT: .*'decoded'.*DELETE: /);
+    });
+
+    test("an extension whose script would search the owner's schema is refused, and so is one that the image lacks", async () => {
+        const { stack, config } = scene.database;
+        const refusalOf = async (extension: string) => {
+            const databases = { billing: {}, our_archive: { extensions: [extension] } };
+            const { exitCode, output } = await stack.up({ ...config, databases });
+            expect(exitCode).not.toBe(0);
+            return output;
+        };
+        expect(await refusalOf("earthdistance")).toContain(
+            'extension earthdistance needs the schema "public" of database our_archive',
+        );
+        expect(await refusalOf("pg_nothing")).toContain("image has no extension pg_nothing");
+    });
+
+    test("a removed slot is dropped, and the level of the WAL stays", async () => {
+        await up({ logicalDecoding: undefined });
+        const state =
+            "SELECT current_setting('wal_level'), count(*) FROM pg_replication_slots WHERE slot_type = 'logical'";
+        expect(await scene.admin("--tuples-only", "--no-align", "--command", state)).toContain(
+            "logical|0",
+        );
+    });
+});

@@ -1,0 +1,169 @@
+// The job for users and databases, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
+// step, and the next one has another plan. test/engines/users.ts has the real servers.
+import { expect, test } from "vitest";
+import { runUsers } from "../../../components/pod/jobs/users.js";
+import type { UsersVerbs } from "../../../components/pod/jobs/verbs.js";
+import { encoded } from "../../../components/pod/kubernetes.js";
+import { Refused } from "../../../components/pod/log.js";
+import type { Account, UsersPlan } from "../../../components/pod/plans.js";
+import { A, B, Scene } from "./scene.js";
+
+interface Stored {
+    comment: string;
+    rights: string[];
+    passwords: string[];
+    isLocked: boolean;
+}
+
+class Server {
+    public readonly accounts = new Map<string, Stored>();
+    public sessions: { user: string; member: string; rights: string[] }[] = [];
+    /** The job dies after so many changes. */
+    public changesLeft = Infinity;
+    public readonly silent = new Set<string>();
+
+    public readonly verbs: UsersVerbs = {
+        isWritable: () => Promise.resolve(true),
+        accounts: (member = A) =>
+            this.silent.has(member)
+                ? Promise.reject(new Error("no answer"))
+                : Promise.resolve(
+                      new Map([...this.accounts].map(([name, { comment }]) => [name, comment])),
+                  ),
+        comment: (user, comment) => this.change(user, () => ({ comment })),
+        lock: (user) => this.change(user, () => ({ isLocked: true })),
+        revoke: (user) => this.change(user, () => ({ rights: [] })),
+        grant: ({ name, access }) =>
+            this.change(name, ({ rights }) => ({
+                rights: [...new Set([...rights, ...Object.keys(access)])],
+            })),
+        disconnect: (user, member) => {
+            this.sessions = this.sessions.filter(
+                (each) => each.user !== user || each.member !== member,
+            );
+            return this.change(user, () => ({}));
+        },
+        setPassword: (user, password, keeps) =>
+            this.change(user, ({ passwords }) => ({
+                isLocked: false,
+                passwords: [...new Set([password, ...(keeps ? passwords : [])])],
+            })),
+        logIn: (user, password) =>
+            this.accounts.get(user)!.passwords.includes(password)
+                ? Promise.resolve()
+                : Promise.reject(new Error("refused")),
+    };
+
+    /** After each change, every user that can log in does so on both members. */
+    private change(user: string, change: (stored: Stored) => Partial<Stored>): Promise<void> {
+        const stored = this.accounts.get(user) ?? {
+            comment: "",
+            rights: [],
+            passwords: [],
+            isLocked: true,
+        };
+        this.accounts.set(user, { ...stored, ...change(stored) });
+        for (const [user, { isLocked, rights }] of this.accounts) {
+            if (!isLocked)
+                this.sessions.push(...[A, B].map((member) => ({ user, member, rights })));
+        }
+        return --this.changesLeft < 0 ? Promise.reject(new Refused("killed")) : Promise.resolve();
+    }
+}
+
+/** User -> the databases that it reads. */
+type Readers = Readonly<Record<string, readonly string[]>>;
+
+function run(server: Server, readers: Readers, { clusterId = "one", password = "new" } = {}) {
+    const scene = new Scene({ clusterId, members: [A, B] });
+    const users = Object.entries(readers).map(([name, databases]): Account => ({
+        name,
+        access: Object.fromEntries(databases.map((each) => [each, "read"])),
+        rights: [],
+    }));
+    const data = encoded(Object.fromEntries(users.map(({ name }) => [name, password])));
+    scene.api.put("secrets", "orders-users", { data });
+    const plan: UsersPlan = { timeout: 300, own: {}, users, databases: [] };
+    return scene.ending(runUsers(scene.job(plan), server.verbs));
+}
+
+function withForeignAccount(): Server {
+    const server = new Server();
+    const account = { comment: "", rights: ["everything"], passwords: ["known"], isLocked: false };
+    server.accounts.set("old", account).set("stranger", account);
+    return server;
+}
+
+const PLANS: readonly Readers[] = [
+    {},
+    { bi: ["app"] },
+    { bi: ["app", "shop"], old: ["app"] },
+    { bi: ["shop"] },
+];
+
+test("whenever a job is killed, the next one leaves no right and no session that its own plan lacks", async () => {
+    let histories = 0;
+    for (const killed of PLANS) {
+        for (const last of PLANS) {
+            for (let changes = 0, hasSucceeded = false; !hasSucceeded; changes++, histories++) {
+                const server = withForeignAccount();
+                await run(server, { bi: ["app"] });
+                server.changesLeft = changes;
+                ({ hasSucceeded } = await run(server, killed));
+                server.changesLeft = Infinity;
+                expect(await run(server, last)).toMatchObject({ hasSucceeded: true });
+
+                const history = JSON.stringify({ killed, changes, last });
+                const managed = [...server.accounts].filter(([, { comment }]) => comment !== "");
+                const open = managed.filter(([, { isLocked }]) => !isLocked);
+                const found = open.map(([name, { rights }]) => [name, rights.toSorted()]);
+                expect(Object.fromEntries(found), history).toEqual(last);
+                expect(
+                    open.flatMap(([, { passwords }]) => passwords),
+                    history,
+                ).not.toContain("known");
+                const excess = server.sessions.filter(
+                    ({ user, rights }) =>
+                        managed.some(([name]) => name === user) &&
+                        rights.some((each) => !last[user]?.includes(each)),
+                );
+                expect(excess, history).toEqual([]);
+                expect(server.accounts.get("stranger")).toEqual(
+                    withForeignAccount().accounts.get("stranger"),
+                );
+            }
+        }
+    }
+    expect(histories).toBeGreaterThan(100);
+});
+
+test("more access ends no session", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app"] });
+    const [first] = server.sessions;
+    await run(server, { bi: ["app", "shop"] });
+    expect(server.sessions[0]).toBe(first);
+});
+
+test("the previous password stays in a rotation, but not in another cluster's data", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app"] }, { password: "first" });
+    await run(server, { bi: ["app"] }, { password: "second" });
+    expect(server.accounts.get("bi")!.passwords).toEqual(["second", "first"]);
+    await run(server, { bi: ["app"] }, { password: "third", clusterId: "restored" });
+    expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
+});
+
+test("a user is locked while a member is silent, which the last line names, and the next job ends the sessions there", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app"] });
+    server.silent.add(B);
+    const { output } = await run(server, {});
+    expect(output.split("\n").at(-1)).toBe(
+        `done: these users have logged in: none. These are locked: bi. ${B} does not answer or lags, so it may still serve bi as before: restart it if it runs.`,
+    );
+    expect(new Set(server.sessions.map(({ member }) => member))).toEqual(new Set([B]));
+    server.silent.clear();
+    await run(server, {});
+    expect(server.sessions).toEqual([]);
+});
