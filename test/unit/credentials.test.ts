@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { passwordsIn, secretOf } from "../../components/objects/credentials.js";
 import { engineOf } from "../../components/engines/index.js";
 
-const passwords = (engine: "mysql" | "mongodb") =>
+const passwords = (engine: "mysql" | "cockroachdb") =>
     Object.fromEntries(engineOf(engine).credentials.map(({ key }) => [key, `made for ${key}`]));
-const secret = (engine: "mysql" | "mongodb", layout: "multi-zone" | "cluster-per-zone") =>
+const secret = (engine: "mysql" | "cockroachdb", layout: "multi-zone" | "cluster-per-zone") =>
     secretOf(engineOf(engine), { layout }, { ...passwords(engine), rotated: "1" });
 
 test("an edited password is ignored: applications keep the password of the servers", () => {

@@ -232,9 +232,27 @@ CronJob database-client:
                   name: orders-scripts-HASH
                 name: scripts
               - name: credentials
-                secret:
+                projected:
                   defaultMode: 288
-                  secretName: orders-credentials
+                  sources:
+                    - secret:
+                        name: orders-credentials
+                    - secret:
+                        items:
+                          - key: admin-password
+                            path: written/admin-password
+                          - key: app-password
+                            path: written/app-password
+                        name: orders-credentials
+                        optional: true
+                    - secret:
+                        items:
+                          - key: servers.admin-password
+                            path: admin-password
+                          - key: servers.app-password
+                            path: app-password
+                        name: orders-credentials
+                        optional: true
               - name: certificates
                 secret:
                   defaultMode: 288
@@ -485,9 +503,27 @@ Job database-membership:
               name: orders-driver-HASH
             name: driver
           - name: credentials
-            secret:
+            projected:
               defaultMode: 288
-              secretName: orders-credentials
+              sources:
+                - secret:
+                    name: orders-credentials
+                - secret:
+                    items:
+                      - key: admin-password
+                        path: written/admin-password
+                      - key: app-password
+                        path: written/app-password
+                    name: orders-credentials
+                    optional: true
+                - secret:
+                    items:
+                      - key: servers.admin-password
+                        path: admin-password
+                      - key: servers.app-password
+                        path: app-password
+                    name: orders-credentials
+                    optional: true
           - name: certificates
             secret:
               defaultMode: 288
@@ -625,9 +661,27 @@ Job database-membership-upgrade:
               name: orders-driver-HASH
             name: driver
           - name: credentials
-            secret:
+            projected:
               defaultMode: 288
-              secretName: orders-credentials
+              sources:
+                - secret:
+                    name: orders-credentials
+                - secret:
+                    items:
+                      - key: admin-password
+                        path: written/admin-password
+                      - key: app-password
+                        path: written/app-password
+                    name: orders-credentials
+                    optional: true
+                - secret:
+                    items:
+                      - key: servers.admin-password
+                        path: admin-password
+                      - key: servers.app-password
+                        path: app-password
+                    name: orders-credentials
+                    optional: true
           - name: certificates
             secret:
               defaultMode: 288
@@ -1153,9 +1207,27 @@ StatefulSet database-a-0:
               name: orders-driver-HASH
             name: driver
           - name: credentials
-            secret:
+            projected:
               defaultMode: 288
-              secretName: orders-credentials
+              sources:
+                - secret:
+                    name: orders-credentials
+                - secret:
+                    items:
+                      - key: admin-password
+                        path: written/admin-password
+                      - key: app-password
+                        path: written/app-password
+                    name: orders-credentials
+                    optional: true
+                - secret:
+                    items:
+                      - key: servers.admin-password
+                        path: admin-password
+                      - key: servers.app-password
+                        path: app-password
+                    name: orders-credentials
+                    optional: true
           - name: certificates
             secret:
               defaultMode: 288

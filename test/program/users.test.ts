@@ -1,0 +1,59 @@
+// Users in the whole program, on a fake engine: the order of the steps, the Secrets, and what is secret. test/engines/users.ts has real pods.
+import { beforeAll, expect, test } from "vitest";
+import {
+    dependsOnTransitively,
+    runProgram,
+    type RunResult,
+    secretsSweep,
+    textAt,
+    withoutSecrets,
+} from "../../sandbox/pulumi-engine/index.js";
+import { namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
+import { errorsOf, inputOf, named } from "./registered.js";
+
+const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mongodb" };
+const WITH_USER = {
+    ...CONFIG,
+    users: JSON.stringify({ bi_team: { access: { app: "read" }, namespaces: ["bi", "orders"] } }),
+};
+const DELIVERED = "Secret database-user-bi-team.bi";
+
+let without: RunResult;
+let result: RunResult;
+beforeAll(async () => {
+    without = await runProgram({ config: CONFIG });
+    result = await runProgram({ config: WITH_USER, previous: without });
+    expect(errorsOf(result)).toEqual([]);
+});
+
+test("a new user changes no member, and runs no other job", () => {
+    const plan = planBetween(without, result);
+    expect([...namesOf(plan, "replace"), ...namesOf(plan, "delete")]).toEqual([]);
+    expect(namesOf(plan, "update").sort()).toEqual([
+        "database",
+        "database-reached",
+        "database-write",
+    ]);
+});
+
+test("a user's Secret is delivered after the job, which waits for the members", () => {
+    const [secret, job, member] = [DELIVERED, "Job database-users", "StatefulSet database-a-0"].map(
+        (name) => named(result, name).urn,
+    );
+    expect(dependsOnTransitively(result, secret!, job!)).toBe(true);
+    expect(dependsOnTransitively(result, job!, member!)).toBe(true);
+    expect(inputOf(result, DELIVERED, "metadata")).toMatchObject({
+        name: "orders-user-bi-team",
+        namespace: "bi",
+        labels: { "quorum.dev/namespace": "orders" },
+    });
+});
+
+test("the output has a URL that verifies the server, and the password is never outside of a secret", () => {
+    const outputs = withoutSecrets(result.outputs);
+    const password = textAt(outputs, "users.bi_team.password");
+    expect(textAt(outputs, "users.bi_team.connection")).toBe(
+        `mongodb://bi_team:${password}@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=admin&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
+    );
+    expect(secretsSweep(result, [password])).toEqual([]);
+});
