@@ -16,6 +16,8 @@ const DERIVED_DEFAULTS: ReadonlySet<string> = new Set([
     "origin",
     "storage.driver",
 ]);
+/** Keys whose entries people add and remove. The defaults of a removed entry would bring it back. */
+const LISTS: readonly string[] = ["databases", "logicalDecoding", "users"];
 /** If one of these keys changes, the original defaults do not fit, and a change rule refuses the change. */
 const DECISIVE = ["engine", "platform"] as const;
 
@@ -39,7 +41,9 @@ export function withOriginalDefaults(
     const { backup, kine, pooler, image, version, ...others } = specification;
     const addons = (wanted["addons"] ?? []) as readonly string[];
     // An earlier release may have stored a key that no longer exists, such as `toolsImage`.
-    const current = Object.entries(others).filter(([key]) => SPEC_KEYS.includes(key));
+    const current = Object.entries(others).filter(
+        ([key]) => SPEC_KEYS.includes(key) && !LISTS.includes(key),
+    );
     return fill(wanted, asked, {
         ...Object.fromEntries(current),
         ...(addons.includes("backup") && { backup }),

@@ -1,12 +1,15 @@
 // The rules of `databases`, `users`, `logicalDecoding` and `access.namespaces`. test/engines/users.ts tries the access on real servers.
 import { describe, expect, test } from "vitest";
+import { z } from "zod";
 import { poolerConfiguration } from "../../components/addons/pooler.js";
 import { clientsOf } from "../../components/objects/network-policy.js";
 import { surroundingsOf } from "../../components/plan/outside.js";
 import { mainDatabase } from "../../components/plan/users.js";
 import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges } from "../../components/rules/changes.js";
+import { withOriginalDefaults } from "../../components/rules/kept-defaults.js";
 import { checkReceivers } from "../../components/rules/users.js";
+import { type ClusterSpecInput, specSchema } from "../../components/specification/spec.js";
 import { inConfiguration } from "../../components/specification/wording.js";
 import { refusalLines } from "./refused.js";
 
@@ -153,6 +156,27 @@ test.each<[string, object, object, string[]]>([
     ],
 ])("preview says when %s", (_, old, wanted, sentences) => {
     expect(findChanges(specOf(old), specOf(wanted)).map(({ reason }) => reason)).toEqual(sentences);
+});
+
+test("no removed entry of a map comes back by its defaults", () => {
+    const entries = {
+        databases: { shop: {} },
+        users: { bi: READER },
+        logicalDecoding: { slots: { changes: { database: "app" } } },
+    };
+    // A new key with such a map needs an example above.
+    const hasEntries = (part: unknown) =>
+        JSON.stringify(part).includes('"additionalProperties":{"type":"object","properties"');
+    const { properties = {} } = z.toJSONSchema(specSchema, { io: "input" });
+    const keys = Object.keys(properties).filter((key) => hasEntries(properties[key]));
+    expect(keys).toEqual(Object.keys(entries));
+
+    const reached = { stack: "", asked: { ...BASE, ...entries }, specification: specOf(entries) };
+    const running = { members: [], claims: [], jobs: [], reached };
+    for (const left of [{}, { databases: {}, users: {}, logicalDecoding: { slots: {} } }]) {
+        const input = { ...BASE, ...left } as ClusterSpecInput;
+        expect(specOf(withOriginalDefaults(input, running))).toEqual(specOf(left));
+    }
 });
 
 test("a binding names the first database with the highest access", () => {
