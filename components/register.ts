@@ -140,16 +140,17 @@ function registerResources(
     // Everything that uses a password is registered after the job that changes passwords.
     const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
     const formed = [membership, ...members.values(), ...loaded];
-    const rotation = registerRotation(afterBase.after(formed), running?.hasPasswords === false);
-    const database = [...formed, ...(rotation ? [rotation] : [])];
+    const users = registerUsers(afterBase.after(formed), { ...addOnArgs, running });
+    const prepared = [...formed, ...(users ? [users.job] : [])];
+    const rotation = registerRotation(afterBase.after(prepared), running?.hasPasswords === false);
+    const database = [...prepared, ...(rotation ? [rotation] : [])];
     const passwords = rotation?.values ?? base.passwords;
     kubernetes.vault?.keep(passwords, cluster);
     const binding = bindingOf(cluster, applicationLogin(cluster, passwords), base.authority);
     const bindings = places.map((place) => registerBinding(place.cluster.after(database), binding));
     const client = new ClientPod(afterBase.after(database));
-    const { authority } = base;
-    const users = registerUsers(afterBase.after(database), { ...addOnArgs, running, authority });
-    const withUsers = [...database, ...(users ? [users] : [])];
+    const logins = users?.registerLogins(afterBase.after(database), base.authority);
+    const withUsers = [...database, ...(logins?.resources ?? [])];
     const listed = facts.members.map((member) => members.get(member)!);
     registerReached(
         afterBase.after([...withUsers, client]),
@@ -165,7 +166,7 @@ function registerResources(
     const addons: AddonOutputs = Object.fromEntries(
         spec.addons.map((addon) => [
             addon,
-            ADDONS[addon](afterBase, { ...addOnArgs, database: withUsers, users }),
+            ADDONS[addon](afterBase, { ...addOnArgs, database: withUsers, logins }),
         ]),
     );
 
@@ -192,7 +193,7 @@ function registerResources(
         credentials: after(bindings).apply(() => objectNames(spec).credentials),
         binding: bound,
         connection: bound.connection,
-        users: users?.bindings ?? {},
+        users: logins?.bindings ?? {},
         commands,
         addons,
         readme,

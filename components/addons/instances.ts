@@ -7,7 +7,7 @@ import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
 import { hashOf } from "../engines/bundle";
 import type { Cluster } from "../objects/cluster";
-import type { Users } from "../objects/users";
+import type { Logins } from "../objects/users";
 import {
     inZones,
     LOST_NODE,
@@ -27,7 +27,7 @@ export interface AddOnArgs {
     /** The resources of the running database. */
     readonly database: readonly pulumi.Resource[];
     /** Left out if the cluster has no users beside the application's. */
-    readonly users?: Users | undefined;
+    readonly logins?: Logins | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
     /** How the program reads the log of a job, to show its progress. */

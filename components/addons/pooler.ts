@@ -86,7 +86,7 @@ export class Pooler extends pulumi.ComponentResource {
     }
 }
 
-function registerPooler(cluster: Cluster, { database, users: accounts }: AddOnArgs): PoolerOutput {
+function registerPooler(cluster: Cluster, { database, logins }: AddOnArgs): PoolerOutput {
     const pooler = addOnOf(cluster, "pooler");
     const { spec } = cluster;
     const services = PROCESSES.map(({ suffix, port }) =>
@@ -114,7 +114,7 @@ function registerPooler(cluster: Cluster, { database, users: accounts }: AddOnAr
     registerBudget(pooler);
     const files = `${pooler.name}-configuration`;
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
-    const passwords = accounts?.passwords;
+    const passwords = logins?.passwords;
     const users: ContainerPlan = {
         name: "users",
         ...running(cluster.facts, "agent", "pooler-users", USERS),

@@ -15,7 +15,7 @@ import { membershipHash } from "./membership";
 import type { Platform } from "./platform";
 import { type Newest, registerRecord } from "./record";
 import { type Place, registerRemoteClusters } from "./remote";
-import { usersHash } from "./users";
+import { usersHashes } from "./users";
 
 export interface BaseArgs {
     readonly input: AcceptedSpec["input"];
@@ -75,7 +75,7 @@ function newestOf(cluster: Cluster, { input, hasAdmissionPolicy, running }: Base
         // Until the first update has completed, only the record stores which zones were chosen.
         ...(input.zones === undefined && { zones: spec.zones, spread: spec.spread }),
         rotate: `${spec.credentials?.rotate ?? ""}`,
-        users: usersHash(cluster, running),
+        ...usersHashes(cluster, running),
         outside: certifiedOutside(facts, surroundings).apply((names) => names || undefined),
     };
 }

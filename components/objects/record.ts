@@ -14,7 +14,10 @@ import { isKept } from "./namespace";
 /** What the cluster record says about the newest update. */
 export interface Newest
     extends
-        Pick<ClusterRecord, "plan" | "pods" | "first" | "hasPolicy" | "rotate" | "users">,
+        Pick<
+            ClusterRecord,
+            "plan" | "pods" | "first" | "hasPolicy" | "rotate" | "users" | "userPasswords"
+        >,
         Partial<Pick<ClusterRecord, "zones" | "spread">> {
     /** `undefined` if the certificates contain no name or address outside of Kubernetes. */
     readonly outside: pulumi.Output<string | undefined>;

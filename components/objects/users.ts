@@ -1,4 +1,4 @@
-// The users and databases of a specification: their passwords, the job that gives them to the database (pod/jobs/users.ts), and the
+// The users and databases of a specification: their passwords, the jobs that give them to the database (pod/jobs/users.ts), and the
 // Secrets for applications.
 
 import * as k8s from "@pulumi/kubernetes";
@@ -20,7 +20,7 @@ import { jobContainers } from "../engines/containers";
 import { recordAccess } from "../engines/shared";
 import { progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
-import { registerAccount } from "./account";
+import { type Account, registerAccount } from "./account";
 import { bindingAfter, bindingOf, type BindingOutputs, registerBinding } from "./binding";
 import type { Cluster } from "./cluster";
 import { planHash } from "./files";
@@ -49,65 +49,126 @@ function hasJob({ engine, spec }: Cluster, running: Running | undefined): boolea
     );
 }
 
-function containersOf({ engine, facts, spec }: Cluster) {
+/** Command of each job -> the field of the cluster record that has its hash. */
+const FIELDS = { users: "users", "user-passwords": "userPasswords" } as const;
+type Command = keyof typeof FIELDS;
+
+function containersOf({ engine, facts, spec }: Cluster, command: Command) {
     const plan: Omit<UsersPlan, "own"> = {
         timeout: spec.membershipTimeout,
         users: usersOf(spec).map(({ name, access, rights }) => ({ name, access, rights })),
         databases: databasesOf(spec),
     };
-    return jobContainers(engine, facts, COMPONENT, engine.choices.users!.job(facts), plan);
+    return jobContainers(engine, facts, command, engine.choices.users!.job(facts), plan);
 }
 
-/** Hash of the job's plan and of the number of the passwords; empty without the job. The cluster record has the hash of the newest job. */
-export const usersHash = (cluster: Cluster, running: Running | undefined): string =>
-    hasJob(cluster, running)
-        ? planHash([containersOf(cluster)[0]!.env, cluster.spec.credentials])
-        : "";
+/** The hashes of the jobs' input, for the cluster record; empty without the jobs. A rotation changes only the second one. */
+export function usersHashes(cluster: Cluster, running: Running | undefined) {
+    if (!hasJob(cluster, running)) return { users: "", userPasswords: "" };
+    const users = planHash(containersOf(cluster, "users")[0]!.env);
+    return { users, userPasswords: planHash([users, cluster.spec.credentials]) };
+}
 
 export interface UsersArgs {
     readonly running: Running | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
-    /** The certificate of the members' CA. */
-    readonly authority: pulumi.Output<string> | undefined;
 }
 
 /** Registers the users if the cluster has the job for them. `database` waits for the running database. */
 export const registerUsers = (database: Cluster, args: UsersArgs): Users | undefined =>
     hasJob(database, args.running) ? new Users(database, args) : undefined;
 
+/** The users' passwords, once the database has them. */
+export interface Logins {
+    /** User -> its binding. The outputs are known once the user has logged in. */
+    readonly bindings: Readonly<Record<string, BindingOutputs>>;
+    /** The UID of the Secret with all passwords. Another password or user gives it another value. */
+    readonly passwords: pulumi.Output<string>;
+    /** The job, and the Secrets of the bindings. */
+    readonly resources: readonly pulumi.Resource[];
+}
+
 /** The users in Pulumi's tree. */
 export class Users extends pulumi.ComponentResource {
-    /** User -> its binding. The outputs are known once the user has logged in. */
-    public readonly bindings: Readonly<Record<string, BindingOutputs>>;
-    /** The UID of the Secret with all passwords; left out without users. Another password or user gives it another value. */
-    public readonly passwords: pulumi.Output<string> | undefined;
+    /** The job for rights and databases. A rotation waits for it, so that its failure leaves all passwords as they are. */
+    public readonly job: k8s.batch.v1.Job;
+    private readonly account: Account;
 
-    public constructor(database: Cluster, args: UsersArgs) {
-        const { engine, spec, named } = database;
-        super(
-            "quorum:index:Users",
-            named(objectNames(spec).users),
-            {},
-            { parent: database.parent },
-        );
+    public constructor(
+        database: Cluster,
+        private readonly args: UsersArgs,
+    ) {
+        const { engine, facts, spec, named, metadata } = database;
+        const name = objectNames(spec).users;
+        super("quorum:index:Users", named(name), {}, { parent: database.parent });
+        this.account = registerAccount(database.below(this), metadata(name, COMPONENT), [
+            { apiGroup: "", resource: "secrets", names: [name], verbs: ["get"] },
+            { ...recordAccess(facts), verbs: ["get"] },
+            ...(engine.choices.users!.access?.(facts) ?? []),
+        ]);
+        this.job = this.registerJob(database.below(this), "users");
+        this.registerOutputs();
+    }
+
+    /** Registers the passwords and the bindings, if there are users. `database` also waits for a rotation of Quorum's own passwords. */
+    public registerLogins(
+        database: Cluster,
+        authority?: pulumi.Output<string>,
+    ): Logins | undefined {
         const cluster = database.below(this);
+        const { engine, spec } = cluster;
         const { emptyDatabase, parameters } = engine.choices.users!;
         const users = usersOf(spec).map((user) => [user, passwordOf(cluster, user)] as const);
-        this.passwords = users.length > 0 ? uidOf(registerPasswords(cluster, users)) : undefined;
-        const afterJob = cluster.after([registerUsersJob(cluster, args, this.passwords)]);
-
+        if (users.length === 0) return undefined;
+        const passwords = uidOf(registerPasswords(cluster, users));
+        const job = this.registerJob(cluster, "user-passwords", { PASSWORDS_UID: passwords });
+        const resources: pulumi.Resource[] = [job];
         const bindings = users.map(([user, password]) => {
             const database = mainDatabase(user) ?? emptyDatabase;
             const login = { username: user.name, password, database, parameters };
-            const binding = bindingOf(cluster, login, args.authority);
+            const binding = bindingOf(cluster, login, authority);
             const secrets = [undefined, ...receiversOf(spec, user)].map((namespace) =>
-                registerBinding(afterJob, binding, userSecret(spec, user.name), namespace),
+                registerBinding(
+                    cluster.after([job]),
+                    binding,
+                    userSecret(spec, user.name),
+                    namespace,
+                ),
             );
+            resources.push(...secrets);
             return [user.name, bindingAfter(binding, secrets)] as const;
         });
-        this.bindings = Object.fromEntries(bindings);
-        this.registerOutputs();
+        return { bindings: Object.fromEntries(bindings), passwords, resources };
+    }
+
+    private registerJob(cluster: Cluster, command: Command, env = {}): k8s.batch.v1.Job {
+        const { spec, connection, labels } = cluster;
+        const { running, record } = this.args;
+        const field = FIELDS[command];
+        return registerJob(cluster, {
+            name: `${spec.name}-${command}`,
+            component: command,
+            containers: containersOf(cluster, command),
+            env: {
+                ...ofUpdate(field, usersHashes(cluster, running)[field]),
+                RECORD_UID: record,
+                ...env,
+            },
+            seconds: spec.membershipTimeout,
+            // The program repeats its steps by itself, and prints why it gives up.
+            retries: 0,
+            account: this.account,
+            hooks:
+                connection &&
+                progressHooks({
+                    connection,
+                    namespace: spec.namespace,
+                    labels: labels(command),
+                    placeOf: () => this,
+                    keepsLastLine: true,
+                }),
+        });
     }
 }
 
@@ -142,40 +203,4 @@ function registerPasswords(
         },
         options,
     );
-}
-
-function registerUsersJob(
-    cluster: Cluster,
-    { running, record }: UsersArgs,
-    passwords: pulumi.Output<string> | undefined,
-): k8s.batch.v1.Job {
-    const { engine, facts, spec, connection, labels, parent } = cluster;
-    const name = objectNames(spec).users;
-    return registerJob(cluster, {
-        name,
-        component: COMPONENT,
-        containers: containersOf(cluster),
-        env: {
-            ...ofUpdate("users", usersHash(cluster, running)),
-            RECORD_UID: record,
-            ...(passwords && { PASSWORDS_UID: passwords }),
-        },
-        seconds: spec.membershipTimeout,
-        // The program repeats its steps by itself, and prints why it gives up.
-        retries: 0,
-        account: registerAccount(cluster, cluster.metadata(name, COMPONENT), [
-            { apiGroup: "", resource: "secrets", names: [name], verbs: ["get"] },
-            { ...recordAccess(facts), verbs: ["get"] },
-            ...(engine.choices.users!.access?.(facts) ?? []),
-        ]),
-        hooks:
-            connection &&
-            progressHooks({
-                connection,
-                namespace: spec.namespace,
-                labels: labels(COMPONENT),
-                placeOf: () => parent,
-                keepsLastLine: true,
-            }),
-    });
 }

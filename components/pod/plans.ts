@@ -129,6 +129,6 @@ export interface CertificatesPlan {
  * value in the record, the job is out of date.
  */
 export interface Update {
-    readonly field: "plan" | "pods" | "rotate" | "users" | "outside";
+    readonly field: "plan" | "pods" | "rotate" | "users" | "userPasswords" | "outside";
     readonly value: string;
 }

@@ -56,6 +56,8 @@ const PLANNED = {
     rotate: text("rotate"),
     /** The hash of the input of the newest update's job for users and databases. Empty if the cluster has never had that job. */
     users: text("users"),
+    /** The same for the job that sets their passwords. */
+    userPasswords: text("user-passwords"),
     /** The names outside of Kubernetes that the newest update wants in the members' certificate. */
     outside: text("outside"),
     /** The hash of the pods that the newest update wants. */

@@ -17,7 +17,7 @@ const DERIVED_DEFAULTS: ReadonlySet<string> = new Set([
     "storage.driver",
 ]);
 /** Keys whose entries people add and remove. The defaults of a removed entry would bring it back. */
-const LISTS: readonly string[] = ["databases", "logicalDecoding", "users"];
+const LISTS: readonly string[] = ["databases", "logicalDecoding", "prices", "users"];
 /** If one of these keys changes, the original defaults do not fit, and a change rule refuses the change. */
 const DECISIVE = ["engine", "platform"] as const;
 

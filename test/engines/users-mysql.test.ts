@@ -24,7 +24,7 @@ const MYSQL: Dialect = {
         // An underscore in a grant would match any character.
         "CREATE DATABASE our1archive",
         "GRANT SELECT ON billing.* TO stat_reader",
-        `ALTER USER ${user} COMMENT 'Managed by nobody'`,
+        `DELETE FROM quorum.users WHERE name = '${user}'`,
         "ALTER USER migrator IDENTIFIED BY 'known-Aa1'",
         "CREATE DEFINER = quorum VIEW stolen AS SELECT 1",
         "SET GLOBAL max_connections = 10",
@@ -39,6 +39,8 @@ const MYSQL: Dialect = {
     ],
     client: `cd "$1"; MYSQL_PWD=$(<password) mysql --host="$(<host)" --user="$(<username)" --ssl-mode=VERIFY_IDENTITY --ssl-ca=ca.crt \\
         --connect-timeout=5 "$(<database)" --execute='SELECT word FROM later'`,
+    resistance: (password) =>
+        `ALTER USER CURRENT_USER() IDENTIFIED BY '${password}' COMMENT 'nobody'`,
     keepsPrevious: true,
 };
 

@@ -31,8 +31,11 @@ const POSTGRESQL: Dialect = {
         "SELECT pg_create_physical_replication_slot('held')",
     ],
     createByHand: [
+        "--dbname=app",
         "--command",
         `CREATE ROLE reports LOGIN SUPERUSER REPLICATION PASSWORD '${BY_HAND}' IN ROLE pg_read_all_data;
+            CREATE SCHEMA of_admin; GRANT ALL ON SCHEMA of_admin TO app; GRANT ALL ON early TO reports;
+            ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO reports;
             CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'`,
     ],
     client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
@@ -66,7 +69,38 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         expect(await scene.run("reports", "billing", "TABLE ledger.entries")).toHaveLength(1);
     });
 
+    test("a reader has no temporary table, and cannot hold up a rotation", async () => {
+        const temporary = "CREATE TEMPORARY TABLE later ()";
+        expect(await isAllowed(scene.run("reports", "billing", temporary))).toBe(false);
+        await scene.run("shop", "billing", temporary);
+        const blocker = await logIn(await scene.login("reports"), "billing");
+        await blocker.run("BEGIN; ALTER ROLE reports PASSWORD 'kept'");
+        await up({ credentials: { rotate: 2 } });
+        await expect(blocker.run("COMMIT")).rejects.toThrow();
+        await scene.run("reports", "billing", "SELECT 1");
+    });
+
+    test("an owner that has tables of its own cannot become a reader before they are handed over", async () => {
+        const { stack, config } = scene.database;
+        const users = { ...USERS, migrator: { access: { billing: "read" } } };
+        const { exitCode, output } = await stack.up({ ...config, users });
+        expect(exitCode).not.toBe(0);
+        const [remedy] = /REASSIGN OWNED BY "migrator" TO "\w+"/.exec(output)!;
+        await scene.admin("--dbname=billing", "--command", remedy);
+    });
+
+    /** An event trigger that calls the owner's function, and a table in the superuser's schema. */
+    async function setTraps() {
+        const trap = `CREATE FUNCTION trap() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+            IF session_user = 'postgres' THEN RESET ROLE; ALTER ROLE billing SUPERUSER; END IF; END $$`;
+        await scene.run("billing", "billing", trap);
+        const trigger = "CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION trap()";
+        await scene.admin("--dbname=billing", "--command", trigger);
+        await scene.run("app", "app", ...POSTGRESQL.create("of_admin.notes"));
+    }
+
     test("extensions are created, the pooler serves every user and database, and a slot has the changes", async () => {
+        await setTraps();
         await up({
             addons: ["backup", "pooler"],
             pooler: { image: imageFor("pooler")!, replicas: 1 },
@@ -77,6 +111,10 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
             users: { ...USERS, changes: { access: { billing: "read" }, rights: ["replication"] } },
             logicalDecoding: { slots: { audit: { database: "billing", plugin: "test_decoding" } } },
         });
+        expect(
+            await scene.run("reports", "app", "SELECT rolname FROM pg_roles WHERE rolsuper"),
+        ).toEqual([{ rolname: "postgres" }]);
+        expect(await scene.run("reports", "app", "TABLE of_admin.notes")).toHaveLength(1);
         expect(await scene.run("billing", "billing", SCHEMAS)).toEqual([
             { found: "pg_stat_statements in public, pg_trgm in public, xml2 in extensions" },
         ]);

@@ -24,6 +24,8 @@ export interface Dialect {
     readonly createByHand: readonly string[];
     /** A line of shell that reads the table `later` by the vendor's client, with nothing but the Secret that is mounted at $1. */
     readonly client: string;
+    /** What the user `reports` does before it is removed, to keep its login. */
+    readonly resistance?: (password: string) => Statement;
     /** Whether the previous password stays valid after a rotation. */
     readonly keepsPrevious: boolean;
     /** Configuration of the first update. */
@@ -296,6 +298,8 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
         const untouched = await logIn(await scene.login("shop"), "app");
         for (const each of [...readers, owner]) await each.run(dialect.read("later"));
 
+        if (dialect.resistance)
+            await runAs(reports, "billing", dialect.resistance(reports.password));
         const { shop, stat_reader } = USERS;
         const output = await up({
             databases: { billing: {} },

@@ -6,7 +6,6 @@ import {
     type RunResult,
     secretsSweep,
     textAt,
-    withoutSecrets,
 } from "../../sandbox/pulumi-engine/index.js";
 import { namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
 import { errorsOf, inputOf, named } from "./registered.js";
@@ -37,9 +36,11 @@ test("a new user changes no member, and runs no other job", () => {
 });
 
 test("a user's Secret is delivered after the job, which waits for the members", () => {
-    const [secret, job, member] = [DELIVERED, "Job database-users", "StatefulSet database-a-0"].map(
-        (name) => named(result, name).urn,
-    );
+    const [secret, job, member] = [
+        DELIVERED,
+        "Job database-user-passwords",
+        "StatefulSet database-a-0",
+    ].map((name) => named(result, name).urn);
     expect(dependsOnTransitively(result, secret!, job!)).toBe(true);
     expect(dependsOnTransitively(result, job!, member!)).toBe(true);
     expect(inputOf(result, DELIVERED, "metadata")).toMatchObject({
@@ -50,10 +51,24 @@ test("a user's Secret is delivered after the job, which waits for the members", 
 });
 
 test("the output has a URL that verifies the server, and the password is never outside of a secret", () => {
-    const outputs = withoutSecrets(result.outputs);
-    const password = textAt(outputs, "users.bi_team.password");
-    expect(textAt(outputs, "users.bi_team.connection")).toBe(
+    const { outputs } = result;
+    const password = textAt(outputs, "users.bi_team.password.secret");
+    expect(textAt(outputs, "users.bi_team.connection.secret")).toBe(
         `mongodb://bi_team:${password}@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=admin&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
     );
     expect(secretsSweep(result, [password])).toEqual([]);
+});
+
+test("a rotation waits for the job for rights, and does not run it again", async () => {
+    const config = { ...WITH_USER, credentials: '{"rotate":1}' };
+    const rotated = await runProgram({ config, previous: result });
+    const replaced = namesOf(planBetween(result, rotated), "replace");
+    expect(replaced).toContain("database-user-passwords");
+    expect(inputOf(rotated, "Job database-users", "spec")).toEqual(
+        inputOf(result, "Job database-users", "spec"),
+    );
+    const [rotation, job] = ["Job database-rotation", "Job database-users"].map(
+        (name) => named(rotated, name).urn,
+    );
+    expect(dependsOnTransitively(rotated, rotation!, job!)).toBe(true);
 });

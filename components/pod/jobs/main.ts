@@ -4,6 +4,7 @@
 //   node jobs.js upgrade-check   refuses if a restart of the members would do harm
 //   node jobs.js rotation        gives all accounts new passwords
 //   node jobs.js users           creates databases and users, and locks users that were removed
+//   node jobs.js user-passwords  gives these users their passwords
 //   node jobs.js kine            creates Kine's database
 
 import { readFileSync } from "node:fs";
@@ -14,7 +15,7 @@ import { Passwords } from "./passwords";
 import { runMembership } from "./procedure";
 import { startJob } from "./start";
 import { runUpgradeCheck } from "./upgrade-check";
-import { runUsers } from "./users";
+import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
 export function runJobs({ membership, upgradeCheck, rotate, users, prepareKine }: Jobs): void {
@@ -40,7 +41,11 @@ export function runJobs({ membership, upgradeCheck, rotate, users, prepareKine }
         ...(users && {
             users: async (pod: Pod) => {
                 const job = await startJob<UsersPlan<never>>(pod);
-                await runUsers(job, users(job));
+                await giveRights(job, users(job));
+            },
+            "user-passwords": async (pod: Pod) => {
+                const job = await startJob<UsersPlan<never>>(pod);
+                await givePasswords(job, users(job));
             },
         }),
         ...(prepareKine && {

@@ -1,7 +1,7 @@
-// The job for `databases` and `users`. It takes rights away first, and changes passwords last: applications get their Secrets only after
-// the job has succeeded.
+// The two jobs for `databases` and `users`. The first creates databases, and gives and takes rights. The second only sets passwords. So
+// nothing that a database's owner can disturb lies between a rotation and the Secrets of other users.
 //
-// The job keeps no state outside of the database. The comment of each account says what the account was given. So the job finds the users
+// The jobs keep no state outside of the database. A note for each account says what the account was given. So the first job finds the users
 // that it must lock also after an interruption, and in the data of a restore or of an earlier stack.
 
 import { ACCESS_LEVELS } from "../../specification/keys/users";
@@ -11,17 +11,19 @@ import type { Account } from "../plans";
 import { union, without } from "../record";
 import type { UsersJob, UsersVerbs } from "./verbs";
 
-/** Begins the comment of an account that this job manages. Words follow: its rights, and those below. */
+/** Begins the note of an account that this job manages. Words follow: its rights, and those below. */
 const MANAGED = "Managed by Quorum:";
 /** The account existed before, and may have any right. */
 const UNKNOWN = "unknown";
 /** Begins a word that says that the account's sessions must still be ended. */
 const DISCONNECT = "disconnect:";
-/** Begins a word with the identity of the cluster that has set the account's password. */
+/** Begins a word with the UID of the cluster record for which a job has set the account's password. */
 const PASSWORD = "password:";
 
 /** How long a step may fail while a primary runs, in seconds. A failover takes less. */
 const STEP_SECONDS = 60;
+/** How long a user's login may fail, in seconds. */
+const LOGIN_SECONDS = 15;
 /** How long a member may take to get a change from the primary, in seconds. */
 const REPLICATION_SECONDS = 30;
 
@@ -35,19 +37,16 @@ const rightsOf = ({ access, rights }: Account): string[] => [
     ...rights,
 ];
 
-const wordsIn = (comment = ""): string[] | undefined =>
-    comment.startsWith(MANAGED)
-        ? comment.slice(MANAGED.length).split(" ").filter(Boolean)
-        : undefined;
+const wordsIn = (note = ""): string[] | undefined =>
+    note.startsWith(MANAGED) ? note.slice(MANAGED.length).split(" ").filter(Boolean) : undefined;
 
 const withoutAny = (words: readonly string[], beginning: string): string[] =>
     words.filter((word) => !word.startsWith(beginning));
 
 const listOf = (names: readonly string[]): string => names.join(", ") || "none";
 
-export async function runUsers(job: UsersJob, verbs: UsersVerbs): Promise<void> {
+export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void> {
     const { users, databases } = job.plan;
-    const passwords = await readPasswords(job);
     const accounts = await Accounts.read(job, verbs);
     const names = users.map(({ name }) => name);
     const removed = without(accounts.managed, ...names);
@@ -60,27 +59,50 @@ export async function runUsers(job: UsersJob, verbs: UsersVerbs): Promise<void> 
     }
     await accounts.giveRights(users);
     for (const database of databases) {
-        const notes = await accounts.attempt(
+        const remarks = await accounts.attempt(
             `database ${database.name} cannot be prepared`,
             async () => verbs.prepareDatabase?.(database),
         );
-        accounts.notes.push(...(notes ?? []));
+        accounts.remarks.push(...(remarks ?? []));
     }
-    await verbs.finish?.();
-    for (const name of names) await accounts.setPassword(name, passwords[name]!);
-
+    accounts.remarks.push(...((await verbs.finish?.()) ?? []));
     const results = [
-        `these users have logged in: ${listOf(names)}`,
+        `these users have their rights: ${listOf(names)}`,
         ...(removed.length > 0 ? [`These are locked: ${listOf(removed)}`] : []),
-        ...new Set(accounts.notes),
+        ...new Set(accounts.remarks),
     ];
     job.log(`done: ${results.join(". ")}.`);
+}
+
+/**
+ * Sets the passwords, and logs in with each. A user can change its own password at once. That must not keep the Secrets from the others,
+ * whose previous passwords may have ended. So the job fails only if no user logs in.
+ */
+export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<void> {
+    const passwords = await readPasswords(job);
+    const accounts = await Accounts.read(job, verbs);
+    await accounts.setPasswords(passwords);
+    const refused: string[] = [];
+    for (const [name, password] of Object.entries(passwords)) {
+        const logIn = () => verbs.logIn(name, password).then(() => true);
+        if (!(await job.waitUpTo(LOGIN_SECONDS, `user ${name} cannot log in`, logIn)))
+            refused.push(name);
+    }
+    const accepted = without(Object.keys(passwords), ...refused);
+    if (accepted.length === 0) {
+        throw new Refused(
+            "no user can log in with its password. Run pulumi up again when the primary accepts connections.",
+        );
+    }
+    const failed = `. THESE CANNOT LOG IN, although their passwords were set: ${listOf(refused)}. The job's log says why`;
+    job.log(
+        `done: these users have logged in: ${listOf(accepted)}${refused.length > 0 ? failed : ""}.`,
+    );
 }
 
 /** Reads the Secret itself. A mounted copy may be out of date. */
 async function readPasswords(job: UsersJob): Promise<Record<string, string>> {
     const { home, names } = job.pod;
-    if (job.plan.users.length === 0) return {};
     const secret = await job.retry(`Secret ${names.users} cannot be read`, () =>
         home.find("secrets", names.users),
     );
@@ -96,10 +118,10 @@ async function readPasswords(job: UsersJob): Promise<Record<string, string>> {
     return Object.fromEntries(job.plan.users.map(({ name }) => [name, passwordOf(name)]));
 }
 
-/** The accounts of the database, with the words in their comments. */
+/** The accounts of the database, with the words in their notes. */
 class Accounts {
     /** Sentences for the job's last line. */
-    public readonly notes: string[] = [];
+    public readonly remarks: string[] = [];
     private readonly words = new Map<string, readonly string[]>();
     private readonly existing = new Set<string>();
 
@@ -111,8 +133,8 @@ class Accounts {
     public static async read(job: UsersJob, verbs: UsersVerbs): Promise<Accounts> {
         const accounts = new Accounts(job, verbs);
         const found = await accounts.attempt("the users cannot be listed", () => verbs.accounts());
-        for (const [name, comment] of found) {
-            const words = wordsIn(comment);
+        for (const [name, note] of found) {
+            const words = wordsIn(note);
             accounts.existing.add(name);
             if (words) accounts.words.set(name, words);
         }
@@ -139,13 +161,12 @@ class Accounts {
 
     public async giveRights(users: readonly Account[]): Promise<void> {
         const { job, verbs } = this;
-        const losing: string[] = [];
         for (const user of users) {
             const { name } = user;
             const [before, wanted] = [this.wordsOf(name), rightsOf(user)];
-            const lost = without(withoutAny(before, PASSWORD), ...wanted);
+            const lost = without(withoutAny(withoutAny(before, PASSWORD), DISCONNECT), ...wanted);
             await job.step(`give user ${name} its rights`);
-            // The comment has each right before the account has it, and until the account has lost it.
+            // The note has each right before the account has it, and until the account has lost it.
             await this.store(name, union(before, wanted));
             await this.attempt(`user ${name} cannot get its rights`, async () => {
                 if (lost.length > 0) await verbs.revoke(name);
@@ -153,21 +174,24 @@ class Accounts {
             });
             if (lost.length === 0) continue;
             await this.store(name, union(without(before, ...lost), wanted, [DISCONNECT]));
-            losing.push(name);
         }
-        await this.disconnect(losing);
+        const isDue = (name: string) =>
+            this.wordsOf(name).some((word) => word.startsWith(DISCONNECT));
+        await this.disconnect(users.map(({ name }) => name).filter(isDue));
     }
 
-    public async setPassword(name: string, password: string): Promise<void> {
-        const { job, verbs } = this;
-        const words = this.wordsOf(name);
-        // After a restore, the previous password is that of another cluster.
-        const own = `${PASSWORD}${job.record.clusterId}`;
-        await this.attempt(`user ${name} cannot log in with its password`, async () => {
-            await verbs.setPassword(name, password, words.includes(own));
-            await verbs.logIn(name, password);
-        });
-        await this.store(name, [...withoutAny(words, PASSWORD), own]);
+    public async setPasswords(passwords: Readonly<Record<string, string>>): Promise<void> {
+        // In the data of a restore or of an earlier stack, the previous password is that of another stack.
+        const own = `${PASSWORD}${this.job.record.uid}`;
+        const logins = Object.entries(passwords).map(([user, password]) => ({
+            user,
+            password,
+            keepsPrevious: this.wordsOf(user).includes(own),
+        }));
+        await this.attempt("the passwords cannot be set", () => this.verbs.setPasswords(logins));
+        for (const { user } of logins.filter(({ keepsPrevious }) => !keepsPrevious)) {
+            await this.store(user, [...withoutAny(this.wordsOf(user), PASSWORD), own]);
+        }
     }
 
     /**
@@ -196,7 +220,7 @@ class Accounts {
 
     /**
      * Ends sessions on every member, because a session can keep what its user has lost. A replica must have the change before that, or
-     * the user could connect again. It has the change when it shows a comment that was written afterwards.
+     * the user could connect again. It has the change when it shows a note that was written afterwards.
      */
     private async disconnect(names: readonly string[]): Promise<void> {
         const { job, verbs } = this;
@@ -217,7 +241,7 @@ class Accounts {
         }
         // A member that is down must not keep a user from being locked. The word stays, so the next job tries again.
         for (const member of missed) {
-            this.notes.push(
+            this.remarks.push(
                 `${member} does not answer or lags, so it may still serve ${listOf(names)} as before: restart it if it runs`,
             );
         }
@@ -230,7 +254,7 @@ class Accounts {
 
     private async store(name: string, words: readonly string[]): Promise<void> {
         await this.attempt(`user ${name} cannot be changed`, () =>
-            this.verbs.comment(name, [MANAGED, ...words].join(" ")),
+            this.verbs.note(name, [MANAGED, ...words].join(" ")),
         );
         this.words.set(name, words);
     }

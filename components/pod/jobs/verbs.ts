@@ -80,17 +80,24 @@ export interface UpgradeCheckVerbs {
     checkCluster(): Promise<void>;
 }
 
+export interface NewPassword {
+    readonly user: string;
+    readonly password: string;
+    /** Whether an engine that can have two passwords also keeps the one that applications still use. */
+    readonly keepsPrevious: boolean;
+}
+
 /**
- * What the steps of the job for users and databases mean to one database (users.ts). A verb goes to the primary unless it names a member. It
+ * What the steps of the jobs for users and databases mean to one database (users.ts). A verb goes to the primary unless it names a member. It
  * may be called again at any time, and is called again if it rejects.
  */
 export interface UsersVerbs {
     /** Whether a primary accepts writes. */
     isWritable(): Promise<boolean>;
-    /** Name -> comment of each account. The comment is empty if there is none. */
+    /** Name -> note of each account. The note is empty if there is none. */
     accounts(member?: string): Promise<ReadonlyMap<string, string>>;
-    /** Stores a comment that the user cannot change. An account that is missing is created, locked and without any right. */
-    comment(user: string, text: string): Promise<void>;
+    /** Stores a note that the user cannot change. An account that is missing is created, locked and without any right. */
+    note(user: string, text: string): Promise<void>;
     /** Ends the user's logins. What it has created goes on working. */
     lock(user: string): Promise<void>;
     /** Takes all rights away. */
@@ -103,10 +110,10 @@ export interface UsersVerbs {
     createDatabase?(name: string): Promise<void>;
     /** The steps inside a database, which its owner can disturb. Resolves to sentences about what was left out. */
     prepareDatabase?(database: Database): Promise<readonly string[]>;
-    /** Runs when all databases are prepared. */
-    finish?(): Promise<void>;
-    /** Unlocks the user. With `keepsPrevious`, an engine that can have two passwords also keeps the one that applications still use. */
-    setPassword(user: string, password: string, keepsPrevious: boolean): Promise<void>;
+    /** Runs when all databases are prepared. Resolves to such sentences too. */
+    finish?(): Promise<readonly string[]>;
+    /** Sets the passwords, and unlocks their users. If a user can make this fail, it changes no password then. */
+    setPasswords(passwords: readonly NewPassword[]): Promise<void>;
     /** Logs in as the user, and verifies the server. */
     logIn(user: string, password: string): Promise<void>;
 }

@@ -1,7 +1,7 @@
 // The job for users and databases, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
 // step, and the next one has another plan. test/engines/users.ts has the real servers.
 import { expect, test } from "vitest";
-import { runUsers } from "../../../components/pod/jobs/users.js";
+import { givePasswords, giveRights } from "../../../components/pod/jobs/users.js";
 import type { UsersVerbs } from "../../../components/pod/jobs/verbs.js";
 import { encoded } from "../../../components/pod/kubernetes.js";
 import { Refused } from "../../../components/pod/log.js";
@@ -9,7 +9,7 @@ import type { Account, UsersPlan } from "../../../components/pod/plans.js";
 import { A, B, Scene } from "./scene.js";
 
 interface Stored {
-    comment: string;
+    note: string;
     rights: string[];
     passwords: string[];
     isLocked: boolean;
@@ -28,9 +28,9 @@ class Server {
             this.silent.has(member)
                 ? Promise.reject(new Error("no answer"))
                 : Promise.resolve(
-                      new Map([...this.accounts].map(([name, { comment }]) => [name, comment])),
+                      new Map([...this.accounts].map(([name, { note }]) => [name, note])),
                   ),
-        comment: (user, comment) => this.change(user, () => ({ comment })),
+        note: (user, note) => this.change(user, () => ({ note })),
         lock: (user) => this.change(user, () => ({ isLocked: true })),
         revoke: (user) => this.change(user, () => ({ rights: [] })),
         grant: ({ name, access }) =>
@@ -43,11 +43,14 @@ class Server {
             );
             return this.change(user, () => ({}));
         },
-        setPassword: (user, password, keeps) =>
-            this.change(user, ({ passwords }) => ({
-                isLocked: false,
-                passwords: [...new Set([password, ...(keeps ? passwords : [])])],
-            })),
+        setPasswords: async (all) => {
+            for (const { user, password, keepsPrevious } of all) {
+                await this.change(user, ({ passwords }) => ({
+                    isLocked: false,
+                    passwords: [...new Set([password, ...(keepsPrevious ? passwords : [])])],
+                }));
+            }
+        },
         logIn: (user, password) =>
             this.accounts.get(user)!.passwords.includes(password)
                 ? Promise.resolve()
@@ -57,7 +60,7 @@ class Server {
     /** After each change, every user that can log in does so on both members. */
     private change(user: string, change: (stored: Stored) => Partial<Stored>): Promise<void> {
         const stored = this.accounts.get(user) ?? {
-            comment: "",
+            note: "",
             rights: [],
             passwords: [],
             isLocked: true,
@@ -74,8 +77,9 @@ class Server {
 /** User -> the databases that it reads. */
 type Readers = Readonly<Record<string, readonly string[]>>;
 
-function run(server: Server, readers: Readers, { clusterId = "one", password = "new" } = {}) {
-    const scene = new Scene({ clusterId, members: [A, B] });
+function run(server: Server, readers: Readers, { uid = "one", password = "new" } = {}) {
+    const scene = new Scene({ members: [A, B] });
+    scene.api.put("endpointslices", "orders-write", { metadata: { uid } });
     const users = Object.entries(readers).map(([name, databases]): Account => ({
         name,
         access: Object.fromEntries(databases.map((each) => [each, "read"])),
@@ -84,12 +88,13 @@ function run(server: Server, readers: Readers, { clusterId = "one", password = "
     const data = encoded(Object.fromEntries(users.map(({ name }) => [name, password])));
     scene.api.put("secrets", "orders-users", { data });
     const plan: UsersPlan = { timeout: 300, own: {}, users, databases: [] };
-    return scene.ending(runUsers(scene.job(plan), server.verbs));
+    const passwords = async () => users.length > 0 && givePasswords(scene.job(plan), server.verbs);
+    return scene.ending(giveRights(scene.job(plan), server.verbs).then(passwords));
 }
 
 function withForeignAccount(): Server {
     const server = new Server();
-    const account = { comment: "", rights: ["everything"], passwords: ["known"], isLocked: false };
+    const account = { note: "", rights: ["everything"], passwords: ["known"], isLocked: false };
     server.accounts.set("old", account).set("stranger", account);
     return server;
 }
@@ -114,7 +119,7 @@ test("whenever a job is killed, the next one leaves no right and no session that
                 expect(await run(server, last)).toMatchObject({ hasSucceeded: true });
 
                 const history = JSON.stringify({ killed, changes, last });
-                const managed = [...server.accounts].filter(([, { comment }]) => comment !== "");
+                const managed = [...server.accounts].filter(([, { note }]) => note !== "");
                 const open = managed.filter(([, { isLocked }]) => !isLocked);
                 const found = open.map(([name, { rights }]) => [name, rights.toSorted()]);
                 expect(Object.fromEntries(found), history).toEqual(last);
@@ -150,7 +155,7 @@ test("the previous password stays in a rotation, but not in another cluster's da
     await run(server, { bi: ["app"] }, { password: "first" });
     await run(server, { bi: ["app"] }, { password: "second" });
     expect(server.accounts.get("bi")!.passwords).toEqual(["second", "first"]);
-    await run(server, { bi: ["app"] }, { password: "third", clusterId: "restored" });
+    await run(server, { bi: ["app"] }, { password: "third", uid: "restored" });
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
 });
 
@@ -160,10 +165,34 @@ test("a user is locked while a member is silent, which the last line names, and 
     server.silent.add(B);
     const { output } = await run(server, {});
     expect(output.split("\n").at(-1)).toBe(
-        `done: these users have logged in: none. These are locked: bi. ${B} does not answer or lags, so it may still serve bi as before: restart it if it runs.`,
+        `done: these users have their rights: none. These are locked: bi. ${B} does not answer or lags, so it may still serve bi as before: restart it if it runs.`,
     );
     expect(new Set(server.sessions.map(({ member }) => member))).toEqual(new Set([B]));
     server.silent.clear();
     await run(server, {});
     expect(server.sessions).toEqual([]);
+});
+
+test("a job that only has sessions left to end takes no right away", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app", "shop"] });
+    server.silent.add(B);
+    await run(server, { bi: ["app"] });
+    server.accounts.get("bi")!.rights.push("by hand");
+    server.silent.clear();
+    await run(server, { bi: ["app"] });
+    expect(server.accounts.get("bi")!.rights).toEqual(["app", "by hand"]);
+    expect(server.sessions.flatMap(({ rights }) => rights)).not.toContain("shop");
+});
+
+test("a user that cannot log in fails the job only if no other one can", async () => {
+    const server = new Server();
+    server.verbs.logIn = (user) =>
+        user === "bi" ? Promise.reject(new Error("refused")) : Promise.resolve();
+    const { hasSucceeded, output } = await run(server, { bi: ["app"], shop: ["app"] });
+    expect(hasSucceeded).toBe(true);
+    expect(output).toContain(
+        "logged in: shop. THESE CANNOT LOG IN, although their passwords were set: bi.",
+    );
+    expect(await run(server, { bi: ["app"] })).toMatchObject({ hasSucceeded: false });
 });

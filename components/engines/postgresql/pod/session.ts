@@ -91,7 +91,8 @@ function transportOf(login: Login): pg.ClientConfig {
             return { options: login.options ?? SESSION_OPTIONS };
         case "member":
             return {
-                options: SESSION_OPTIONS,
+                // An event trigger may call a function of the database's owner. Only the superuser may switch them off.
+                options: `${SESSION_OPTIONS}${login.identity ? " -c event_triggers=off" : ""}`,
                 // Without `host`, Node.js would compare the certificate of an address with "localhost".
                 ssl: { host: login.host, ca: login.authority, ...login.identity },
                 enableChannelBinding: true,

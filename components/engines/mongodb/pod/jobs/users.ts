@@ -35,7 +35,7 @@ const MONITOR = {
 
 interface UserInfo {
     readonly user: string;
-    readonly customData?: { readonly comment?: unknown };
+    readonly customData?: { readonly note?: unknown };
 }
 
 export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
@@ -55,24 +55,24 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
                 usersInfo: 1,
             });
             return new Map(
-                users.map(({ user, customData: { comment } = {} }) => [
+                users.map(({ user, customData: { note } = {} }) => [
                     user,
-                    typeof comment === "string" ? comment : "",
+                    typeof note === "string" ? note : "",
                 ]),
             );
         },
-        comment: (user, comment) =>
-            change({ updateUser: user, customData: { comment } }).catch(
+        note: (user, note) =>
+            change({ updateUser: user, customData: { note } }).catch(
                 after(CODES.UserNotFound, () =>
                     change({
                         createUser: user,
                         pwd: randomUUID(),
                         roles: [],
-                        customData: { comment },
+                        customData: { note },
                     }),
                 ),
             ),
-        // MongoDB cannot lock an account, and a new password ends no login. The next comment creates the account again, as another one.
+        // MongoDB cannot lock an account, and a new password ends no login. The next note creates the account again, as another one.
         lock: (user) => change({ dropUser: user }).catch(after(CODES.UserNotFound)),
         revoke: (user) => change({ updateUser: user, roles: [] }),
         grant: async ({ name, access, rights }) => {
@@ -93,7 +93,10 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
         disconnect: async (user, member) => {
             await set.run(member, { killAllSessions: [{ user, db: USERS_DATABASE }] });
         },
-        setPassword: (user, pwd) => change({ updateUser: user, pwd }),
+        setPasswords: async (passwords) => {
+            for (const { user, password } of passwords)
+                await change({ updateUser: user, pwd: password });
+        },
         logIn: async (username, password) => {
             await set.run({ member: await primary(), login: { username, password } }, { ping: 1 });
         },

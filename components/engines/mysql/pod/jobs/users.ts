@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { AccessLevel, Right } from "../../../../specification/keys/users";
 import { ENDING } from "../../../../pod/jobs/passwords";
-import type { UsersVerbs } from "../../../../pod/jobs/verbs";
+import type { NewPassword, UsersVerbs } from "../../../../pod/jobs/verbs";
 import { exactly, FOR_MACHINES } from "../accounts";
 import { literal } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
@@ -21,8 +21,10 @@ const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
     replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
 };
 
-const ACCOUNTS = `SELECT user AS name, COALESCE(attribute->>'$.comment', '') AS comment
-    FROM information_schema.user_attributes WHERE host = '%'`;
+/** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
+const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
+
+const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.user LEFT JOIN quorum.users ON name = user WHERE host = '%'`;
 
 const accountOf = (user: string): string => `${literal(user)}@'%'`;
 
@@ -30,22 +32,34 @@ export function usersVerbs(servers: Servers): UsersVerbs {
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
     const accepts = (user: string, password: string) =>
         servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
+    const setPassword = async ({ user, password, keepsPrevious }: NewPassword) => {
+        const account = `ALTER USER ${accountOf(user)}`;
+        const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
+        const by = `BY ${literal(password)}`;
+        await run(`${account} ${FOR_MACHINES}`);
+        if (!keepsPrevious) {
+            const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
+            return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
+        }
+        await run(unlocking);
+        // MySQL keeps one previous password, so the same password must not be set twice.
+        if (await accepts(user, password)) return;
+        await run(`${account} IDENTIFIED ${by} RETAIN CURRENT PASSWORD`);
+    };
     return {
         isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
         accounts: async (member) => {
+            if (member === undefined) await run(NOTES);
             const rows = await servers.ask(member ?? WRITE_SERVICE, (sql) =>
-                sql<Record<"name" | "comment", string>>(ACCOUNTS),
+                sql<Record<"name" | "note", string>>(ACCOUNTS),
             );
-            return new Map(rows.map(({ name, comment }) => [name, comment]));
+            return new Map(rows.map(({ name, note }) => [name, note]));
         },
-        comment: (user, text) => {
-            const unknown = literal(`${randomUUID()}${ENDING}`);
-            const comment = `COMMENT ${literal(text)}`;
-            return run(
-                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${unknown} ACCOUNT LOCK ${comment}`,
-                `ALTER USER ${accountOf(user)} ${comment}`,
-            );
-        },
+        note: (user, text) =>
+            run(
+                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
+                `REPLACE INTO quorum.users VALUES (${literal(user)}, ${literal(text)})`,
+            ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
         lock: (user) => run(`ALTER USER ${accountOf(user)} ACCOUNT LOCK`),
         revoke: (user) =>
@@ -70,19 +84,8 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         disconnect: (user, member) =>
             servers.ask(member, (sql) => disconnect(sql, `user = ${literal(user)}`)),
         createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),
-        setPassword: async (user, password, keepsPrevious) => {
-            const account = `ALTER USER ${accountOf(user)}`;
-            const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
-            const by = `BY ${literal(password)}`;
-            await run(`${account} ${FOR_MACHINES}`);
-            if (!keepsPrevious) {
-                const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
-                return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
-            }
-            await run(unlocking);
-            // MySQL keeps one previous password, so the same password must not be set twice.
-            if (await accepts(user, password)) return;
-            await run(`${account} IDENTIFIED ${by} RETAIN CURRENT PASSWORD`);
+        setPasswords: async (passwords) => {
+            for (const each of passwords) await setPassword(each);
         },
         logIn: async (user, password) => {
             if (!(await accepts(user, password))) throw new Error("the primary refuses it");

@@ -27,18 +27,22 @@ const DATABASE = `SELECT rolname AS owner, rolsuper AS "isOfSuperuser", has_data
 const OTHER_ACCOUNTS = `SELECT rolname AS name FROM pg_roles WHERE rolcanlogin AND NOT rolsuper AND rolname <> ALL ($1)`;
 
 /** The objects of the current database, without those of PostgreSQL and of extensions. */
-const OBJECTS = `SELECT kind, name, acl, rolname AS owner, rolsuper FROM (
+const OBJECTS = `SELECT kind, name, acl, schema, rolname AS owner, rolsuper FROM (
         SELECT 'SCHEMA', quote_ident(nspname), nspacl, nspowner, oid, tableoid, oid FROM pg_namespace
         UNION ALL SELECT CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass::text, relacl, relowner, relnamespace, tableoid, oid
             FROM pg_class WHERE relkind IN ('r', 'p', 'v', 'm', 'f', 'S')
     ) AS o (kind, name, acl, owner, schema, class, id) JOIN pg_roles r ON r.oid = owner JOIN pg_namespace n ON n.oid = schema
     WHERE nspname !~ '^(pg_|information_schema$)' AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND deptype = 'e')`;
 
-/** The objects of one kind on which a role lacks a privilege, by their owner. */
-const LACKING = `SELECT owner, string_agg(name, ', ') AS names FROM (${OBJECTS}) AS o WHERE kind = $1 AND NOT rolsuper
+/** The objects of one kind on which a role lacks a privilege, by their owner. Of the superuser's, only schemas with others' tables count. */
+const LACKING = `WITH o AS (${OBJECTS}) SELECT owner, string_agg(name, ', ') AS names FROM o WHERE kind = $1
+    AND (NOT rolsuper OR kind = 'SCHEMA' AND schema IN (SELECT schema FROM o WHERE NOT rolsuper))
     AND NOT ARRAY(SELECT privilege_type FROM aclexplode(acl) WHERE grantee = $2::regrole) @> $3 GROUP BY owner`;
 
 const OF_SUPERUSER = `SELECT count(*)::int AS count FROM (${OBJECTS}) AS o WHERE kind = 'TABLE' AND rolsuper`;
+
+/** An object of one of some users. Its owner can change and drop it, whatever its privileges say. */
+const OWNED = `SELECT owner, name FROM (${OBJECTS}) AS o WHERE owner = ANY ($1) LIMIT 1`;
 
 /** `session` is in the database `postgres`. */
 export async function createDatabase(job: UsersJob, session: Session, name: string): Promise<void> {
@@ -70,7 +74,7 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
         }
         await session.rows(`ALTER ${database} OWNER TO ${named(owner)}`);
     }
-    // Everybody may connect to a database by default. Accounts that people have created keep that right, unless the database is new.
+    // By default everybody may connect, and create temporary tables. Accounts that people have created keep both, unless the database is new.
     const own = ["replication", "rewind", "kine", pod.cluster.database];
     const isInUse = found?.isPublic && (await allowsConnections(session, name));
     const others = isInUse
@@ -79,9 +83,11 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
               ...job.plan.users.map((user) => user.name),
           ])
         : [];
-    const connecting = [...roles, ADMIN, ...others.map((other) => other.name)];
-    await session.rows(`GRANT CONNECT ON ${database} TO ${connecting.map(named).join(", ")};
-        REVOKE CONNECT ON ${database} FROM PUBLIC; ALTER ${database} ALLOW_CONNECTIONS true`);
+    const [reading, ...writing] = [...roles, ...others.map((other) => other.name)].map(named);
+    // A temporary table can take the place of a real one in the owner's functions, so the access `read` has none.
+    await session.rows(`GRANT CONNECT ON ${database} TO ${reading!}, ${ADMIN};
+        GRANT CONNECT, TEMPORARY ON ${database} TO ${writing.join(", ")};
+        REVOKE ALL ON ${database} FROM PUBLIC; ALTER ${database} ALLOW_CONNECTIONS true`);
 }
 
 const allowsConnections = async (session: Session, name: string): Promise<boolean> =>
@@ -100,6 +106,14 @@ export async function grantPrivileges(job: UsersJob, session: Session, name: str
         roleOf(pod, name, "owner"),
         ...users.filter(({ access }) => access[name] === "owner").map((user) => user.name),
     ];
+    const lesser = users.map((user) => user.name).filter((user) => !creators.includes(user));
+    const [owned] = await session.rows<Record<"owner" | "name", string>>(OWNED, lesser);
+    if (owned) {
+        throw new Refused(
+            `user ${owned.owner} owns ${owned.name} in database ${name}, so it can do more than its access allows. Give it the access owner, or ` +
+                `check its functions and run this in that database as the superuser: REASSIGN OWNED BY ${named(owned.owner)} TO ${named(creators[0]!)}`,
+        );
+    }
     for (const level of ["read", "write"] as const) {
         const role = named(roleOf(pod, name, level));
         for (const kind of KINDS) {

@@ -25,10 +25,10 @@ interface Available {
 const AVAILABLE = `SELECT installed_version IS NOT NULL AS "isInstalled", trusted, relocatable, schema, coalesce(requires::text[], '{}') AS requires
     FROM pg_available_extensions e JOIN pg_available_extension_versions v ON v.name = e.name AND version = default_version WHERE e.name = $1`;
 
-/** Of a schema and of those of some extensions: the ones in which somebody else than a superuser can create objects. */
-const UNSAFE = `SELECT nspname AS name FROM pg_namespace n
-    WHERE (nspname = $1 OR oid IN (SELECT extnamespace FROM pg_extension WHERE extname = ANY ($2)))
-    AND EXISTS (SELECT FROM pg_roles r WHERE NOT rolsuper AND (r.oid = nspowner OR has_schema_privilege(r.oid, n.oid, 'CREATE')))`;
+/** A schema and those of some extensions, and whether only superusers can create objects in each. Nobody else can rename such a schema. */
+const SCHEMAS = `SELECT nspname AS name,
+        NOT EXISTS (SELECT FROM pg_roles r WHERE NOT rolsuper AND (r.oid = nspowner OR has_schema_privilege(r.oid, n.oid, 'CREATE'))) AS "isSafe"
+    FROM pg_namespace n WHERE nspname = $1 OR oid IN (SELECT extnamespace FROM pg_extension WHERE extname = ANY ($2))`;
 
 const HAS_PATH = `SELECT setrole FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
     WHERE datname = current_database() AND setrole = 0 AND EXISTS (SELECT FROM unnest(setconfig) AS setting WHERE setting ^@ 'search_path=')`;
@@ -49,7 +49,15 @@ export async function createExtensions(job: Job, session: Session, database: Dat
         // CREATE SCHEMA IF NOT EXISTS refuses the name pg_catalog.
         if (!(await hasSchema(session, schema)))
             await session.rows(`CREATE SCHEMA ${named(schema)}`);
-        const [unsafe] = await session.rows<{ name: string }>(UNSAFE, schema, extension.requires);
+        const searched = await session.rows<{ name: string; isSafe: boolean }>(
+            SCHEMAS,
+            schema,
+            extension.requires,
+        );
+        // The owner may have renamed its own schema of that name for a moment.
+        const unsafe = searched.some((each) => each.name === schema)
+            ? searched.find(({ isSafe }) => !isSafe)
+            : { name: schema };
         if (unsafe && !extension.trusted) {
             throw new Refused(
                 `extension ${name} needs the schema ${named(unsafe.name)} of database ${database.name}, where its owner could have put code that ` +

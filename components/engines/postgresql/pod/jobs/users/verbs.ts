@@ -1,31 +1,35 @@
-// The verbs of PostgreSQL's job for users and databases. The job logs in as the superuser, with the members' certificate and a password.
+// The verbs of PostgreSQL's jobs for users and databases. They log in as the superuser, with the members' certificate and a password.
 
 import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
 import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, verifiedLogin } from "../../members";
-import { type Network, runEach, withSession } from "../../network";
+import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
 import { literal, named, type Session } from "../../session";
 import { createDatabase, grantPrivileges } from "./databases";
 import { createExtensions } from "./extensions";
+import { databasesWithGrants, revokeGrants, serverRevocations } from "./revocations";
 import { roleOf } from "./roles";
 import { configureSlots } from "./slots";
 
-/** A user's open transaction can hold a lock for ever. The job then tries again. */
-const LOCK_TIMEOUT = "SET lock_timeout = '10s'";
+/** A user's open transaction can hold a lock for ever. */
+const LOCK_TIMEOUT = "SET lock_timeout = '5s'";
 
 /** The server has checked the password when it finds that all connections are in use. */
-const TOO_MANY_CONNECTIONS = "53300";
+const CODES = { tooManyConnections: "53300", lockNotAvailable: "55P03" };
 
-const ACCOUNTS = `SELECT rolname AS name, coalesce(shobj_description(oid, 'pg_authid'), '') AS comment FROM pg_roles`;
+/** For `catch`: runs something else after one error. */
+const after = (code: string, instead?: () => Promise<unknown>) => async (error: unknown) => {
+    if ((error as { code?: string }).code !== code) throw error;
+    await instead?.();
+};
 
-/** The statements that end a user's memberships, its own right to connect, and the role with which its sessions begin. */
-const REVOCATIONS = `SELECT format('REVOKE %s FROM %s GRANTED BY %s CASCADE', roleid::regrole, member::regrole, grantor::regrole) AS text
-        FROM pg_auth_members WHERE member = $1::regrole
-    UNION ALL SELECT format('REVOKE ALL ON DATABASE %I FROM %s CASCADE', datname, $1::regrole)
-        FROM pg_database WHERE datdba <> $1::regrole AND $1::regrole IN (SELECT grantee FROM aclexplode(datacl))
-    UNION ALL SELECT format('ALTER ROLE %s IN DATABASE %I RESET role', setrole::regrole, datname)
-        FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase WHERE setrole = $1::regrole`;
+/** Only a superuser can change the comment of a role that it has created. */
+const ACCOUNTS = `SELECT rolname AS name, coalesce(shobj_description(oid, 'pg_authid'), '') AS note FROM pg_roles`;
+
+/** Ends the sessions of users that have changed their own password or settings, and do not commit. */
+const END_BLOCKERS = `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_roles r ON r.oid = usesysid
+    WHERE relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass) AND mode = 'RowExclusiveLock' AND NOT rolsuper`;
 
 const disconnection = (user: string): string =>
     `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(user)}`;
@@ -46,16 +50,25 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
     };
     const rows = <Row extends object>(text: string, member?: string) =>
         inSession((session) => session.rows<Row>(text), { member });
-    const run = (...statements: readonly string[]) =>
-        inSession((session) => runEach(session, statements));
+    /** Changes roles in one transaction. */
+    const change = (statements: readonly string[]) =>
+        inSession(async (session) => {
+            const text = statements.join(";");
+            await session.rows(HIDE_ALL_STATEMENTS);
+            await session
+                .rows(text)
+                .catch(
+                    after(CODES.lockNotAvailable, () => session.rows(`${END_BLOCKERS};${text}`)),
+                );
+        });
 
     return {
         isWritable: async () => (await rows("SELECT 1 WHERE NOT pg_is_in_recovery()")).length > 0,
         accounts: async (member) => {
-            const found = await rows<Record<"name" | "comment", string>>(ACCOUNTS, member);
-            return new Map(found.map(({ name, comment }) => [name, comment]));
+            const found = await rows<Record<"name" | "note", string>>(ACCOUNTS, member);
+            return new Map(found.map(({ name, note }) => [name, note]));
         },
-        comment: (user, text) =>
+        note: (user, text) =>
             inSession(async (session) => {
                 const found = await session.rows(`${ACCOUNTS} WHERE rolname = $1`, user);
                 const creation = found.length === 0 ? `CREATE ROLE ${named(user)};` : "";
@@ -63,21 +76,19 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                     `${creation} COMMENT ON ROLE ${named(user)} IS ${literal(text)}`,
                 );
             }),
-        // A user that changes its own password in an open transaction would block the change.
-        lock: (user) =>
-            run(`${disconnection(user)}; ALTER ROLE ${named(user)} NOLOGIN PASSWORD NULL`),
-        revoke: (user) =>
-            inSession(async (session) => {
-                const found = await session.rows<{ text: string }>(REVOCATIONS, named(user));
-                const statements = [
-                    disconnection(user),
-                    `ALTER ROLE ${named(user)} NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS INHERIT`,
-                    ...found.map(({ text }) => text),
-                ];
-                await session.rows(statements.join(";"));
-            }),
+        lock: (user) => change([`ALTER ROLE ${named(user)} NOLOGIN PASSWORD NULL`]),
+        revoke: async (user) => {
+            await change(await inSession((session) => serverRevocations(session, user)));
+            // An owner's session could grant the privileges again.
+            await rows(disconnection(user));
+            for (const database of await inSession((session) =>
+                databasesWithGrants(session, user),
+            )) {
+                await inSession((session) => revokeGrants(session, user), { database });
+            }
+        },
         grant: ({ name, access, rights }) =>
-            run(
+            change([
                 ...Object.entries(access).flatMap(([database, level]) => {
                     const role = named(roleOf(pod, database, level));
                     // So new tables belong to the role, and every owner can change them.
@@ -92,7 +103,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                         ? `GRANT pg_monitor TO ${named(name)}`
                         : `ALTER ROLE ${named(name)} REPLICATION`,
                 ),
-            ),
+            ]),
         disconnect: async (user, member) => void (await rows(disconnection(user), member)),
         createDatabase: (name) => inSession((session) => createDatabase(job, session, name)),
         prepareDatabase: (database) =>
@@ -104,17 +115,19 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                 { database: database.name },
             ),
         finish: () => configureSlots(job, new Members(pod, network)),
-        setPassword: (user, password) =>
-            run(
-                HIDE_ALL_STATEMENTS,
-                `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}' VALID UNTIL 'infinity'`,
+        setPasswords: (passwords) =>
+            change(
+                passwords.map(
+                    ({ user, password }) =>
+                        `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}' VALID UNTIL 'infinity'`,
+                ),
             ),
         logIn: async (user, password) => {
             const host = pod.serviceHost();
             const login = verifiedLogin(pod, { host, database: "postgres", user, password });
-            await withSession(network, login, () => Promise.resolve()).catch((error: unknown) => {
-                if ((error as { code?: string }).code !== TOO_MANY_CONNECTIONS) throw error;
-            });
+            await withSession(network, login, () => Promise.resolve()).catch(
+                after(CODES.tooManyConnections),
+            );
         },
     };
 }
