@@ -1,6 +1,8 @@
 // Registers the resources of a database cluster, in the order of their dependencies.
 
 import * as pulumi from "@pulumi/pulumi";
+import { Refusal } from "./specification/refusal";
+import { diskSizesOf } from "./plan/disks";
 import { objectNames } from "./plan/names";
 import type { Member } from "./plan/topology";
 import { Connection } from "./running/connection";
@@ -130,10 +132,14 @@ function registerResources(
     });
     const hooks = memberHooks(cluster, { guard, check: membership.check });
     const job = watch.watch(membership.job);
+    const newDiskSize =
+        running && origin?.enlargesDisk
+            ? origin.first.id.apply(() => largestDisk(request))
+            : undefined;
     const members = registerMembers(
         afterOrigin,
         places,
-        { check: membership.check, hooks, accepted: job.started },
+        { check: membership.check, hooks, accepted: job.started, newDiskSize },
         request,
     );
 
@@ -200,6 +206,15 @@ function registerResources(
     return { outputs, job, ready };
 }
 
+/** Reads the size of the largest disk again. */
+async function largestDisk({ accepted: { spec, plan }, look }: Request): Promise<string> {
+    const running = await look();
+    if (running) return diskSizesOf(spec, plan, running).largest;
+    throw new Refusal(
+        `${spec.name}: the size of the first member's disk could not be read from Kubernetes. Run the update again.`,
+    );
+}
+
 /** Waits for resources and depends on them. Unlike their IDs, it is known in a preview that creates or replaces them. */
 const after = (resources: readonly pulumi.Resource[]) =>
     pulumi.all(resources.map(({ urn }) => urn));
@@ -208,7 +223,11 @@ const after = (resources: readonly pulumi.Resource[]) =>
 function registerMembers(
     afterBase: Cluster,
     places: readonly Place[],
-    { check, ...args }: Pick<Membership, "check"> & Pick<MemberArgs, "hooks" | "accepted">,
+    {
+        check,
+        newDiskSize,
+        ...args
+    }: Pick<Membership, "check"> & Omit<MemberArgs, "storage" | "previous">,
     { kubernetes, running }: Request,
 ): ReadonlyMap<Member, MemberResource> {
     const { facts } = afterBase;
@@ -227,6 +246,8 @@ function registerMembers(
         ];
         const resource = new MemberResource(place.cluster.after(needed), member, {
             storage: storages.get(place)!,
+            // The origin job needs the primary's claim, so that one cannot wait for the job.
+            newDiskSize: member.name === facts.primary.name ? undefined : newDiskSize,
             previous: facts.before(member, isThere).map((earlier) => members.get(earlier)!),
             ...args,
         });

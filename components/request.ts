@@ -12,7 +12,7 @@ import { surroundingsOf } from "./plan/outside";
 import { NO_NAMESPACE } from "./plan/site";
 import { homeOf } from "./plan/topology";
 import { clientOf } from "./running/provider";
-import type { Running } from "./running/running";
+import { hasPolicy, type Running } from "./running/running";
 import { type Clients, inspect, type Inspection } from "./running/inspection";
 import { storedResources } from "./running/state";
 import {
@@ -26,7 +26,6 @@ import { acceptSpec } from "./rules/accept";
 import { acceptPlaced } from "./rules/places";
 import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
 import { checkReceivers } from "./rules/users";
-import { hasPolicy } from "./objects/admission-policy";
 import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
@@ -91,7 +90,7 @@ export async function requestOf(asked: Asked) {
         );
     }
 
-    const facts = factsOf(spec, plan);
+    const facts = factsOf(spec, plan, inspection.running);
     const files = filesOf(engine, facts);
     const wanted = { ...spec, pods: files.pods };
     const hashes = unknown.some(({ path }) => path.startsWith("pod."))

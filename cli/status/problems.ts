@@ -2,8 +2,8 @@
 
 import { POD_ANNOTATION } from "../../components/plan/description";
 import { objectNames } from "../../components/plan/names";
-import { formatBytes } from "../../components/pod/backup/catalogue";
 import { STALE_SECONDS } from "../../components/pod/report";
+import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
 import { missingSecret, outageOf } from "./outages";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
@@ -14,8 +14,6 @@ import type { Problem } from "./status";
 const SILENCE_SECONDS = 30;
 /** An update goes on to the next member within this many seconds after the previous one is ready. */
 const PAUSE_SECONDS = 120;
-/** The share of a disk from which it is nearly full. */
-const NEARLY_FULL = 0.9;
 
 /** The problems of the database itself, the most urgent first: causes come before their effects. */
 export function problemsOf(situation: Situation): Problem[] {
@@ -32,7 +30,8 @@ export function problemsOf(situation: Situation): Problem[] {
         ...missingObjects(situation),
         ...missingMounts(situation),
         ...outages,
-        ...members.map((member) => diskProblem(situation, member, "full")),
+        ...members.map((member) => hangingGrowth(situation, member)),
+        ...members.map((member) => fullDisk(situation, member)),
         ...running.map((member) => waiting(situation, member)),
         ...reportedProblems(members),
         ...running.map((member) => silentServer(situation, member)),
@@ -41,7 +40,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ...failedJobs(situation),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
-        ...members.map((member) => diskProblem(situation, member, "nearly full")),
+        ...members.map((member) => fillingDisk(situation, member)),
         ...running.map(cordoned),
     ];
     return problems.filter((problem) => problem !== undefined);
@@ -123,23 +122,6 @@ const namesOf = (objects: readonly { name: string }[]): string[] => objects.map(
 
 const missing = (wanted: readonly string[], found: readonly string[]): string[] =>
     [...new Set(wanted)].filter((name) => !found.includes(name));
-
-function diskProblem(
-    { description }: Situation,
-    { name, report }: Member,
-    level: "full" | "nearly full",
-): Problem | undefined {
-    if (!report?.disk) return undefined;
-    const { free, size, isFull } = report.disk;
-    if (level === "full" ? !isFull : isFull || free > size * (1 - NEARLY_FULL)) return undefined;
-    const larger = `${Math.ceil((1.5 * size) / 2 ** 30)}Gi`;
-    return {
-        what: `The disk of ${name} is ${level}: ${formatBytes(free)} of ${formatBytes(size)} are free`,
-        remedy: description!.disks.canGrow
-            ? `Grow the disks: pulumi config set --path quorum:storage.size ${larger}; pulumi up`
-            : "Delete data, or make room on the node's disk",
-    };
-}
 
 function waiting(situation: Situation, member: Member): Problem | undefined {
     const { reason = "", remedy } = member.report?.waiting ?? {};

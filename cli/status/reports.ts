@@ -31,6 +31,14 @@ const REPORT: z.ZodType<Report> = z.object({
     silence: text.optional(),
     waiting: z.object({ reason: text, remedy: text.optional() }).optional(),
     disk: z.object({ free: z.number(), size: z.number(), isFull: z.boolean() }).optional(),
+    growth: z
+        .object({
+            limit: z.number(),
+            requested: z.number(),
+            capacity: z.number(),
+            pendingSince: z.number().optional(),
+        })
+        .optional(),
     certificates: z.object({ member: time, authority: time }).optional(),
     problems: z.array(
         z.object({ what: text, remedy: text, forbidsRestart: z.literal(true).optional() }),

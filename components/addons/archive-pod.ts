@@ -48,7 +48,7 @@ export interface ArchivePods {
     readonly record: pulumi.Input<string>;
 }
 
-const reading = (resource: string, names: readonly string[], apiGroup = ""): AccessRule => ({
+export const reading = (resource: string, names: readonly string[], apiGroup = ""): AccessRule => ({
     apiGroup,
     resource,
     names,
@@ -120,7 +120,7 @@ export function archivePod(
     const rclone = { name: "rclone", mountPath: FOLDERS.rclone };
     const hasStore = task.backup !== undefined || task.origin?.from === "archive";
     const usesStore = hasStore && !["check", "first-check"].includes(pod.role);
-    const limit = PROGRAM_MEMORY + 3 * partBytes(parseQuantity(spec.storage.size));
+    const limit = PROGRAM_MEMORY + 3 * partBytes(parseQuantity(cluster.facts.diskSizes.ceiling));
     const main = mounting(container(cluster, own), [...shared, rclone]);
     const initContainers = [
         ...(usesStore

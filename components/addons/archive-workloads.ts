@@ -10,12 +10,13 @@ import { REPLACED_WHEN_FAILED, rolloutSeconds, waiting } from "../objects/pod";
 import { type ArchivePod, archivePod, type ArchivePods, LONGEST_SECONDS } from "./archive-pod";
 
 /** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
-export function scratchOf({ engine, spec }: Cluster): NonNullable<ArchivePod["work"]> {
+export function scratchOf({ engine, spec, facts }: Cluster): NonNullable<ArchivePod["work"]> {
     if (engine.backup?.dumps?.isDirect) return { emptyDir: {} };
     const { storage } = spec;
     const members =
         storage.provisioner === undefined ? storage.className : objectNames(spec).storageClass;
-    const { size = storage.size, className = members } = spec.backup?.scratch ?? {};
+    // The members' disks grow between two updates, and a pod's template does not.
+    const { size = facts.diskSizes.ceiling, className = members } = spec.backup?.scratch ?? {};
     if (storage.driver === "local" && className === undefined)
         return { emptyDir: { sizeLimit: size } };
     const claim = {

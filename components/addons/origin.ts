@@ -4,9 +4,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
-import { HOST_LABEL, oneMemberSelector } from "../plan/names";
+import { HOST_LABEL, objectNames, oneMemberSelector } from "../plan/names";
 import { ANY_ZONE } from "../plan/topology";
 import { originStatus, type OriginTask, type Reference } from "../pod/backup/task";
+import { growthAccess } from "../engines/shared";
 import type { Running } from "../running/running";
 import { PLATFORMS } from "../rules/platforms";
 import { registerAccount } from "../objects/account";
@@ -17,6 +18,7 @@ import {
     type ArchivePod,
     clientAccess,
     type ArchivePods,
+    reading,
     registerReaderRole,
     registerSecretAccess,
 } from "./archive-pod";
@@ -40,7 +42,9 @@ export function registerOrigin(
 
 class Origin extends pulumi.ComponentResource {
     /** The job that the members and their job wait for. */
-    public readonly first: pulumi.Resource;
+    public readonly first: pulumi.CustomResource;
+    /** Whether that job may enlarge the first member's disk. */
+    public readonly enlargesDisk: boolean;
     /** Registers what follows when the cluster is formed. Returns what its clients must wait for. */
     public readonly registerLoad: (formed: readonly pulumi.Resource[]) => pulumi.CustomResource[];
 
@@ -52,6 +56,7 @@ class Origin extends pulumi.ComponentResource {
         const pods = registerPods(cluster, origin, record);
         const pod: ArchivePod = dumps ? { role: "find" } : onFirstDisk(cluster);
         this.first = registerArchiveJob(pods, name, pod, connection);
+        this.enlargesDisk = pods.task.claim !== undefined;
         this.registerLoad = (formed) => {
             const late = { ...pods, cluster: pods.cluster.after([this.first, ...formed]) };
             const loading: ArchivePod = { role: "load", work: scratchOf(cluster) };
@@ -68,14 +73,18 @@ function registerPods(
 ): ArchivePods {
     const metadata = cluster.metadata(originStatus(cluster.spec).name, COMPONENT);
     const status = cluster.engine.backup!.dumps ? [registerStatus(cluster, metadata)] : [];
+    const { primary } = cluster.facts;
+    // While a dump is loaded, the members' agents enlarge the disks.
+    const grows = cluster.spec.storage.maxSize !== undefined && !cluster.engine.backup!.dumps;
     const account = registerAccount(cluster, metadata, [
+        ...(grows ? [growthAccess(primary)] : []),
         ...clientAccess(cluster.spec),
         ...status.map(({ access }) => access),
     ]);
     const reader = { cluster, component: COMPONENT, account };
     const access =
         origin.from === "cluster"
-            ? [registerCopyAccess(reader, origin.cluster)]
+            ? [registerCopyAccess(reader, origin.cluster, grows)]
             : registerSecretAccess(
                   reader,
                   origin.from === "archive" ? origin.store.secret : origin.secret,
@@ -84,7 +93,7 @@ function registerPods(
     return {
         ...reader,
         cluster: cluster.after(needed),
-        task: { origin },
+        task: { origin, ...(grows && { claim: primary.name }) },
         record,
     };
 }
@@ -93,9 +102,11 @@ function registerPods(
 const registerCopyAccess = (
     reader: Parameters<typeof registerReaderRole>[0],
     original: Reference,
+    readsSizes: boolean,
 ) =>
     registerReaderRole(reader, original.namespace, (role) => [
         ...clientAccess(original),
+        ...(readsSizes ? [reading("configmaps", [objectNames(original).reports])] : []),
         {
             apiGroup: "rbac.authorization.k8s.io",
             resource: "rolebindings",

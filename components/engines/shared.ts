@@ -1,7 +1,7 @@
 // Parts that several engines share: the environment of pods, and access to the API server.
 
-import type { PodFacts } from "../plan/facts";
-import { objectNames } from "../plan/names";
+import type { JobFacts, PodFacts } from "../plan/facts";
+import { MAX_SIZE_ANNOTATION, objectNames } from "../plan/names";
 import type { Member } from "../plan/topology";
 import type { AccessRule, Condition, Engine } from "./engine";
 
@@ -22,7 +22,7 @@ export const recordAccess = (facts: PodFacts): AccessRule => ({
     verbs: ["get", "patch"],
 });
 
-/** All rights of a member. */
+/** The rights of a member, except those for its claim. */
 export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): AccessRule[] => [
     recordAccess(facts),
     {
@@ -36,6 +36,36 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
     ...(engine.memberAccess?.(facts, self) ?? []),
 ];
+
+const requestOf = (object: string) => `quantity(${object}.spec.resources.requests.storage)`;
+
+/** The right to enlarge a member's claim (pod/claim.ts). Of `resources`, Kubernetes lets only the request for storage change. */
+export const growthAccess = ({ name }: Member): AccessRule => ({
+    apiGroup: "",
+    resource: "persistentvolumeclaims",
+    names: [name],
+    verbs: ["get", "patch"],
+    only: [
+        {
+            expression:
+                `${sameBut("labels")} && ${sameBut("annotations")} && ${SAME_OWNERS} && ` +
+                '[oldObject, object].all(each, each.spec.all(key, key == "resources" || object.spec[?key] == oldObject.spec[?key]))',
+            message: "of a claim, only the size may change",
+        },
+        {
+            expression:
+                `!${requestOf("object")}.isLessThan(${requestOf("oldObject")}) && ` +
+                `!${requestOf("object")}.isGreaterThan(quantity(oldObject.metadata.?annotations[?"${MAX_SIZE_ANNOTATION}"].orValue("0")))`,
+            message: "a claim may only grow, and only up to storage.maxSize",
+        },
+    ],
+});
+
+/** A member always reads its claim, so it notices a new `storage.maxSize` without a restart. */
+export const claimAccess = ({ spec }: JobFacts, self: Member): AccessRule => ({
+    ...growthAccess(self),
+    ...(spec.storage.maxSize === undefined && { verbs: ["get"] }),
+});
 
 /** The command `quorum` trusts the description in an annotation. A finalizer would stop a destroy, and `immutable` all further reports. */
 const onlyReports = (name: string): Condition => ({

@@ -8,8 +8,7 @@ import type { JobFacts } from "../plan/facts";
 import { objectNames } from "../plan/names";
 import { annotationOf, type FieldName } from "../pod/record";
 import type { Condition } from "../engines/engine";
-import { memberAccess, recordAccess, SAME_OWNERS, sameBut } from "../engines/shared";
-import type { Running } from "../running/running";
+import { growthAccess, memberAccess, recordAccess, SAME_OWNERS, sameBut } from "../engines/shared";
 import type { Cluster } from "./cluster";
 import { membershipAccess } from "./membership";
 import { leaderService } from "./record";
@@ -20,13 +19,6 @@ const OPERATIONS: Readonly<Record<string, string>> = {
     patch: "UPDATE",
     delete: "DELETE",
 };
-
-/**
- * Whether the database cluster has a policy. It gets one if this login may create policies. An existing policy stays in any case: a login
- * that may not create one could not delete it either.
- */
-export const hasPolicy = (running: Running | undefined): boolean =>
-    running?.takesPolicies === true || running?.record?.hasPolicy === true;
 
 /** Registers the policy and its binding to the cluster's namespace. */
 export function registerPolicy(cluster: Cluster): void {
@@ -64,6 +56,8 @@ function policyOf(
         { ...recordAccess(facts), only: recordConditions(cluster) },
         // All members have the same rights, except for the names of their own objects.
         ...memberAccess(engine, facts, facts.first),
+        // Also without `storage.maxSize`: the policy then restricts this right before anybody gets it.
+        growthAccess(facts.first),
         ...membershipAccess(cluster),
     ].flatMap(({ apiGroup, resource, verbs, only = [] }) =>
         verbs
@@ -103,6 +97,7 @@ const isOurs = (facts: JobFacts): string =>
         facts,
         `${facts.spec.name}-(.+-)?[0-9]+`,
         jobs(facts),
+        `${facts.spec.name}-origin`,
         `${objectNames(facts.spec).recordAccess}-.+`,
     );
 

@@ -4,6 +4,8 @@ import type * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { allowedBy } from "../specification/allowances";
 import type { ClusterSpec } from "../specification/spec";
+import type { JobFacts } from "../plan/facts";
+import { MAX_SIZE_ANNOTATION } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { STORAGE_DRIVERS } from "../rules/storage";
 
@@ -17,20 +19,43 @@ export interface Disk {
 
 /** An opened storage driver. Opening it has registered the objects that all disks of a Kubernetes cluster share. */
 export interface Storage {
-    /** Registers the disk of one member below the member's component. */
-    diskOf(member: Member, component: pulumi.Resource): Disk;
+    /** Registers the disk of one member below the member's component. `newSize` is as in {@link claimOf}. */
+    diskOf(member: Member, component: pulumi.Resource, newSize?: pulumi.Output<string>): Disk;
 }
 
 /**
  * The fields of a claim whose change would replace the claim, and delete the member's data with it (pulumi-kubernetes, provider/diff.go).
  * They keep the value with which the claim was created, whatever the configuration or another release of Quorum says.
  */
-export const CLAIM_FOR_EVER = [
+const CLAIM_FOR_EVER = [
     "spec.accessModes",
     "spec.selector",
     "spec.storageClassName",
     "spec.volumeName",
 ];
+
+/** The parts of a claim that are the same for all drivers. */
+export interface ClaimParts {
+    readonly size: pulumi.Input<string>;
+    readonly annotations: Readonly<Record<string, string>>;
+    readonly ignoreChanges: string[];
+}
+
+/** `newSize` is the size of a claim that does not exist yet. Default: that of the largest disk. */
+export function claimOf(
+    { spec: { storage }, diskSizes }: JobFacts,
+    { name }: Member,
+    newSize: pulumi.Input<string> = diskSizes.largest,
+): ClaimParts {
+    // The claim may grow during the update. For an ignored field, the provider sends the value that it finds at that moment.
+    const kept = diskSizes.isResized(name) ? [] : ["spec.resources.requests.storage"];
+    return {
+        size: diskSizes.requestOf(name) ?? newSize,
+        annotations:
+            storage.maxSize === undefined ? {} : { [MAX_SIZE_ANNOTATION]: storage.maxSize },
+        ignoreChanges: [...CLAIM_FOR_EVER, ...kept],
+    };
+}
 
 /**
  * Annotation of a claim that Pulumi does not wait for; the member that uses the claim waits for its disk. If the StorageClass binds with

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { POD_ANNOTATION } from "../plan/description";
 import { oneMemberSelector } from "../plan/names";
 import type { Member } from "../plan/topology";
-import { memberAccess } from "../engines/shared";
+import { claimAccess, memberAccess } from "../engines/shared";
 import { VERSION_ANNOTATION } from "../running/running";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
@@ -18,6 +18,8 @@ const MARGIN_SECONDS = 60;
 
 export interface MemberArgs {
     readonly storage: Storage;
+    /** The size of a new disk, if it is known only during the update. */
+    readonly newDiskSize?: pulumi.Output<string> | undefined;
     /** The members that must be ready before this one is changed. */
     readonly previous: readonly MemberResource[];
     /** The StatefulSet is registered only if this succeeds. */
@@ -43,9 +45,12 @@ export class MemberResource extends pulumi.ComponentResource {
         const { engine, facts, files, spec, options } = cluster;
         const metadata = cluster.metadata(member.name);
         this.member = member;
-        this.disk = args.storage.diskOf(member, this);
+        this.disk = args.storage.diskOf(member, this, args.newDiskSize);
         this.service = registerMemberService(cluster, member);
-        const account = registerAccount(cluster, metadata, memberAccess(engine, facts, member));
+        const account = registerAccount(cluster, metadata, [
+            ...memberAccess(engine, facts, member),
+            claimAccess(facts, member),
+        ]);
         const dependsOn = [
             ...options.dependsOn,
             this.disk.claim,

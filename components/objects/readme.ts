@@ -21,6 +21,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
 
 export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string {
     const { members, endpoints, commands, archive, cost } = parts;
+    const { size, maxSize } = spec.storage;
     const zones = [...new Set(members.map(({ zone }) => zone))].sort();
     const namesIn = (zone: string) =>
         members.filter((member) => member.zone === zone).map(({ name }) => name);
@@ -31,7 +32,7 @@ export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string 
     ]);
     return [
         `# ${spec.name}`,
-        `${engine.title} with the image \`${spec.image}\`, in namespace \`${spec.namespace}\`. Each member has a disk of ${spec.storage.size}.`,
+        `${engine.title} with the image \`${spec.image}\`, in namespace \`${spec.namespace}\`. Each member has a disk of ${size}${maxSize === undefined ? "" : `, which grows up to ${maxSize}`}.`,
         "## Members",
         table(
             ["Zone", "Members"],

@@ -1,6 +1,7 @@
 // Facts: the names and addresses that an engine's pods and jobs are made from.
 
 import type { CompleteSpec, PodSpec } from "../specification/spec";
+import { type DiskSizes, diskSizesOf, type FoundDisks } from "./disks";
 import { memberDomain, objectNames, serviceAddress } from "./names";
 import { homeOf, type Member, type Plan } from "./topology";
 
@@ -28,10 +29,11 @@ export interface JobFacts extends PodFacts, Plan {
     readonly spec: CompleteSpec;
     /** The zones whose Kubernetes cluster does not hold the cluster record, including zones without members. */
     readonly remoteZones: readonly string[];
+    readonly diskSizes: DiskSizes;
 }
 
-/** Derives the facts from a specification and its plan. */
-export function factsOf(spec: CompleteSpec, plan: Plan): JobFacts {
+/** Derives the facts from a specification, its plan, and the disks that exist. */
+export function factsOf(spec: CompleteSpec, plan: Plan, found?: FoundDisks): JobFacts {
     const home = homeOf(spec);
     const domain = memberDomain(spec);
     return {
@@ -44,5 +46,6 @@ export function factsOf(spec: CompleteSpec, plan: Plan): JobFacts {
         remoteZones: home === undefined ? [] : spec.zones.filter((zone) => zone !== home).sort(),
         service: (suffix) => serviceAddress(spec, `${spec.name}${suffix}`),
         record: objectNames(spec).record,
+        diskSizes: diskSizesOf(spec, plan, found),
     };
 }

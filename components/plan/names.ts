@@ -116,6 +116,9 @@ export const STACK_ID_ANNOTATION = "quorum.dev/stack-id";
 /** Annotation of an object with data that `pulumi destroy` would delete. */
 export const ON_DELETE_ANNOTATION = "quorum.dev/on-delete";
 
+/** Annotation of a member's claim: `storage.maxSize`. */
+export const MAX_SIZE_ANNOTATION = "quorum.dev/max-size";
+
 /** Label of a node: its zone. */
 export const ZONE_LABEL = "topology.kubernetes.io/zone";
 

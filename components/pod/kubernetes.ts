@@ -21,7 +21,10 @@ interface Parts {
     readonly configmaps: { readonly data?: Data };
     readonly secrets: { readonly data?: Data };
     readonly pods: { readonly spec: { readonly nodeName?: string } };
-    readonly persistentvolumeclaims: unknown;
+    readonly persistentvolumeclaims: {
+        readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } };
+        readonly status?: { readonly capacity?: { readonly storage?: string } };
+    };
     readonly deployments: unknown;
     readonly statefulsets: { readonly spec: { readonly replicas?: number } };
     readonly cronjobs: unknown;

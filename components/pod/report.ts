@@ -41,6 +41,22 @@ export interface Waiting {
     readonly remedy?: string | undefined;
 }
 
+/** The member's claim, in bytes. */
+export interface Growth {
+    /** `storage.maxSize`. */
+    readonly limit: number;
+    readonly requested: number;
+    readonly capacity: number;
+    /** Since when the agent has seen a capacity below the request, in Unix seconds. Left out if the disk has its size. */
+    readonly pendingSince?: number;
+}
+
+/** The used share from which a disk grows. Percona's operators have the same. */
+export const GROWS_AT = 0.8;
+
+/** A growth that takes longer, in seconds, hangs. The kubelet notices a larger disk within 90 s (`syncFrequency`, and up to half of it). */
+export const SLOW_GROWTH_SECONDS = 600;
+
 export interface Report {
     /** When the agent looked, by the API server's clock, in RFC 3339. */
     readonly at: string;
@@ -51,6 +67,8 @@ export interface Report {
     readonly waiting?: Waiting | undefined;
     /** In bytes. `isFull`: too little is free for writes. */
     readonly disk?: { readonly free: number; readonly size: number; readonly isFull: boolean };
+    /** Only with `storage.maxSize`. */
+    readonly growth?: Growth | undefined;
     /** The ends of the mounted certificates, in RFC 3339. */
     readonly certificates?: { readonly member: string; readonly authority: string };
     /** Those of the server, and those that the agent has noticed. */

@@ -24,6 +24,7 @@ import { versionOfImage } from "../engines/image-version";
 import { accessProblems } from "./access";
 import { ADDONS } from "./addons";
 import { crossChecks } from "./cross-checks";
+import { maxSizeProblems } from "./disks";
 import { imageProblems } from "./images";
 import { layoutProblems } from "./layouts";
 import { originProblems } from "./origin";
@@ -225,6 +226,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...originProblems(spec, engine),
         ...layoutProblems(spec, engine),
         ...limitProblems(spec),
+        ...maxSizeProblems(spec),
         ...accessProblems(spec, engine, plan),
         ...PLATFORMS[spec.platform].planProblems(spec, plan),
     ];

@@ -12,7 +12,7 @@ import type { Engine } from "../engines/engine";
 import { ACCESS_RULES } from "./access";
 import { ADDONS } from "./addons";
 import { recentBaseRule } from "./addons/backup";
-import { DISK_RULES } from "./disks";
+import { DISK_RULES, newDisksRule } from "./disks";
 import { addressesRule, GKE_RULES } from "./gke/changes";
 import { homeRule } from "./layouts";
 import { originRule } from "./origin";
@@ -60,6 +60,7 @@ export function findChanges(
     const rules = new Set([
         ...ofAll,
         ...ofKeys,
+        newDisksRule,
         combinationRule,
         recentBaseRule,
         awayRule,

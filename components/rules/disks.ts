@@ -1,33 +1,64 @@
 // Change rules for the disks of all storage drivers. Rules for a single driver are in the driver's own file.
 
 import { allowance, type Allowance } from "../specification/allowances";
+import type { Problem } from "../specification/problems";
 import { parseQuantity } from "../specification/quantity";
-import { compareSeries } from "../specification/series";
+import type { ClusterSpec } from "../specification/spec";
+import { canGoBack, diskSizesOf } from "../plan/disks";
 import type { Running } from "../running/running";
-import { announced, changeOf, type Finding, found, type Rule, type RulesOf } from "./rule";
+import {
+    announced,
+    changeOf,
+    type Finding,
+    found,
+    type Rule,
+    type RulesOf,
+    type Side,
+} from "./rule";
+import { STORAGE_DRIVERS } from "./storage";
 import { EMPTY_DISKS, unboundClaims } from "./storage/driver";
 
 const SHRINKS = "a disk cannot shrink.";
 const GROWS =
     "every member's disk grows in place; nothing is restarted, and it cannot shrink again.";
 
-/**
- * The first Kubernetes release that accepts a smaller size again, as long as no disk is larger (RecoverVolumeExpansionFailure).
- */
-const TAKES_BACK = "1.32";
+/** Why `storage.maxSize` cannot work with a specification. room.ts has the reasons that depend on the Kubernetes cluster. */
+export function maxSizeProblems({ storage, layout }: ClusterSpec): Problem[] {
+    const { driver, size, maxSize } = storage;
+    if (maxSize === undefined) return [];
+    const refuse = (reason: string) => [{ path: "storage.maxSize", value: maxSize, reason }];
+    const { cannotGrow } = STORAGE_DRIVERS[driver];
+    if (cannotGrow !== undefined) return refuse(`${cannotGrow} Remove the key`);
+    if (layout === "cluster-per-zone") {
+        return refuse(
+            "needs the admission policy, and layout cluster-per-zone has it in only one Kubernetes cluster: remove the key, and raise quorum:storage.size when a disk fills",
+        );
+    }
+    return parseQuantity(maxSize) < parseQuantity(size)
+        ? refuse(`is less than quorum:storage.size ${size}: raise it`)
+        : [];
+}
 
 /**
- * Whether all disks are still smaller than a size, and can go back to it. With several Kubernetes clusters this is unknown, because only the release
- * of the first one is known.
+ * Whether all disks are still smaller than the wanted size, and can go back to it. With several Kubernetes clusters this is unknown, because
+ * only the release of the first one is known.
  */
-const hasNotGrown = (running: Running | undefined, size: number, layout: string): boolean =>
+const hasNotGrown = (running: Running | undefined, { storage, layout }: Side): boolean =>
     running !== undefined &&
     layout !== "cluster-per-zone" &&
-    compareSeries(running.inventory?.release ?? "1.0", TAKES_BACK) >= 0 &&
     running.claims.length > 0 &&
-    running.claims.every(
-        ({ capacity }) => capacity !== undefined && parseQuantity(capacity) < size,
-    );
+    running.claims.every((claim) => canGoBack(running, claim, storage.size));
+
+const namesOf = (claims: Running["claims"]): string => claims.map(({ name }) => name).join(", ");
+
+/** What a larger `storage.size` does to disks that may have grown already. */
+function growthText(size: number, claims: Running["claims"] = []): string {
+    const large = claims.filter((claim) => parseQuantity(claim.size) > size);
+    if (large.length === 0) return GROWS;
+    return large.length === claims.length
+        ? "no disk grows: all of them are larger already."
+        : `disks grow in place, except for the larger ones of ${namesOf(large)}; nothing is restarted, and they cannot shrink again.`;
+}
 
 const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     const [before, after] = [parseQuantity(old.storage.size), parseQuantity(wanted.storage.size)];
@@ -46,7 +77,7 @@ const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     if (before === after) {
         return [];
     }
-    if (after < before && hasNotGrown(running, after, wanted.layout)) {
+    if (after < before && hasNotGrown(running, wanted)) {
         return [finding("announced", "no disk is that large yet: all of them grow to this size.")];
     }
     if (after < before) {
@@ -56,8 +87,55 @@ const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     }
     const { cannotGrow } = wanted.disks;
     return cannotGrow === undefined
-        ? [finding("announced", unboundClaims(GROWS)(old, isReached))]
+        ? [finding("announced", unboundClaims(growthText(after, running?.claims))(old, isReached))]
         : [finding("refused", cannotGrow)];
+};
+
+const maxSizeRule: Rule = (old, wanted, { running }) => {
+    const { maxSize } = wanted.storage;
+    const larger = (running?.claims ?? []).filter(
+        ({ size }) => maxSize !== undefined && parseQuantity(size) > parseQuantity(maxSize),
+    );
+    const reason =
+        maxSize === undefined
+            ? "disks no longer grow by themselves. They keep their sizes, and no member is restarted."
+            : [
+                  ...growthOf(wanted),
+                  "No member is restarted.",
+                  ...(larger.length > 0
+                      ? [`The larger disks of ${namesOf(larger)} keep their sizes.`]
+                      : []),
+              ].join(" ");
+    return found(changeOf("storage.maxSize", [old, wanted], { severity: "announced", reason }));
+};
+
+/** What `storage.maxSize` does, for preview. */
+export function growthOf({ storage: { maxSize }, backup }: ClusterSpec): string[] {
+    if (maxSize === undefined) return [];
+    const scratch =
+        backup && backup.scratch?.size === undefined
+            ? ` A backup's scratch disk has ${maxSize} while it runs (quorum:backup.scratch.size).`
+            : "";
+    return [
+        `each disk grows by itself when it is 80 % full, up to ${maxSize}. It then costs more, and cannot shrink again.${scratch}`,
+    ];
+}
+
+/** New members get more than `storage.size` if other disks have grown. */
+export const newDisksRule: Rule = (_, wanted, { running }) => {
+    const { largest, requestOf } = diskSizesOf(wanted, wanted.plan, running);
+    const names = wanted.plan.members.map(({ name }) => name).filter((name) => !requestOf(name));
+    const { size } = wanted.storage;
+    return found(
+        names.length > 0 &&
+            largest !== size && {
+                severity: "announced",
+                path: "storage.size",
+                old: size,
+                new: size,
+                reason: `the new disk of ${names.join(", ")} gets ${largest}, because another member's disk has grown to that size.`,
+            },
+    );
 };
 
 const onDeleteRule = announced("storage.onDelete", (_, { storage, name, disks }) => {
@@ -74,10 +152,13 @@ const driverRule: Rule = (old, wanted) =>
     found(changeOf("storage.driver", [old, wanted], { severity: "refused", reason: EMPTY_DISKS }));
 
 /** The change rules of the keys that all drivers share. */
-export const DISK_RULES: RulesOf<"storage.driver" | "storage.size" | "storage.onDelete"> = {
+export const DISK_RULES: RulesOf<
+    "storage.driver" | "storage.size" | "storage.maxSize" | "storage.onDelete"
+> = {
     // Another driver would remove volumes and disks from the program. No override allows that.
     "storage.driver": ["refused", driverRule],
     "storage.size": ["grows in place (not `local`); shrinking is refused", sizeRule],
+    "storage.maxSize": ["restarts no member; a disk above a lower limit keeps its size", maxSizeRule],
     "storage.onDelete": [
         "applies to the next `pulumi destroy`; `delete` is announced",
         onDeleteRule,

@@ -9,6 +9,7 @@ import { Refusal } from "../specification/refusal";
 import type { ClusterSpecInput } from "../specification/spec";
 import { inConfiguration, type Wording } from "../specification/wording";
 
+import { diskSizesOf } from "../plan/disks";
 import { engineOf } from "../engines";
 import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
@@ -16,6 +17,7 @@ import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
+import { growthOf } from "./disks";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { beginningOf } from "./origin";
@@ -23,7 +25,7 @@ import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
 import { awayRule, driftOf, nothingToAdopt, occupied, startOf, unadoptedMembers } from "./reality";
 import { shortages } from "./room";
-import type { Circumstances, Compared, Finding } from "./rule";
+import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { firstUsers } from "./users";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
@@ -175,6 +177,7 @@ export function remarksOn(
                   ...openings(wanted),
                   ...firstUsers(wanted),
                   ...beginningOf(wanted),
+                  ...growthOf(wanted),
                   ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
                   ...reads.map(({ reason }) => reason),
               ].map((text) => said("info", text));
@@ -193,7 +196,10 @@ export function remarksOn(
         return refused.map((finding) => said("error", describe(finding), finding));
     }
     const { used, idle } = overridden(findings, attempted, wanted, circumstances);
-    const cost = PLATFORMS[wanted.platform].costChange?.(planned(old), planned(wanted));
+    const cost = PLATFORMS[wanted.platform].costChange?.(
+        asGrown(old, running),
+        asGrown(wanted, running),
+    );
     return [
         ...used.map((finding) =>
             said("warning", `allowed by quorum:allowChanges: ${describe(finding)}`, finding),
@@ -204,6 +210,13 @@ export function remarksOn(
             .map((finding) => said("info", finding.reason, finding)),
         ...(cost === undefined ? [] : [said("info", cost)]),
     ];
+}
+
+/** A specification with the size that new disks get, for the costs of a change. */
+function asGrown(spec: Compared, running: Running | undefined): Side {
+    const side = planned(spec);
+    const { largest } = diskSizesOf(side, side.plan, running);
+    return { ...side, storage: { ...side.storage, size: largest } };
 }
 
 /** One line about the parts that Quorum's tests have never run for real. */

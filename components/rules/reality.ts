@@ -173,10 +173,20 @@ function claimDrift(
         capacity !== undefined &&
         parseQuantity(capacity) < parseQuantity(size)
     ) {
+        const back =
+            parseQuantity(capacity) < parseQuantity(wanted.storage.size)
+                ? ` Until it has grown, quorum:storage.size may go back to anything above ${capacity}.`
+                : "";
         return [
             `the disk of ${name} has ${capacity}, and ${size} were asked for: it still grows, or cannot (kubectl --namespace ` +
-                `${wanted.namespace} describe pvc ${name}). Until it has grown, quorum:storage.size may go back to anything above ` +
-                `${capacity}.`,
+                `${wanted.namespace} describe pvc ${name}).${back}`,
+        ];
+    }
+    const { size: floor, maxSize } = wanted.storage;
+    if (!claim.isLeaving && parseQuantity(size) > parseQuantity(maxSize ?? floor)) {
+        const key = `quorum:storage.${maxSize === undefined ? "size" : "maxSize"}`;
+        return [
+            `claim ${name} has ${size}, more than ${key}, and keeps that size. A restore with this configuration may lack room: pulumi config set --path ${key} ${size}.`,
         ];
     }
     return claim.isLeaving

@@ -10,7 +10,7 @@ import { ANY_ZONE, type Member } from "../plan/topology";
 import { jobContainers, memberContainers } from "../engines/containers";
 import { requestsOf, SMALL } from "../engines/requests";
 import type { Inventory, InventoryNode } from "../running/inventory";
-import type { Running } from "../running/running";
+import { hasPolicy, type Running } from "../running/running";
 import { quotaShortages } from "./quotas";
 import type { Finding, Rule, Side } from "./rule";
 
@@ -45,6 +45,7 @@ export function shortages(running: Running, wanted: Side): Finding[] {
         ...nodeShortages(inventory, running, wanted),
         ...hostShortages(inventory, running, wanted),
         ...classShortages(inventory, running, wanted),
+        ...policyShortage(running, wanted),
         ...leastShortages(running, wanted),
         // The quota already counts the pod of a member that waits for a node.
         ...quotaShortages(
@@ -336,9 +337,19 @@ export const usableNodes = (
             ),
     );
 
+/** RBAC cannot restrict which part of its claim a member changes. */
+function policyShortage(running: Running, { storage: { maxSize } }: Side): Finding[] {
+    const reason =
+        "only an admission policy holds a member to this limit. That needs Kubernetes 1.30, and a login that may create one. Without it, " +
+        "a member that was taken over could enlarge its claim without a limit, or have it deleted.";
+    return maxSize === undefined || hasPolicy(running)
+        ? []
+        : [refuse("storage.maxSize", maxSize, reason, "policy")];
+}
+
 function classShortages({ classes, nodes }: Inventory, running: Running, wanted: Side): Finding[] {
     const { claims } = running;
-    const { driver, className, provisioner, size } = wanted.storage;
+    const { driver, className, provisioner, size, maxSize } = wanted.storage;
     if (classes === undefined || driver !== "dynamic" || provisioner !== undefined) {
         return [];
     }
@@ -384,6 +395,10 @@ function classShortages({ classes, nodes }: Inventory, running: Running, wanted:
             `${zones.join(", ")}, and the member could not start in its own zone. Use a class that waits for the member: pulumi ` +
             `config set --path ${way}.`;
         return [refuse(path, className, reason, `class-${used.name}`)];
+    }
+    if (maxSize !== undefined && !used.canGrow) {
+        const reason = `disks of StorageClass ${used.name} do not grow (allowVolumeExpansion). Remove the key, or use a class whose disks grow.`;
+        return [refuse("storage.maxSize", maxSize, reason, `class-${used.name}`)];
     }
     const small = claims.filter(
         (claim) => claim.isBound && parseQuantity(claim.size) < parseQuantity(size),

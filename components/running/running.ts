@@ -153,6 +153,13 @@ export interface RunningClaim {
     readonly isLeaving: boolean;
 }
 
+/**
+ * Whether the database cluster has an admission policy. It gets one if this login may create policies. An existing policy stays in any case:
+ * a login that may not create one could not delete it either.
+ */
+export const hasPolicy = ({ takesPolicies, record }: Running): boolean =>
+    takesPolicies === true || record?.hasPolicy === true;
+
 /** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
 export const VERSION_ANNOTATION = "quorum.dev/version";
 

@@ -19,6 +19,7 @@ export const OTHER_TOOLS: OtherWords = {
         clusterDomain: "clusterServiceDNSSuffix",
         storage: "persistence volume volumeSpec volumeClaimTemplates",
         "storage.size": "disk diskSize volumeSize allocatedStorage",
+        "storage.maxSize": "maxAllocatedStorage storageAutoscaling",
         "storage.className": "storageType volumeType",
         "storage.onDelete": "terminationPolicy reclaimPolicy",
         "machines.type": "machineType nodeType",

@@ -114,11 +114,20 @@ const storageSchema = z.strictObject({
      */
     driver: z.enum(DRIVER_NAMES).optional(),
     /**
-     * Size of each member's disk, as a Kubernetes quantity.
+     * Smallest size of each member's disk, as a Kubernetes quantity. A disk that has grown beyond it keeps its size, and new members get the
+     * size of the largest disk.
      *
      * @example 100Gi
      */
     size: bytes("a disk size", "10Gi", BOUNDS.disk).default("10Gi"),
+    /**
+     * Largest size to which a disk grows by itself, as a Kubernetes quantity. A member enlarges its disk by a quarter when it is 80 % full,
+     * without a restart. A disk never shrinks again. The StorageClass must allow expansion (docs/disks.md).
+     *
+     * @default none: disks do not grow by themselves
+     * @example 500Gi
+     */
+    maxSize: bytes("a disk size", "500Gi", BOUNDS.disk).optional(),
     ...dynamicKeys,
     ...localKeys,
     ...gceDiskKeys,

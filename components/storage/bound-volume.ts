@@ -5,7 +5,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import type { Member } from "../plan/topology";
 import type { Cluster } from "../objects/cluster";
-import { CLAIM_FOR_EVER, type Disk, NOT_AWAITED } from "../objects/disk";
+import { type ClaimParts, type Disk, NOT_AWAITED } from "../objects/disk";
 
 /**
  * The fields of a volume that keep the value with which it was created. A change of its source would replace the volume, and Kubernetes
@@ -27,10 +27,9 @@ export interface BoundVolume {
     readonly nodes: { readonly key: string; readonly values: readonly string[] };
     /** Whether Kubernetes can grow the disk. Then Kubernetes updates the capacity of the volume, and Pulumi leaves it as it is. */
     readonly grows: boolean;
-    /** Size of the disk, as a Kubernetes quantity. */
-    readonly size: string;
+    readonly claim: ClaimParts;
     /** Annotations of the claim that say what Pulumi waits for. Default: nothing. */
-    readonly annotations?: Readonly<Record<string, string>>;
+    readonly awaited?: Readonly<Record<string, string>>;
     /** {@link Disk.place} */
     readonly place: Disk["place"];
 }
@@ -41,7 +40,8 @@ export function registerBoundVolume(
     member: Member,
     disk: BoundVolume,
 ): Disk {
-    const { source, nodes, size, annotations = NOT_AWAITED } = disk;
+    const { source, nodes, awaited = NOT_AWAITED } = disk;
+    const { size, annotations, ignoreChanges } = disk.claim;
     const volumeName = `${spec.namespace}-${member.name}`;
     const common = {
         accessModes: ["ReadWriteOnce"],
@@ -79,13 +79,13 @@ export function registerBoundVolume(
     const claim = new k8s.core.v1.PersistentVolumeClaim(
         named(`${member.name}-disk`),
         {
-            metadata: { ...metadata(member.name), annotations },
+            metadata: { ...metadata(member.name), annotations: { ...awaited, ...annotations } },
             spec: { ...common, volumeName, resources: { requests: { storage: size } } },
         },
         {
             parent,
             dependsOn: [...options.dependsOn, volume],
-            ignoreChanges: CLAIM_FOR_EVER,
+            ignoreChanges,
             provider: adoptingProvider,
         },
     );

@@ -4,7 +4,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import type { Cluster } from "../objects/cluster";
-import { CLAIM_FOR_EVER, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
+import { claimOf, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 
 /** After an adoption, the earlier stack is still a manager of the size. `MemberDisks` has no other source of this annotation. */
 const FORCED = { "pulumi.com/patchForce": "true" };
@@ -16,7 +16,8 @@ export function openDynamic(cluster: Cluster): Storage {
     // Plain text: if the StorageClass is recreated, the claims stay.
     const className = made ? objectNames(spec).storageClass : storage.className;
     return {
-        diskOf: (member, component) => {
+        diskOf: (member, component, newSize) => {
+            const { size, annotations, ignoreChanges } = claimOf(cluster.facts, member, newSize);
             const { named, metadata, options } = cluster
                 .ofMember(member)
                 .below(component)
@@ -26,12 +27,12 @@ export function openDynamic(cluster: Cluster): Storage {
                 {
                     metadata: {
                         ...metadata(member.name),
-                        annotations: { ...NOT_AWAITED, ...FORCED },
+                        annotations: { ...NOT_AWAITED, ...FORCED, ...annotations },
                     },
                     spec: {
                         accessModes: ["ReadWriteOnce"],
                         storageClassName: className,
-                        resources: { requests: { storage: storage.size } },
+                        resources: { requests: { storage: size } },
                     },
                 },
                 {
@@ -41,7 +42,7 @@ export function openDynamic(cluster: Cluster): Storage {
                     // existing namespace stays, so there Pulumi deletes them, unless the database is protected.
                     retainOnDelete:
                         spec.createNamespace || storage.onDelete === "keep" || isProtected,
-                    ignoreChanges: CLAIM_FOR_EVER,
+                    ignoreChanges,
                     provider: adoptingProvider,
                 },
             );

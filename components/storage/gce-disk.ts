@@ -3,14 +3,14 @@
 import { Disk as ZonalDisk } from "@pulumi/gcp/compute/disk";
 import { RegionDisk } from "@pulumi/gcp/compute/regionDisk";
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { CSI_DRIVER } from "../specification/keys/machine-families";
-import { binaryQuantity, GIB } from "../specification/quantity";
+import { binaryQuantity, GIB, parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
-import { type DiskPlan, diskPlanOf, regionOf } from "../plan/gke";
+import { type DiskPlan, diskPlanOf, gibOf, regionOf } from "../plan/gke";
 import { cloudLabels, objectNames } from "../plan/names";
 import type { Cluster } from "../objects/cluster";
-import { classForEver, type Storage } from "../objects/disk";
+import { claimOf, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 import { registerBoundVolume } from "./bound-volume";
 
 /** The label with which Google's CSI driver names the zone of a node. */
@@ -33,6 +33,11 @@ const DISK_FOR_EVER = [
 ];
 const REGION_DISK_FOR_EVER = [...EVERY_DISK_FOR_EVER, "region", "replicaZones"];
 
+/** Waits until the member's file system has the requested size, which the provider does not do by itself. The filter is that of RFC 9535. */
+const GROWN = {
+    "pulumi.com/waitFor": "jsonpath={.status.capacity[?(@ == $.spec.resources.requests.storage)]}",
+};
+
 const diskLabels = (spec: ClusterSpec) => ({ ...cloudLabels(spec), "quorum-engine": spec.engine });
 
 export function openGceDisks(cluster: Cluster): Storage {
@@ -51,39 +56,49 @@ export function openGceDisks(cluster: Cluster): Storage {
         { parent, ignoreChanges: classForEver(spec) },
     );
     return {
-        diskOf: (member, component) => {
+        diskOf: (member, component, newSize) => {
             const own = cluster.ofMember(member).below(component);
+            const { diskSizes } = own.facts;
             const plan = diskPlanOf(spec, member);
-            const disk = registerDisk(own, plan);
-            const size = binaryQuantity(plan.gib * GIB);
+            const gib = newSize?.apply(wholeGib) ?? wholeGib(diskSizes.largest);
+            const disk = registerDisk(own, plan, gib);
+            // The claims of an earlier stack are gone with its Kubernetes cluster, so only the imported disk says how far it has grown.
+            const size = pulumi
+                .all([gib, spec.adopt ? disk.size : 0])
+                .apply((sizes) => binaryQuantity(Math.max(...sizes) * GIB));
+            const request = diskSizes.requestOf(member.name) ?? spec.storage.size;
             return registerBoundVolume(own, member, {
                 source: { csi: { driver: CSI_DRIVER, volumeHandle: plan.id, fsType: "ext4" } },
                 dependsOn: [storageClass, disk],
                 nodes: { key: ZONE, values: zonesOf(plan) },
                 grows: true,
-                size,
-                annotations: {
-                    // Waits until the member's file system has grown, too, which the provider does not do by itself. The provider compares
-                    // the size as text.
-                    "pulumi.com/waitFor": `jsonpath={.status.capacity.storage}=${size}`,
-                },
+                claim: claimOf(own.facts, member, size),
+                // An update does not wait for a growth that an agent or a person has asked for. It may hang, and the update may be the remedy.
+                awaited:
+                    parseQuantity(request) > parseQuantity(spec.storage.size) ? NOT_AWAITED : GROWN,
                 place: plan.id,
             });
         },
     };
 }
 
+const wholeGib = (size: string): number => Math.ceil(gibOf(size));
+
 const zonesOf = ({ zone, replicaZone }: DiskPlan): string[] =>
     replicaZone === undefined ? [zone] : [zone, replicaZone];
 
 /** Registers the disk, or with `adopt` imports the disk of this name that an earlier stack kept. */
-function registerDisk({ spec, named, parent }: Cluster, plan: DiskPlan): pulumi.Resource {
+function registerDisk(
+    { spec, named, parent }: Cluster,
+    plan: DiskPlan,
+    gib: pulumi.Input<number>,
+): ZonalDisk | RegionDisk {
     const { disk, onDelete } = spec.storage;
     const args = {
         name: plan.name,
         project: spec.gke!.project!,
         type: plan.type,
-        size: plan.gib,
+        size: gib,
         labels: diskLabels(spec),
         ...(disk?.iops !== undefined && { provisionedIops: disk.iops }),
         ...(disk?.throughput !== undefined && { provisionedThroughput: disk.throughput }),

@@ -7,7 +7,7 @@ import { HOST_LABEL, objectNames } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { resources, SMALL } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
-import { classForEver, type Storage } from "../objects/disk";
+import { claimOf, classForEver, type Storage } from "../objects/disk";
 import {
     LOGS_ON_ERROR,
     placement,
@@ -55,7 +55,7 @@ export function openLocal(cluster: Cluster): Storage {
                 dependsOn: [storageClass, prepared],
                 nodes: { key: HOST_LABEL, values: [node] },
                 grows: false,
-                size: storage.size,
+                claim: claimOf(own.facts, member),
                 place: `${node}:${directory}`,
             });
         },

@@ -26,7 +26,7 @@ export interface MemberDisksArgs {
  * and `storage.onDelete` says whether disks outlive the stack. Do not use it together with a DatabaseCluster of the same specification,
  * which has disks of its own.
  *
- * @throws SpecError with layout `cluster-per-zone`, whose disks are in several Kubernetes clusters.
+ * @throws SpecError with layout `cluster-per-zone`, whose disks are in several Kubernetes clusters, and with `storage.maxSize`.
  * @example
  * const { claims } = new MemberDisks("orders", { accepted: acceptSpec(wanted), namespace, kubernetes });
  */
@@ -43,6 +43,11 @@ export class MemberDisks extends pulumi.ComponentResource {
         if (spec.layout === "cluster-per-zone") {
             const reason = "has its disks in several Kubernetes clusters: use DatabaseCluster";
             throw new SpecError([{ path: "layout", value: spec.layout, reason }]);
+        }
+        if (spec.storage.maxSize !== undefined) {
+            const reason =
+                "needs the agents of a DatabaseCluster, which enlarge the disks: remove it";
+            throw new SpecError([{ path: "storage.maxSize", value: spec.storage.maxSize, reason }]);
         }
         super("quorum:index:MemberDisks", name, {}, pulumi.mergeOptions(kubernetes?.options, opts));
         const facts = factsOf(spec, plan);

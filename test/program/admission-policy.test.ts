@@ -73,7 +73,7 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
           "failurePolicy": "Fail",
           "matchConditions": [
             {
-              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-(.+-)?[0-9]+|orders-membership(-upgrade)?|orders-record-access-.+)$")",
+              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-(.+-)?[0-9]+|orders-membership(-upgrade)?|orders-origin|orders-record-access-.+)$")",
               "name": "members-and-jobs",
             },
           ],
@@ -105,6 +105,20 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
                 ],
                 "resources": [
                   "configmaps",
+                ],
+              },
+              {
+                "apiGroups": [
+                  "",
+                ],
+                "apiVersions": [
+                  "v1",
+                ],
+                "operations": [
+                  "UPDATE",
+                ],
+                "resources": [
+                  "persistentvolumeclaims",
                 ],
               },
               {
@@ -169,6 +183,14 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
               "message": "of the members' reports, only the data may change",
             },
             {
+              "expression": "request.resource.resource != "persistentvolumeclaims" || request.operation != "UPDATE" || ([oldObject, object].all(each, each.metadata.?labels.orValue({}).all(key, key in [] || object.metadata.?labels[?key] == oldObject.metadata.?labels[?key])) && [oldObject, object].all(each, each.metadata.?annotations.orValue({}).all(key, key in [] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key])) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && [oldObject, object].all(each, each.spec.all(key, key == "resources" || object.spec[?key] == oldObject.spec[?key])))",
+              "message": "of a claim, only the size may change",
+            },
+            {
+              "expression": "request.resource.resource != "persistentvolumeclaims" || request.operation != "UPDATE" || (!quantity(object.spec.resources.requests.storage).isLessThan(quantity(oldObject.spec.resources.requests.storage)) && !quantity(object.spec.resources.requests.storage).isGreaterThan(quantity(oldObject.metadata.?annotations[?"quorum.dev/max-size"].orValue("0"))))",
+              "message": "a claim may only grow, and only up to storage.maxSize",
+            },
+            {
               "expression": "request.resource.resource != "pods" || request.operation != "DELETE" || (oldObject.metadata.?labels[?"app.kubernetes.io/instance"].orValue("") == "orders" && oldObject.metadata.?labels[?"app.kubernetes.io/component"].orValue("") == "member")",
               "message": "only pods, claims and StatefulSets of members of orders may be deleted",
             },
@@ -200,6 +222,7 @@ test("PostgreSQL's policy also covers what Patroni needs", async () => {
         "UPDATE configmaps",
         "CREATE configmaps",
         "UPDATE pods",
+        "UPDATE persistentvolumeclaims",
         "DELETE pods",
         "DELETE statefulsets",
         "DELETE persistentvolumeclaims",

@@ -68,6 +68,7 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
     storage: [
         { size: "10Gi" },
         { size: "20Gi" },
+        { maxSize: "50Gi" },
         { size: "20Gi", onDelete: "delete" },
         { onDelete: "delete" },
         { className: "fast" },

@@ -134,14 +134,15 @@ describe("a program's requests to Google", () => {
     });
 });
 
-test("the size to wait for is written as Kubernetes writes it", async () => {
+test("an update waits until a claim has the requested size", async () => {
     const sized = await run({ storage: '{"size":"1024Gi"}' }, { preview: true });
     const claims = ofType(sized, "kubernetes:core/v1:PersistentVolumeClaim");
     expect(claims).toHaveLength(3);
     for (const { inputs } of claims) {
         expect(valueAt(inputs, "metadata.annotations")).toEqual({
             "pulumi.com/patchForce": "true",
-            "pulumi.com/waitFor": "jsonpath={.status.capacity.storage}=1Ti",
+            "pulumi.com/waitFor":
+                "jsonpath={.status.capacity[?(@ == $.spec.resources.requests.storage)]}",
         });
     }
 });

@@ -123,7 +123,7 @@ const STRAYS = { app: "shop" };
 
 beforeAll(async () => {
     plane = await startControlPlane();
-    await make(ORDERS);
+    await make({ ...ORDERS, storage: { maxSize: "50Gi" } });
     await make(FILES);
     for (const kind of ["Pod", "PersistentVolumeClaim", "StatefulSet"]) {
         const one = kind === "Pod" ? "orders-a-0-0" : "orders-a-0";
@@ -206,6 +206,75 @@ test("a member changes only the data of the reports", async () => {
     ]) {
         expect(await answer(body)).toBe("of the members' reports, only the data may change");
     }
+});
+
+describe("a member's claim", () => {
+    const claim = (body: TreeObject, name = "orders-a-0") =>
+        patch("PersistentVolumeClaim", name.split("-")[0]!, name, body);
+    const sized = (storage: string) => ({ spec: { resources: { requests: { storage } } } });
+    const ONLY_SIZE = "of a claim, only the size may change";
+    const LIMITED = "a claim may only grow, and only up to storage.maxSize";
+
+    const classes = "/apis/storage.k8s.io/v1/storageclasses";
+
+    // Kubernetes resizes only a bound claim whose class allows it.
+    beforeAll(async () => {
+        const contentType = "application/merge-patch+json";
+        const body = {
+            metadata: { name: "fast" },
+            provisioner: "example.com/disks",
+            allowVolumeExpansion: true,
+        };
+        await plane.request({
+            method: "POST",
+            path: classes,
+            body,
+        });
+        const bound = claim({ spec: { storageClassName: "fast", volumeName: "volume" } });
+        await plane.request({ ...bound, contentType });
+        const status = { status: { phase: "Bound", capacity: { storage: "10Gi" } } };
+        await plane.request({ ...bound, path: `${bound.path}/status`, body: status, contentType });
+        return () => plane.request({ method: "DELETE", path: `${classes}/fast` });
+    });
+
+    test("grows by its member, up to the limit", async () => {
+        for (const size of ["30Gi", "51200Mi"]) {
+            expect(await answerTo("orders", "orders-a-0", claim(sized(size)))).toBe("");
+        }
+    });
+
+    test.each<[string, TreeObject, string]>([
+        ["one byte more than the limit", sized(`${50 * 2 ** 30 + 1}`), LIMITED],
+        ["a smaller request", sized("20Gi"), LIMITED],
+        ["another limit", { ...annotate({ "max-size": "1Ti" }), ...sized("1Ti") }, ONLY_SIZE],
+        ["no limit", annotate({ "max-size": null }), ONLY_SIZE],
+        [
+            "another label",
+            { metadata: { labels: { "app.kubernetes.io/instance": "x" } } },
+            ONLY_SIZE,
+        ],
+        ["a finalizer", { metadata: { finalizers: ["example.com/x"] } }, ONLY_SIZE],
+        [
+            "an owner",
+            {
+                metadata: {
+                    ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "gone", uid: "1" }],
+                },
+            },
+            ONLY_SIZE,
+        ],
+        ["a faster kind of disk", { spec: { volumeAttributesClassName: "gold" } }, ONLY_SIZE],
+    ])("cannot get from its member: %s", async (_, body, message) => {
+        expect(await answerTo("orders", "orders-a-0", claim(body))).toBe(message);
+    });
+
+    test("is closed to other members, and to its own without storage.maxSize", async () => {
+        const closed = /cannot patch resource/;
+        expect(await answerTo("orders", "orders-b-0", claim({}))).toMatch(closed);
+        expect(await answerTo("files", "files-a-0", claim({}, "files-a-0"))).toMatch(closed);
+        const status = { ...claim({}), path: `${claim({}).path}/status` };
+        expect(await answerTo("orders", "orders-a-0", status)).toMatch(closed);
+    });
 });
 
 describe("PostgreSQL's members", () => {

@@ -173,9 +173,9 @@ const FIXED_SETTINGS = {
 
 /**
  * Patroni's settings for the whole cluster. The membership job applies them to the running cluster. They are in no pod template and no
- * configuration file, so scaling restarts no member.
+ * configuration file, so scaling restarts no member. `diskSize` is that of the smallest disk.
  */
-export function clusterSettings(spec: ClusterSpec): PatroniSettings {
+export function clusterSettings(spec: ClusterSpec, diskSize = spec.storage.size): PatroniSettings {
     const quorum = durabilityOf(spec) === "quorum";
     const durability = {
         synchronous_mode: quorum ? "quorum" : "off",
@@ -192,7 +192,7 @@ export function clusterSettings(spec: ClusterSpec): PatroniSettings {
         quorum_durability: durability,
         // The job for users and databases adds the logical slots.
         slots: { [ARCHIVE_SLOT]: spec.backup ? { type: "physical" } : null },
-        postgresql: { parameters: { ...spec.settings, ...walSettings(spec.storage.size) } },
+        postgresql: { parameters: { ...spec.settings, ...walSettings(diskSize) } },
     };
 }
 
@@ -443,7 +443,8 @@ const patroniAccess = ({ spec }: PodFacts, ...keys: readonly string[]): AccessRu
 
 function membership(facts: JobFacts): JobPart {
     const { spec } = facts;
-    const own: MembershipPart = { patroni: clusterSettings(spec), hasOrigin: Boolean(spec.origin) };
+    const patroni = clusterSettings(spec, facts.diskSizes.smallest);
+    const own: MembershipPart = { patroni, hasOrigin: Boolean(spec.origin) };
     const values = spec.logicalDecoding
         ? { ...spec.settings, wal_level: "logical" }
         : spec.settings;

@@ -5,6 +5,9 @@ import { type Changes, type ClusterRecord, union, without } from "../record";
 
 export const MIB = 1024 * 1024;
 
+/** The time limit of the question for a disk's free space, in seconds. */
+export const DISK_SECONDS = 2;
+
 /** In bytes. */
 export interface Space {
     readonly free: number;

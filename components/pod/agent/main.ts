@@ -10,6 +10,7 @@ import { AGENT_PORT, type AgentPlan } from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
 import { writeShared } from "../shared-files";
 import { within } from "../wait";
+import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
 import { every } from "./loops";
 import { Member } from "./member";
@@ -62,7 +63,9 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
     });
     const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
-    every(pod, LOOK_SECONDS, reporter(member, observer, obstacles));
+    const growth = new DiskGrowth(member);
+    every(pod, GROWTH_SECONDS, () => growth.next());
+    every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());
     verbs.run?.();
     return new Promise(() => undefined);

@@ -5,21 +5,21 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Pod } from "../pod";
 import { type Problem, type Report, REPORT_SECONDS } from "../report";
 import { within } from "../wait";
-import { isFull, spaceOf } from "./disk";
+import { DISK_SECONDS, isFull, spaceOf } from "./disk";
+import type { DiskGrowth } from "./growth";
 import type { Member } from "./member";
 import type { Observer, View } from "./observer";
 import type { Obstacles } from "./obstacles";
 
 /** The seconds between two looks at the server. A probe in that time counts as one. */
 export const LOOK_SECONDS = 3;
-/** The time limit of the question for a disk's free space, in seconds. */
-const DISK_SECONDS = 2;
 
 /** Returns one round: it looks at the server, and writes the report if that has news or is due. */
 export function reporter(
     member: Member,
     observer: Observer,
     obstacles: Obstacles,
+    growth: DiskGrowth,
 ): () => Promise<void> {
     const { clock, home, names } = member.pod;
     let written: { readonly state: string; readonly at: number } | undefined;
@@ -31,7 +31,7 @@ export function reporter(
         if (state === written?.state && !isDue) return;
         // The first answer of the API server has its time.
         if (!written) await home.get("configmaps", names.reports);
-        const data = { [member.name]: JSON.stringify(await reportOf(member, view)) };
+        const data = { [member.name]: JSON.stringify(await reportOf(member, view, growth)) };
         await home.patch("configmaps", names.reports, { data });
         written = { state, at: clock.now() };
     };
@@ -52,7 +52,11 @@ function stateOf({ waiting }: Member, { server }: View): string {
     ]);
 }
 
-async function reportOf(member: Member, { server, silence }: View): Promise<Report> {
+async function reportOf(
+    member: Member,
+    { server, silence }: View,
+    growth: DiskGrowth,
+): Promise<Report> {
     const { pod, plan, name, record, waiting } = member;
     const space = await within(DISK_SECONDS, spaceOf(plan.disk)).catch(() => undefined);
     return {
@@ -61,8 +65,13 @@ async function reportOf(member: Member, { server, silence }: View): Promise<Repo
         silence,
         waiting,
         ...(space && { disk: { ...space, isFull: isFull(record, name, space) } }),
+        growth: growth.state,
         ...certificatesOf(pod),
-        problems: [...(server?.problems ?? []), ...editedPasswords(pod)],
+        problems: [
+            ...(server?.problems ?? []),
+            ...(growth.problem ? [growth.problem] : []),
+            ...editedPasswords(pod),
+        ],
     };
 }
 

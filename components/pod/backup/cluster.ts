@@ -3,6 +3,7 @@
 
 import { objectNames } from "../../plan/names";
 import { type ClusterRecord, recordOf } from "../record";
+import type { Report } from "../report";
 import { read, readSecret } from "./objects";
 import type { Reference } from "./task";
 
@@ -52,6 +53,14 @@ export class Cluster {
     public async passwords(): Promise<(account: string) => string> {
         const secret = await readSecret(this.object("credentials"));
         return (account) => secret[`servers.${account}-password`] ?? secret[`${account}-password`]!;
+    }
+
+    /** How much of its disk a member uses, by its own report. */
+    public async usedBytes(member: string): Promise<number> {
+        const { data } = await read("configmaps", this.object("reports"));
+        const { disk } = JSON.parse(data?.[member] ?? "{}") as Partial<Report>;
+        if (!disk) throw new Error(`${member} has not reported its disk`);
+        return disk.size - disk.free;
     }
 
     /** The certificate of the members' CA. */

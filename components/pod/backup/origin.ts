@@ -13,7 +13,8 @@ import { readTextIfAny, writeShared } from "../shared-files";
 import { deleteObject } from "./objects";
 import { log, Refused } from "../log";
 import type { Pod } from "./pod";
-import { restore, restoredIn } from "./restore";
+import { restore, restoredIn, roomFor } from "./restore";
+import { makeRoom } from "./room";
 import { sourceOf } from "./migration/source";
 import { Store } from "./store";
 import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
@@ -144,6 +145,7 @@ async function fromArchive(
                 `this restore does not need the archive's damaged objects: ${describeDamage(survey.damage)}`,
             );
         }
+        await makeRoom(pod, () => roomFor(way));
         log(`restore ${url} to ${formatTime(way.time)}`);
         try {
             const how = { ...way, until, isTrusted: origin.trustOwners };
@@ -232,9 +234,9 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
             `no replica of ${what} has caught up, and its primary is spared: try again`,
         );
     }
-    log(
-        `copy the data of ${donor.split(".")[0]!}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
-    );
+    const member = donor.split(".")[0]!;
+    await makeRoom(pod, () => source.usedBytes(member));
+    log(`copy the data of ${member}, ${isAlone ? "the only member" : "a replica"} of ${what}`);
     await database.copy(source, donor, restoredIn(pod));
     return withNotes(await database.open(restoredIn(pod)));
 }

@@ -17,6 +17,10 @@ import { formatTime, now, SECOND } from "./time";
 /** The folder in which {@link restore} leaves the data. */
 export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
 
+/** The bytes that a restore needs. */
+export const roomFor = ({ base, pieces }: Pick<Way, "base" | "pieces">): number =>
+    base.size + 2 * bytesOf(pieces);
+
 /**
  * Unpacks the base backup, and replays the log on it: up to `until`, or all of it. `sizeKey` is the key that gives the folder more room.
  *
@@ -35,7 +39,7 @@ export async function restore(
 ): Promise<Opened> {
     for (const folder of [restoredIn(pod), `${pod.folder}/log`])
         rmSync(folder, { recursive: true, force: true });
-    needRoom(pod.folder, base.size + 2 * bytesOf(pieces), sizeKey);
+    needRoom(pod.folder, roomFor({ base, pieces }), sizeKey);
     // The log comes first: it is the smaller part, and the more likely one to have a hole.
     const replay = pieces.length > 0 ? await fetchLog(pod, archive, { base, pieces }) : undefined;
     log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);

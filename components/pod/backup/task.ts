@@ -65,6 +65,8 @@ export interface Task {
     readonly cluster: Reference & DataKind & { readonly clusterDomain: string };
     readonly backup?: BackupTask;
     readonly origin?: OriginTask;
+    /** The claim that the origin job fills. Only with `storage.maxSize`: the job may then enlarge it. */
+    readonly claim?: string;
 }
 
 /** The UID of the cluster record. Pulumi knows it only during the update, so it has a variable of its own. */

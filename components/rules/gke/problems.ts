@@ -106,7 +106,7 @@ const machineProblems = (spec: CompleteSpec, plan: Plan): Problem[] =>
 
 const diskProblems = (spec: CompleteSpec, plan: Plan): Problem[] =>
     collected((refuse) => {
-        const { driver, onDelete, size, disk } = spec.storage;
+        const { driver, onDelete, size, maxSize, disk } = spec.storage;
         const takes = disksOf(spec.machines!.type);
         if (driver === "local") {
             refuse(
@@ -142,6 +142,9 @@ const diskProblems = (spec: CompleteSpec, plan: Plan): Problem[] =>
             refuse("storage.size", size, "Google's disks have whole Gi");
         } else if (gib < smallest) {
             refuse("storage.size", size, `a ${type} has at least ${smallest}Gi`);
+        }
+        if (maxSize !== undefined && !Number.isInteger(gibOf(maxSize))) {
+            refuse("storage.maxSize", maxSize, "Google's disks have whole Gi");
         }
         for (const key of ["iops", "throughput"] as const) {
             if (disk?.[key] !== undefined && !isHyperdisk(type)) {

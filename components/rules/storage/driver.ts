@@ -6,7 +6,10 @@ import type { ClusterSpec, CompleteSpec } from "../../specification/spec";
 import type { Plan } from "../../plan/topology";
 
 /** The keys below `storage` that only one driver has. */
-export type DriverKey = Exclude<keyof ClusterSpec["storage"], "driver" | "size" | "onDelete">;
+export type DriverKey = Exclude<
+    keyof ClusterSpec["storage"],
+    "driver" | "size" | "maxSize" | "onDelete"
+>;
 
 /** The rules of one storage driver. */
 export interface StorageDriver {

@@ -9,6 +9,14 @@ const [NOT_CREATED, STARTED] = [
     { state: { running: { startedAt: ago(10) } } },
 ];
 
+/** The report of a disk of 10Gi that is 85 % full. */
+const growing = (limit: number, more = {}) => ({
+    disk: { free: 1.5 * GIB, size: 10 * GIB, isFull: false },
+    growth: { limit: limit * GIB, requested: 10 * GIB, capacity: 10 * GIB, ...more },
+});
+const pendingFor = (seconds: number) =>
+    growing(50, { requested: 13 * GIB, pendingSince: NOW / 1000 - seconds });
+
 const warning = (uid: string, reason: string, message: string) => [
     { involvedObject: { uid: `uid-${uid}` }, reason, message },
 ];
@@ -230,6 +238,26 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "Delete data",
     ],
     [
+        `The disk of ${B} has reached its limit: 1.5 GiB of 10.0 GiB are free`,
+        (s) => (s.of(B).report = growing(10)),
+        "quorum:storage.maxSize 15Gi",
+    ],
+    [
+        `The disk of ${B} has not grown from 10.0 GiB to 13.0 GiB in 11 min`,
+        (s) => (s.of(B).report = pendingFor(660)),
+        `describe pvc ${B}`,
+    ],
+    [
+        `The disk of ${B} has not grown from 10.0 GiB to 13.0 GiB in 11 min`,
+        (s) => {
+            s.of(B).report = pendingFor(660);
+            s.of(B).claim = {
+                status: { conditions: [{ type: "FileSystemResizePending", status: "True" }] },
+            };
+        },
+        `quorum restart ${B}`,
+    ],
+    [
         `${B} holds foreign data`,
         (s) => (s.of(B).report = { waiting: { reason: "holds foreign data", remedy: "Empty it" } }),
         "Empty it",
@@ -334,6 +362,7 @@ test.each<[string, (scene: Scene) => unknown]>([
             s.of(B).stops(STARTED);
         },
     ],
+    ["a disk that has just begun to grow", (s) => (s.of(B).report = pendingFor(90))],
     ["one crash", (s) => s.of(B).stops(crashed(1, "Error"))],
     [
         "a lack of memory two hours ago",

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { fullDiskNews, MIB } from "../../../components/pod/agent/disk.js";
+import { DiskGrowth } from "../../../components/pod/agent/growth.js";
 import { every } from "../../../components/pod/agent/loops.js";
 import { Observer } from "../../../components/pod/agent/observer.js";
 import {
@@ -27,7 +28,8 @@ class Observed extends Scene {
     public readonly observer = new Observer(this.own, this.observe);
     public readonly search = vi.fn(() => Promise.resolve<Obstacle[]>([]));
     public readonly obstacles = new Obstacles(this.own, this.observer, this.search);
-    private readonly round = reporter(this.own, this.observer, this.obstacles);
+    public readonly growth = new DiskGrowth(this.own);
+    private readonly round = reporter(this.own, this.observer, this.obstacles, this.growth);
 
     public constructor() {
         super();
@@ -80,6 +82,13 @@ describe("a report", () => {
         const { server, silence, waiting } = await scene.next();
         expect([server, silence]).toEqual([undefined, "connection refused"]);
         expect(waiting).toEqual({ reason: "has no room", remedy: "Give it room" });
+    });
+
+    test("has the growth of the disk, and its problem", async () => {
+        const scene = new Observed();
+        const growth = (scene.growth.state = { limit: 3, requested: 2, capacity: 1 });
+        const problem = (scene.growth.problem = { what: "it cannot grow", remedy: "Let it" });
+        expect(await scene.next()).toMatchObject({ growth, problems: [problem] });
     });
 
     test("that could not be written is written in the next round", async () => {

@@ -1,0 +1,66 @@
+// What the program makes of claims that have grown. test/faults/growing-disks.test.ts shows what Pulumi's provider does with that.
+import { expect, test } from "vitest";
+import {
+    type ClusterSpecInput,
+    DatabaseCluster,
+    existingPlatform,
+} from "../../components/index.js";
+import { registerHere } from "../../sandbox/pulumi-engine/here.js";
+import { valueAt, withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
+import { see } from "./seeing.js";
+
+const store = { bucket: "backups", secret: "store" };
+const SIZES = { "orders-a-0": "20Gi", "orders-b-0": "40Gi", "orders-c-0": "12Gi" };
+
+async function registered(more: Partial<ClusterSpecInput>) {
+    const claims = Object.entries(SIZES).map(([name, size]) => {
+        return { name, size, capacity: size, isBound: true, isLeaving: false };
+    });
+    const { resources } = await registerHere(() => {
+        see({ members: [], claims, jobs: [], takesPolicies: true });
+        new DatabaseCluster("database", {
+            ...{ name: "orders", engine: "postgresql", zones: ["a", "b", "c"], ...more },
+            kubernetes: existingPlatform("kubernetes"),
+        });
+    });
+    const ofKind = (kind: string) => resources.filter(({ type }) => type.endsWith(`:${kind}`));
+    const textOf = (kind: string) =>
+        JSON.stringify(ofKind(kind).map(({ inputs }) => withoutSecrets(inputs)));
+    return { ofKind, textOf };
+}
+
+test("only a claim below storage.size is set, and a new one gets the largest size", async () => {
+    const { ofKind, textOf } = await registered({ replicas: 4, storage: { size: "16Gi" } });
+    const request = "spec.resources.requests.storage";
+    const claims = ofKind("PersistentVolumeClaim").map(({ name, inputs, ignoreChanges }) => [
+        name,
+        [valueAt(inputs, request), ignoreChanges.includes(request)],
+    ]);
+    expect(Object.fromEntries(claims)).toEqual({
+        "database-a-0-disk": ["20Gi", true],
+        "database-a-1-disk": ["40Gi", true],
+        "database-b-0-disk": ["40Gi", true],
+        "database-c-0-disk": ["16Gi", false],
+    });
+    // A quarter of the smallest disk.
+    expect(textOf("Job")).toContain('max_slot_wal_keep_size\\":\\"4096MB');
+});
+
+test.each([
+    [{}, "40Gi"],
+    [{ maxSize: "100Gi" }, "100Gi"],
+])("with the storage %j, the scratch disks of backups have %s", async (storage, size) => {
+    const { textOf } = await registered({ storage, addons: ["backup"], backup: { store } });
+    expect(new Set(textOf("CronJob").match(/(?<="storage":")\w+/g))).toEqual(new Set([size]));
+});
+
+test("a limit changes no pod and no policy", async () => {
+    const [without, limited] = [
+        await registered({}),
+        await registered({ storage: { maxSize: "1Ti" } }),
+    ];
+    for (const kind of ["StatefulSet", "ValidatingAdmissionPolicy"]) {
+        expect(limited.textOf(kind)).toBe(without.textOf(kind));
+    }
+    expect(limited.textOf("PersistentVolumeClaim")).toContain('"quorum.dev/max-size":"1Ti"');
+});
