@@ -7,6 +7,7 @@ import {
     type Progress,
 } from "../../components/pod/backup/migration/progress";
 import * as log from "../../components/pod/backup/status";
+import { CERTIFICATE_DAYS } from "../../components/pod/report";
 import { isUpdating, type Situation } from "./members";
 import { duration, quorum, REFRESH } from "./remedies";
 import { secondsSince } from "./snapshot";
@@ -49,9 +50,6 @@ export function backupOf(situation: Situation): Section<"backup"> {
         };
     });
 }
-
-/** Certificates are renewed months before this many days are left, so fewer mean that the renewal does not happen. */
-const CERTIFICATE_DAYS = 30;
 
 export function certificatesOf(situation: Situation): Section<"certificates"> {
     const all = situation.members.flatMap(({ report }) => report?.certificates ?? []);

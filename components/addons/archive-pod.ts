@@ -7,7 +7,7 @@ import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import { partBytes } from "../pod/backup/store";
 import { FOLDERS, readerRole, type Reference, type Role, type Task } from "../pod/backup/task";
-import { asVariable, running } from "../engines/containers";
+import { asVariable, METRICS, running } from "../engines/containers";
 import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
@@ -196,6 +196,7 @@ export function archiveContainers(
             ...running(facts, "backup", role),
             env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
             api: true,
+            ...(["receive", "watch"].includes(role) && { ports: [METRICS] }),
             // The origin job prepares the first member's disk with the members' settings.
             configuration: role === "origin",
             scratch,

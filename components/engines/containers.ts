@@ -2,12 +2,23 @@
 
 import type { PodFacts } from "../plan/facts";
 import type { Member } from "../plan/topology";
+import { METRICS_PORT } from "../pod/metrics";
 import { PATHS } from "../pod/paths";
 import { AGENT_PORT, type AgentPlan } from "../pod/plans";
-import { type ContainerPlan, type Engine, type JobPart, type ProgramName, script } from "./engine";
+import {
+    type ContainerPlan,
+    type Engine,
+    type JobPart,
+    type Port,
+    type ProgramName,
+    script,
+} from "./engine";
 import { clusterEnvironment } from "./shared";
 
 export const AGENT_CONTAINER = "agent";
+
+/** Pods always have this port, so the add-on monitoring restarts none. Only that add-on opens it to others. */
+export const METRICS: Port = { ...METRICS_PORT, scope: "peer" };
 
 /**
  * Options of Node.js. Node.js 24 was seen to hang for ever in `process.exit`, waiting for a background compiler (nodejs/node#54918). An
@@ -76,6 +87,7 @@ export function memberContainers(engine: Engine, facts: PodFacts, self: Member):
             // So it starts before the server, and is stopped only after the server, which may wait for minutes until its turn.
             isSidecar: true,
             env: { ...clusterEnvironment(facts), QUORUM_PLAN: asVariable(plan) },
+            ports: [METRICS],
             api: true,
             credentials: true,
             resources: AGENT_RESOURCES,

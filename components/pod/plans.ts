@@ -14,7 +14,7 @@ export interface ClusterNames {
     readonly database: string;
 }
 
-/** The port at which an agent answers the kubelet's probes. No Service leads there. */
+/** The port at which an agent answers the kubelet's probes, and serves its metrics. No Service leads there. */
 export const AGENT_PORT = 8081;
 
 export interface AgentPlan<Own = unknown> {

@@ -80,3 +80,6 @@ export const REPORT_SECONDS = 10;
 
 /** A report that is older than this, in seconds, says nothing: the agent has missed two of them. */
 export const STALE_SECONDS = 3 * REPORT_SECONDS;
+
+/** Certificates are renewed months before this many days are left, so fewer mean that the renewal does not happen. */
+export const CERTIFICATE_DAYS = 30;

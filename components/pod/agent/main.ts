@@ -14,6 +14,7 @@ import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
 import { every } from "./loops";
 import { Member } from "./member";
+import { collector } from "./metrics";
 import { Observer } from "./observer";
 import { Obstacles, SEARCH_SECONDS } from "./obstacles";
 import { answerProbes } from "./probes";
@@ -50,7 +51,10 @@ export function runAgent({ verbs, commands }: Agent): void {
 async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     const { pod, plan } = member;
     const observer = new Observer(member, () => verbs.observe());
-    await answerProbes(member, observer, AGENT_PORT).catch((error: unknown) => {
+    const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
+    const growth = new DiskGrowth(member);
+    const metrics = collector(member, { observer, obstacles, growth }, verbs);
+    await answerProbes(member, observer, AGENT_PORT, metrics).catch((error: unknown) => {
         throw new Error(`an agent seems to run in this pod (${messageOf(error)})`);
     });
     answerHooks(pod, {
@@ -62,8 +66,6 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         },
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
     });
-    const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
-    const growth = new DiskGrowth(member);
     every(pod, GROWTH_SECONDS, () => growth.next());
     every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());

@@ -1,8 +1,9 @@
 // The kubelet's probes. `/ready` is about the member, and `/alive` about the agent itself. No probe of the server's life asks the agent: the
-// kubelet would kill a healthy server whenever the agent is away.
+// kubelet would kill a healthy server whenever the agent is away. The same port serves `/metrics`.
 
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
+import { answerScrapes, type Sample } from "../metrics";
 import type { Member } from "./member";
 import type { Observer } from "./observer";
 
@@ -14,6 +15,7 @@ export async function answerProbes(
     member: Member,
     observer: Observer,
     port: number,
+    metrics: () => Promise<readonly Sample[]>,
 ): Promise<Server> {
     let said: string | undefined;
     const whyUnready = async (): Promise<string> => {
@@ -25,8 +27,10 @@ export async function answerProbes(
         said = news;
         return why;
     };
+    const answerScrape = answerScrapes(member.pod, metrics);
     const server = createServer(({ url }, response) => {
-        if (url !== "/ready") response.writeHead(url === "/alive" ? 200 : 404).end();
+        if (url === "/metrics") void answerScrape(response);
+        else if (url !== "/ready") response.writeHead(url === "/alive" ? 200 : 404).end();
         else void whyUnready().then((why) => response.writeHead(why ? 503 : 200).end());
     }).listen(port);
     await once(server, "listening");

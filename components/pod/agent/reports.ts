@@ -52,7 +52,7 @@ function stateOf({ waiting }: Member, { server }: View): string {
     ]);
 }
 
-async function reportOf(
+export async function reportOf(
     member: Member,
     { server, silence }: View,
     growth: DiskGrowth,

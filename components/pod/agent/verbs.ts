@@ -48,6 +48,12 @@ export interface TurnVerbs {
 /** Why a member stops: Kubernetes starts it again, or it does not. */
 export type Stop = "restart" | "end";
 
+/** The open connections of a server, and how many it accepts. */
+export interface Connections {
+    readonly used: number;
+    readonly limit: number;
+}
+
 /** What the agent does with one database. A verb that rejects is logged. */
 export interface AgentVerbs {
     /**
@@ -59,6 +65,8 @@ export interface AgentVerbs {
     observe(): Promise<Observation>;
     /** Searches for what keeps clients from a server that answers. It runs every 10 s, and only the report has its result. */
     obstacles?(seen: Observation): Promise<readonly Obstacle[]>;
+    /** Counts the server's connections, for the metrics. It runs only when they are read. */
+    connections?(): Promise<Connections>;
     readonly turns: TurnVerbs;
     /** Runs when the database's container is told to stop, before the member waits for its turn. */
     prepareStop?(): Promise<void>;

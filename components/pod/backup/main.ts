@@ -12,6 +12,7 @@
 
 import { takeBase } from "./base";
 import type { OpenDatabase } from "./database";
+import { serveMetrics } from "./metrics";
 import { follow } from "./migration/follower";
 import { awaitFollower } from "./migration/update";
 import { fillDisk } from "./origin";
@@ -29,7 +30,10 @@ export function main(open: OpenDatabase): void {
     runRole({
         ...statusRoles({ alarmsOf, rowsOf }),
         ...baseRoles(async () => takeBase(await openPod())),
-        receive: async (isStopping) => new Receiver(await openPod()).run(isStopping),
+        receive: async (isStopping) => {
+            serveMetrics(taskOf(), alarmsOf);
+            await new Receiver(await openPod()).run(isStopping);
+        },
         verify: async () => verify(await openPod()),
         origin: async () => fillDisk(await openPod()),
         follow: async () => follow(await openPod()),

@@ -102,7 +102,7 @@ export function readStatus(data: Readonly<Record<string, string>>, archive?: str
 /**
  * The longest time without news from the receiver, and the oldest recovery point, that raise no alarm. A quiet archive grows every minute.
  */
-const PATIENCE = 3 * MINUTE;
+export const PATIENCE = 3 * MINUTE;
 /** The longest time without an audit that raises no alarm: three of the longest pauses between two. */
 const UNCHECKED = 15 * MINUTE;
 
@@ -134,6 +134,10 @@ export function lastFailure({ base, receiver }: Status): string {
     return isNews ? ` (the last one failed: ${failure.reason})` : "";
 }
 
+/** From when a scheduled job is overdue: one run may fail. `period` is in seconds. */
+export const overdueFrom = (last: Time, period: number): Time =>
+    last + 2 * period * SECOND + PATIENCE;
+
 /** The alarms about the objects in the store, and about the jobs that run on a schedule. */
 export function scheduleAlarms(
     status: Status,
@@ -143,7 +147,7 @@ export function scheduleAlarms(
     const { base, verification } = status;
     const { isAnchored, lastBase, began, damage, checked, auditFailure } = status.receiver!;
     const ago = (time: Time) => formatDuration(now - time);
-    const isOverdue = (time: Time, period: number) => now - time > 2 * period * SECOND + PATIENCE;
+    const isOverdue = (time: Time, period: number) => now > overdueFrom(time, period);
     const cause = lastFailure(status);
     return [
         isAlarming({ damage, lastBase }, now) &&

@@ -1139,6 +1139,9 @@ StatefulSet database-a-0:
               terminationGracePeriodSeconds: 1
               timeoutSeconds: 5
             name: agent
+            ports:
+              - containerPort: 8081
+                name: metrics
             resources:
               limits:
                 memory: 96Mi

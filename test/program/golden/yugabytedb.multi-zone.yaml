@@ -1187,6 +1187,9 @@ StatefulSet database-a-0:
               terminationGracePeriodSeconds: 1
               timeoutSeconds: 5
             name: agent
+            ports:
+              - containerPort: 8081
+                name: metrics
             resources:
               limits:
                 memory: 96Mi
@@ -1466,6 +1469,9 @@ StatefulSet database-master-a-0:
               terminationGracePeriodSeconds: 1
               timeoutSeconds: 5
             name: agent
+            ports:
+              - containerPort: 8081
+                name: metrics
             resources:
               limits:
                 memory: 96Mi

@@ -182,7 +182,7 @@ describe("an obstacle", () => {
 
 describe("the probes", () => {
     async function probing(scene: Observed) {
-        const server = await answerProbes(scene.own, scene.observer, 0);
+        const server = await answerProbes(scene.own, scene.observer, 0, () => Promise.resolve([]));
         onTestFinished(() => server.close().closeAllConnections());
         const { port } = server.address() as AddressInfo;
         return async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).status;

@@ -7,6 +7,7 @@
 //
 // The roles base, extra-base, verify, check and first-check are as in ../main.ts.
 
+import { serveMetrics } from "../metrics";
 import { openTask, taskOf } from "../pod";
 import { baseRoles, runRole, statusRoles } from "../program";
 import type { Dumper } from "./dumper";
@@ -19,7 +20,10 @@ export function main(dumper: Dumper): void {
     runRole({
         ...statusRoles({ alarmsOf, rowsOf }),
         ...baseRoles(async () => takeDump(await openTask(), dumper)),
-        watch: () => watch(taskOf()),
+        watch: () => {
+            serveMetrics(taskOf(), alarmsOf);
+            return watch(taskOf());
+        },
         verify: async () => verifyDump(await openTask(), dumper),
         find: () => checkOrigin(taskOf()),
         load: async () => loadOrigin(await openTask(), dumper),

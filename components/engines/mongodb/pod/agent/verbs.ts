@@ -25,6 +25,13 @@ export function agentVerbs(server: Server): AgentVerbs {
         start: () => start(server),
         observe: observer(server),
         obstacles: (seen) => obstacles(server, seen),
+        connections: async () => {
+            const { connections } = await set.run<{
+                connections: Record<"current" | "available", number>;
+            }>(member.name, { serverStatus: 1, metrics: 0, wiredTiger: 0, tcmalloc: 0, locks: 0 });
+            const { current, available } = connections;
+            return { used: current, limit: current + available };
+        },
         turns: {
             takingPart: async (peers) => {
                 const hellos = await Promise.all(peers.map((peer) => set.helloIfAny(peer)));

@@ -3,7 +3,7 @@
 
 import { spaceOf } from "../../../../pod/agent/disk";
 import { every } from "../../../../pod/agent/loops";
-import type { AgentVerbs } from "../../../../pod/agent/verbs";
+import type { AgentVerbs, Connections } from "../../../../pod/agent/verbs";
 import { type Log, messageOf } from "../../../../pod/log";
 import { type ClusterRecord, isFormed, without } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
@@ -28,6 +28,9 @@ const INSPECTION_SECONDS = 30;
 /** The time limit of a statement of both, in seconds. All that touch the binary log wait while the disk is full. */
 const STATEMENT_SECONDS = 5;
 
+const CONNECTIONS = `SELECT variable_value + 0 AS used, @@global.max_connections AS \`limit\`
+    FROM performance_schema.global_status WHERE variable_name = 'Threads_connected'`;
+
 export function agentVerbs(own: OwnServer): AgentVerbs {
     const { member, servers } = own;
     const { pod } = member;
@@ -49,6 +52,7 @@ export function agentVerbs(own: OwnServer): AgentVerbs {
         hooks: { prepare: () => prepare(own) },
         observe: () => observe(own, rounds.record, [...rounds.problems, ...found]),
         obstacles: (seen) => obstacles(own, seen),
+        connections: async () => (await (await own.held())<Connections>(CONNECTIONS))[0]!,
         turns: { takingPart: (peers) => takingPart(own, peers) },
         stop: (why) => stop(own, why),
         run() {

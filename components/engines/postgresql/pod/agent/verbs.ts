@@ -27,6 +27,11 @@ const DISK_SECONDS = 5;
 /** How long a refused promotion is reported, in seconds. Patroni tries again after 20 s. */
 const REFUSAL_SECONDS = 60;
 
+/** The reserved connections are not for the application. */
+const CONNECTIONS = `SELECT count(*)::int AS used, current_setting('max_connections')::int
+    - current_setting('superuser_reserved_connections')::int - current_setting('reserved_connections')::int AS "limit"
+    FROM pg_stat_activity WHERE backend_type = 'client backend'`;
+
 export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVerbs {
     const context = contextOf(member, network);
     const { clock, members } = context;
@@ -39,6 +44,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
         },
         observe: () => observe(context, clock.now() < refusedAt + REFUSAL_SECONDS),
         obstacles: (seen) => obstacles(context, seen),
+        connections: () => context.server.row(CONNECTIONS),
         turns: { takingPart: async (_, record) => (await members.view(record)).takingPart },
         ...stopVerbs(context),
         run: () => {

@@ -1,0 +1,56 @@
+// The archive's metrics: its status as numbers (../metrics.ts). The pod that always runs serves them: the receiver, or the watcher of dumps.
+
+import { createServer } from "node:http";
+import { log } from "../log";
+import { answerScrapes, METRICS_PORT, type Sample } from "../metrics";
+import { SYSTEM_CLOCK } from "../wait";
+import { currentStatus } from "./pod";
+import { type Circumstances, overdueFrom, type Status } from "./status";
+import type { Task } from "./task";
+import { now, SECOND, type Time } from "./time";
+
+type AlarmsOf = (status: Status, circumstances: Circumstances) => string[];
+
+/** Each scrape reads the status, because other pods write parts of it. */
+export function serveMetrics(task: Task, alarmsOf: AlarmsOf): void {
+    const answer = answerScrapes({ clock: SYSTEM_CLOCK, log }, async () => {
+        const circumstances = { cluster: task.cluster, periods: task.backup!.periods, now: now() };
+        return samplesOf(await currentStatus(task), circumstances, alarmsOf);
+    });
+    createServer(({ url }, response) => {
+        if (url === "/metrics") void answer(response);
+        else response.writeHead(404).end();
+    })
+        // The log must be archived also without metrics.
+        .on("error", (error) => log(`no metrics: ${error.message}`))
+        .listen(METRICS_PORT.port)
+        .unref();
+}
+
+export function samplesOf(
+    status: Status,
+    circumstances: Circumstances,
+    alarmsOf: AlarmsOf,
+): Sample[] {
+    const { receiver, verification } = status;
+    const { periods } = circumstances;
+    const seconds = (time: Time | undefined) => time && time / SECOND;
+    const overdue = (last: Time | undefined, period: number) =>
+        seconds(receiver && overdueFrom(last ?? receiver.began, period));
+    return [
+        ["quorum_backup_alarms", alarmsOf(status, circumstances).length],
+        ["quorum_backup_recovery_point_timestamp_seconds", seconds(receiver?.ranges.at(-1)?.to)],
+        ["quorum_backup_base_timestamp_seconds", seconds(receiver?.lastBase?.time)],
+        [
+            "quorum_backup_base_overdue_timestamp_seconds",
+            overdue(receiver?.lastBase?.time, periods.base),
+        ],
+        ["quorum_backup_verification_timestamp_seconds", seconds(verification?.at)],
+        [
+            "quorum_backup_verification_overdue_timestamp_seconds",
+            overdue(verification?.at, periods.verification),
+        ],
+        ["quorum_backup_verification_failed", verification?.failure !== undefined],
+        ["quorum_backup_size_bytes", receiver?.bytes],
+    ];
+}
