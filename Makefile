@@ -17,7 +17,7 @@ NAMES := $(if $(ENGINE),$(ENGINE)) $(if $(IMAGE),$(IMAGE)) $(if $(ADDON),$(ADDON
 
 help: ## Print this
 	@echo 'make up              start a local Kubernetes with three zones, and a database on it'
-	@echo '  ENGINE=postgresql  the database; IMAGE=localhost/mysql:9.7-r1 its image; ADDON=backup, kine or pooler'
+	@echo '  ENGINE=postgresql  the database; IMAGE=localhost/mysql:9.7-r1 its image; ADDON=backup, kine, monitoring or pooler'
 	@echo '  PLATFORM=gke       on a stand-in for Google Cloud: the program also creates the cluster, machines and disks'
 	@echo 'make sql             open a client of the database'
 	@echo 'make status          show what runs, and the database'\''s status'

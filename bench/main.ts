@@ -16,6 +16,7 @@ import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
 import { load, type Run, type Section } from "./measure.js";
 import { migration } from "./migration.js";
+import { monitoring } from "./monitoring.js";
 import { preview } from "./preview.js";
 import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
@@ -30,6 +31,7 @@ const SECTIONS: readonly Section[] = [
     busy,
     backup,
     migration,
+    monitoring,
 ];
 
 const DEFAULT_ROUNDS = 3;
@@ -167,6 +169,7 @@ async function prepare(wish: Wish): Promise<() => Promise<void>> {
     }
     const images = [rest, busy].some((ofMysql) => wish.sections.includes(ofMysql)) ? ["mysql"] : [];
     if (wish.sections.includes(backup)) images.push("backup");
+    if (wish.sections.includes(monitoring)) images.push("monitoring");
     return openSandbox([...new Set([...images, ...wish.engines])], print);
 }
 

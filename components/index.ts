@@ -9,6 +9,7 @@ export type { AddonOutputs } from "./addons/outputs";
 export type { MemberOutput } from "./objects/outputs";
 export type { BackupOutput } from "./addons/backup";
 export type { KineOutput } from "./addons/kine";
+export type { MonitoringOutput } from "./addons/monitoring/monitoring";
 export type { PoolerOutput } from "./addons/pooler";
 export { existingPlatform, existingPlatforms } from "./platforms/existing";
 export { readConfiguration, type Configuration } from "./platforms/configuration";

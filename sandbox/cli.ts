@@ -17,8 +17,9 @@ import { readyNodes, sandboxKubectl } from "./cluster/readiness.js";
 import { hasMicromamba } from "./conda.js";
 import { SandboxError } from "./failure.js";
 import { apiServerOnKine, KINE_API_PORT, kineOutput, stopKineApiServer } from "./kine.js";
-import { isSimulator, RECIPES, toolsFor } from "./images/index.js";
+import { addonFor, isSimulator, RECIPES, toolsFor } from "./images/index.js";
 import { ensureImages } from "./images.js";
+import { awaitPrometheus, installPrometheus } from "./monitoring/prometheus.js";
 import { ensurePackages, requireRoot } from "./packages.js";
 import { cacheDirectory, cloudDirectory } from "./places.js";
 import { announcementOf, recipesFor, sandboxSteps } from "./prepare.js";
@@ -158,6 +159,15 @@ async function bringUpApiServerOnKine(outputs: Record<string, unknown>): Promise
     );
 }
 
+async function printPrometheus(): Promise<void> {
+    const { prometheus, alertmanager } = await awaitPrometheus();
+    console.log(
+        `\nPrometheus and Alertmanager run. Debian builds them without their web pages. In a minute, try:\n` +
+            `  curl '${prometheus}/api/v1/query?query=quorum_member_ready'\n` +
+            `  curl ${alertmanager}/api/v2/alerts`,
+    );
+}
+
 program
     .command("up")
     .description("start the sandbox and deploy the program on it")
@@ -172,9 +182,10 @@ program
             image: given(options.image),
             addon: given(options.addon),
         };
+        const [engine, addons] = [wishes.engine ?? configuredEngine(), configuredAddons(wishes)];
         const names = [
-            configuredImage(wishes) ?? wishes.engine ?? configuredEngine(),
-            ...configuredAddons(wishes),
+            configuredImage(wishes) ?? engine,
+            ...addons.flatMap((addon) => [addon, addonFor(engine, addon) ?? addon]),
         ];
         const forms = formsFor(
             wishes.platform ?? configuredPlatform(),
@@ -191,10 +202,12 @@ program
         const tools = await openToolbox();
         await openStack(tools, wishes);
         for (const line of describePlugins(tools)) console.log(line);
+        if (addons.includes("monitoring")) await installPrometheus();
         await bringUp(tools);
         const outputs = await stackOutputs(tools);
         console.log(NEXT_STEPS);
         await bringUpApiServerOnKine(outputs);
+        if (addons.includes("monitoring")) await printPrometheus();
         printSimulator();
     });
 

@@ -19,7 +19,7 @@ import { SANDBOX_STORE } from "./cluster/object-store.js";
 import { CLOUD_ZONES, FIRST, kubeconfigOf } from "./cluster/plan.js";
 import { run } from "./command.js";
 import { SandboxError } from "./failure.js";
-import { ADDONS, HELPER_IMAGES, imageFor } from "./images/index.js";
+import { addonFor, ADDONS, HELPER_IMAGES, imageFor } from "./images/index.js";
 import { cloudDirectory, programDirectory, stateDirectory } from "./places.js";
 import { identify } from "./process-identity.js";
 import { preparePulumi, type PreparedPulumi } from "./pulumi/home.js";
@@ -113,7 +113,8 @@ export function configuredImage(wishes: Wishes): string | undefined {
 function addonSettings(addon: string, config: Config): Config | undefined {
     const { image, ...rest } = (config[`quorum:${addon}`] ?? {}) as Config;
     const isOurs = typeof image === "string" && image.startsWith("localhost/");
-    const own = addonsOf(config).includes(addon) ? imageFor(addon) : undefined;
+    const recipe = addonFor(String(config["quorum:engine"]), addon);
+    const own = addonsOf(config).includes(addon) && recipe ? imageFor(recipe) : undefined;
     const wanted = image === undefined || isOurs ? own : image;
     const settings = { ...rest, ...(wanted !== undefined && { image: wanted }) };
     return Object.keys(settings).length > 0 ? settings : undefined;

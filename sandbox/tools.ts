@@ -44,6 +44,10 @@ export function binary(name: ToolName, file: string = name): string {
     return join(folderOf(toolNamed(name)), file);
 }
 
+/** Paths of all files of a tool. */
+export const filesOf = (name: ToolName): string[] =>
+    (toolNamed(name).binaries ?? [name]).map((file) => binary(name, file));
+
 /** True if the tool is built. */
 export function isBuilt(name: ToolName): boolean {
     return existsSync(folderOf(toolNamed(name)));

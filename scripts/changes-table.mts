@@ -1,9 +1,11 @@
-// `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules.
+// `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
+// and the dashboard of the add-on monitoring.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
+import { wholeDashboard } from "./dashboard.js";
 
 const ROOT = path.resolve(import.meta.dirname, "..");
 
@@ -15,3 +17,4 @@ async function write(name: string, text: string): Promise<void> {
 await write("docs/changes.md", changesPage());
 await write("docs/configuration.md", configurationPage());
 await write("docs/stack-schema.json", JSON.stringify(stackSchema()));
+await write("components/addons/monitoring/generated-dashboard.json", JSON.stringify(wholeDashboard()));

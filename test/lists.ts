@@ -44,6 +44,7 @@ export const BENCHMARKS = [
     "busy",
     "backup",
     "migration",
+    "monitoring",
 ];
 
 /** What a whole list sets: every engine and every case. It repeats no case; CONTRIBUTING.md says how to get more rounds. */

@@ -5,6 +5,7 @@ import type { Cluster } from "../objects/cluster";
 import { Backup, type BackupOutput } from "./backup";
 import type { AddOnArgs } from "./instances";
 import { Kine, type KineOutput } from "./kine";
+import { Monitoring, type MonitoringOutput } from "./monitoring/monitoring";
 import { Pooler, type PoolerOutput } from "./pooler";
 
 /** Registers an add-on of a cluster. The outputs are known once the add-on is ready. */
@@ -14,5 +15,6 @@ type Register<Output> = (cluster: Cluster, addOnArgs: AddOnArgs) => Output;
 export const ADDONS = {
     backup: (cluster, addOnArgs): BackupOutput => new Backup(cluster, addOnArgs).output,
     kine: (cluster, { database }): KineOutput => new Kine(cluster, database).output,
+    monitoring: (cluster, addOnArgs): MonitoringOutput => new Monitoring(cluster, addOnArgs).output,
     pooler: (cluster, addOnArgs): PoolerOutput => new Pooler(cluster, addOnArgs).output,
 } satisfies Readonly<Record<AddonName, Register<unknown>>>;

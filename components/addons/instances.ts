@@ -120,6 +120,8 @@ export interface Instances {
     readonly replicas: number;
     /** Time in which clients may finish, in seconds. */
     readonly graceSeconds: number;
+    /** Further labels of the pod. They tell the instances of several Deployments of one add-on apart. */
+    readonly labels?: Record<string, string>;
     /** Annotations of the pod. Another value restarts the instances. */
     readonly annotations?: Record<string, pulumi.Input<string>>;
     readonly initContainers?: k8s.types.input.core.v1.Container[];
@@ -137,7 +139,7 @@ export function registerInstances(
     const { spec } = cluster;
     const { replicas, graceSeconds, initContainers, containers, volumes } = instances;
     const metadata = cluster.metadata(name, kind);
-    const selector = { matchLabels: selectorOf(addOn) };
+    const selector = { matchLabels: { ...selectorOf(addOn), ...instances.labels } };
     const spread = { maxSkew: 1, labelSelector: selector, matchLabelKeys: ["pod-template-hash"] };
     return new k8s.apps.v1.Deployment(
         cluster.named(name),
@@ -154,10 +156,14 @@ export function registerInstances(
                 },
                 selector,
                 template: {
-                    metadata: podMetadata(spec, metadata.labels, {
-                        ...instances.annotations,
-                        ...followingPasswords(spec),
-                    }),
+                    metadata: podMetadata(
+                        spec,
+                        { ...metadata.labels, ...instances.labels },
+                        {
+                            ...instances.annotations,
+                            ...followingPasswords(spec),
+                        },
+                    ),
                     spec: {
                         automountServiceAccountToken: false,
                         enableServiceLinks: false,

@@ -2,12 +2,14 @@
 
 import type { BackupOutput } from "./backup";
 import type { KineOutput } from "./kine";
+import type { MonitoringOutput } from "./monitoring/monitoring";
 import type { PoolerOutput } from "./pooler";
 
 /** Outputs of the add-ons. */
 export interface AddonOutputs {
     backup?: BackupOutput;
     kine?: KineOutput;
+    monitoring?: MonitoringOutput;
     pooler?: PoolerOutput;
 }
 
@@ -17,5 +19,6 @@ export const ADDON_OUTPUTS: {
 } = {
     backup: ["archive", "url"],
     kine: ["endpoint", "datastoreEndpoint", "certificates"],
+    monitoring: ["dashboard"],
     pooler: ["write", "read", "certificates"],
 };

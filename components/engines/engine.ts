@@ -229,6 +229,39 @@ export interface BackupPart {
     };
 }
 
+/** A graph on the dashboard. */
+export interface Graph {
+    readonly title: string;
+    /** One of Grafana's units. */
+    readonly unit: string;
+    /** In PromQL. `{}` after a metric selects the series of one cluster. */
+    readonly query: string;
+    /** Default: the member's name. */
+    readonly legend?: string;
+}
+
+/** The program that serves the engine's own metrics, for the add-on monitoring. Each member has one. */
+export interface ExporterPart {
+    readonly image: string;
+    /** Files for the folder `configuration`. `authorityFile` has the certificate of the members' CA. */
+    readonly files?: (authorityFile: string) => Readonly<Record<string, string>>;
+    /** The exporter must verify its server, and give its password to no other. The command gets `--web.listen-address`. */
+    readonly process: (
+        target: Readonly<
+            Record<"host" | "user" | "passwordFile" | "authorityFile" | "configuration", string>
+        >,
+    ) => {
+        readonly command: readonly string[];
+        readonly env?: Readonly<Record<string, string>>;
+        /** The environment variable for the password, if the exporter cannot read it from a file. */
+        readonly passwordVariable?: string;
+    };
+    /** A metric that is above 0 only while the exporter can read from its server. */
+    readonly up: string;
+    /** After a change, `npm run changes:table` writes the dashboard. */
+    readonly graphs: readonly Graph[];
+}
+
 /** Certificates that a job of Quorum makes for the members, in the Secret `<cluster>-certificates`. */
 export interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
     /** Members load a new certificate without a restart. Then a CronJob renews certificates between updates, too. */
@@ -401,6 +434,8 @@ export interface Engine {
     readonly backup?: BackupPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */
     readonly kine?: KinePart;
+    /** Left out if the add-on monitoring has only the agents' metrics. */
+    readonly exporter?: ExporterPart;
     /** Whether the add-on `pooler` (PgBouncer) is supported: the engine's agents pause PgBouncer before a leading member stops. */
     readonly isPooled?: true;
 }

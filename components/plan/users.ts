@@ -18,8 +18,21 @@ const listed = <T>(entries: Readonly<Record<string, T>>) =>
         .sort()
         .map((name) => ({ name, ...entries[name]! }));
 
+/** The user of the engine's exporters. It may only read statistics. */
+export const MONITOR_USER = `${OWN_PREFIX}monitor`;
+
+/** Whether the add-on monitoring may run exporters. A migration copies the old server's users, so Quorum adds none during it. */
+export const allowsExporters = ({ monitoring, origin }: ClusterSpec): boolean =>
+    monitoring !== undefined && origin?.server === undefined;
+
 /** All users with a password of their own. An add-on that needs an account adds it here, with {@link OWN_PREFIX}. */
-export const usersOf = ({ users = {} }: ClusterSpec): User[] => listed(users);
+export const usersOf = (spec: ClusterSpec): User[] =>
+    listed({
+        ...spec.users,
+        ...(allowsExporters(spec) && {
+            [MONITOR_USER]: { access: {}, rights: ["monitor" as const], namespaces: [] },
+        }),
+    });
 
 /** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stays as it is. */
 export const databasesOf = ({ database, databases, users }: ClusterSpec): Database[] =>

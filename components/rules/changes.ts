@@ -701,6 +701,7 @@ export const RULES: RulesOf<Key> = {
     addons: ["removing one is announced", addonsRule],
     ...ADDONS.backup.changes,
     ...ADDONS.kine.changes,
+    ...ADDONS.monitoring.changes,
     ...ADDONS.pooler.changes,
     ...ACCESS_RULES,
     prices: ["changes only the printed costs"],

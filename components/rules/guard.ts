@@ -20,6 +20,7 @@ import { readFindings } from "./consent";
 import { growthOf } from "./disks";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
+import { readersOf } from "./addons/monitoring";
 import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
@@ -179,6 +180,7 @@ export function remarksOn(
                   ...beginningOf(wanted),
                   ...growthOf(wanted),
                   ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
+                  ...readersOf(wanted),
                   ...reads.map(({ reason }) => reason),
               ].map((text) => said("info", text));
     }

@@ -38,7 +38,7 @@ export function withOriginalDefaults(
     if (!DECISIVE.every(same)) {
         return input;
     }
-    const { backup, kine, pooler, image, version, ...others } = specification;
+    const { backup, kine, monitoring, pooler, image, version, ...others } = specification;
     const addons = (wanted["addons"] ?? []) as readonly string[];
     // An earlier release may have stored a key that no longer exists, such as `toolsImage`.
     const current = Object.entries(others).filter(
@@ -48,6 +48,7 @@ export function withOriginalDefaults(
         ...Object.fromEntries(current),
         ...(addons.includes("backup") && { backup }),
         ...(addons.includes("kine") && { kine }),
+        ...(addons.includes("monitoring") && { monitoring }),
         ...(addons.includes("pooler") && { pooler }),
         // Version and image belong together: if one changes, the old value of the other is not kept.
         ...(same("version") && { image }),

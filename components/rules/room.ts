@@ -11,6 +11,7 @@ import { jobContainers, memberContainers } from "../engines/containers";
 import { requestsOf, SMALL } from "../engines/requests";
 import type { Inventory, InventoryNode } from "../running/inventory";
 import { hasPolicy, type Running } from "../running/running";
+import { missingDefinitions } from "./addons/monitoring";
 import { quotaShortages } from "./quotas";
 import type { Finding, Rule, Side } from "./rule";
 
@@ -37,9 +38,10 @@ export function shortages(running: Running, wanted: Side): Finding[] {
         wanted.platform !== "existing" ||
         wanted.layout === "cluster-per-zone"
     ) {
-        return [];
+        return missingDefinitions(running, wanted);
     }
     return [
+        ...missingDefinitions(running, wanted),
         ...releaseShortage(inventory),
         ...addressShortage(inventory, running),
         ...nodeShortages(inventory, running, wanted),

@@ -70,6 +70,7 @@ interface Parts extends Pick<
     | "credentials"
     | "backup"
     | "kine"
+    | "monitoring"
     | "pooler"
     | "names"
     | "gke"

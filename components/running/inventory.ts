@@ -137,6 +137,25 @@ export async function readInventory(config: KubeConfig): Promise<Inventory> {
     };
 }
 
+/**
+ * The kinds of objects in version `v1` of an API group; `undefined` if the login may not read them.
+ *
+ * @internal
+ */
+export async function readKinds(config: KubeConfig, group: string): Promise<string[] | undefined> {
+    const { CustomObjectsApi } = await import("@kubernetes/client-node");
+    const answer = await unlessRefused(
+        config
+            .makeApiClient(CustomObjectsApi)
+            .getAPIResources({ group, version: "v1" })
+            .catch((error: unknown) => {
+                if ((error as { code?: number }).code === 404) return { resources: [] };
+                throw error;
+            }),
+    );
+    return answer?.resources.map(({ kind }) => kind);
+}
+
 function missingDriver(
     provisioner: string,
     installed?: readonly V1CSIDriver[],

@@ -52,7 +52,8 @@ export async function readMetadata(
 }
 
 function pathOf({ apiVersion, kind, metadata: { name, namespace } }: ObjectName): string {
-    const plural = `${kind.toLowerCase().replace(/y$/, "ie").replace(/s$/, "se")}s`;
+    // NetworkPolicy, StorageClass, and Google's Rules.
+    const plural = kind.toLowerCase().replace(/y$/, "ie").replace(/ss$/, "sse").replace(/s?$/, "s");
     const group = apiVersion.includes("/") ? "apis" : "api";
     return `/${group}/${apiVersion}${namespace ? `/namespaces/${namespace}` : ""}/${plural}/${name}`;
 }

@@ -26,13 +26,14 @@ import {
     ownerIn,
     selectorText,
 } from "../plan/names";
+import { prometheusOf } from "../plan/monitoring";
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../pod/backup/status";
 import { backupNames, followerStatus } from "../pod/backup/task";
 import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
-import { type Inventory, readInventory } from "./inventory";
+import { type Inventory, readInventory, readKinds } from "./inventory";
 import { missingRights, refusedSecrets } from "./rights";
 import { sharedInUpdate } from "./update";
 
@@ -90,6 +91,8 @@ export interface Running {
     readonly limitsCpu?: boolean;
     /** What the quotas of the namespace leave for pods. */
     readonly quotas?: readonly Quota[];
+    /** The kinds of objects in the API of `monitoring.kind`. Only read with that add-on, and left out if the login may not read them. */
+    readonly monitoringKinds?: readonly string[] | undefined;
     /** The inventory of the Kubernetes cluster. */
     readonly inventory?: Inventory;
 }
@@ -217,7 +220,10 @@ async function readRunning(
     const consents = answers.length > 0 && { consents: Object.fromEntries(answers) };
     const identity = (identifyingNamespace(spec) === namespace ? home : system)?.metadata?.uid;
     const refused = spec.users && { refusedSecrets: await refusedSecrets(config, spec) };
-    const common = { identity, takesPolicies, inventory, ...consents, ...refused };
+    const monitoring = spec.monitoring && {
+        monitoringKinds: await readKinds(config, prometheusOf(spec.monitoring).group),
+    };
+    const common = { identity, takesPolicies, inventory, ...consents, ...refused, ...monitoring };
     if (home === undefined) {
         const rights = await missingRights(config, spec);
         return { members: [], claims: [], jobs: [], missingRights: rights, ...common };

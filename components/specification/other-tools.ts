@@ -30,8 +30,8 @@ export const OTHER_TOOLS: OtherWords = {
     without: {
         "backups snapshots backupRetentionPeriod backupWindow enableLogicalBackup pitr":
             'Backups are an add-on: quorum:addons ["backup"], with quorum:backup.store (docs/backup.md)',
-        "monitoring metrics pmm exporter disableExporter prometheus serviceMonitor":
-            "Quorum installs no exporter. The command quorum status --json shows the members' state",
+        "metrics pmm exporter disableExporter prometheus serviceMonitor":
+            'Metrics and alerts are an add-on: quorum:addons ["monitoring"] (docs/monitoring.md)',
         "tls ssl certificates sslSecretName security":
             "TLS is always on, with certificates that Quorum makes: docs/tls.md",
         "password rootPassword masterPassword auth secret existingSecret secretsName superuserSecret":

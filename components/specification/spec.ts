@@ -9,6 +9,7 @@ import { gceDiskKeys } from "./keys/gce-disk";
 import { defaultSystemMachine, gkeSchema, machinesSchema } from "./keys/gke";
 import { kineSchema } from "./keys/kine";
 import { localKeys } from "./keys/local";
+import { monitoringSchema } from "./keys/monitoring";
 import { podSchema } from "./keys/pod";
 import { poolerSchema } from "./keys/pooler";
 import { pricesSchema } from "./keys/prices";
@@ -59,7 +60,7 @@ export const DRIVER_NAMES = ["dynamic", "local", "gce-disk"] as const;
 export type DriverName = (typeof DRIVER_NAMES)[number];
 
 /** What runs beside the database. */
-export const ADDON_NAMES = ["backup", "kine", "pooler"] as const;
+export const ADDON_NAMES = ["backup", "kine", "monitoring", "pooler"] as const;
 export type AddonName = (typeof ADDON_NAMES)[number];
 
 /** From this number of members on, writes wait for a majority by default, because two of three survive the loss of one. */
@@ -404,7 +405,8 @@ export const specSchema = z.strictObject({
      * What runs beside the database. `backup`: archives the data in an object store, so that a new cluster can start
      * from it (`origin`); not for KaiwuDB. `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
      * database of this cluster. Removing the add-on stops Kine and keeps that database. `pooler`: PgBouncer in front of
-     * PostgreSQL. During a planned switchover, its clients keep their connections and lose no transaction.
+     * PostgreSQL. During a planned switchover, its clients keep their connections and lose no transaction. `monitoring`: objects for
+     * your Prometheus and Grafana, with alerts, a dashboard and the engine's exporter.
      *
      * @example ["pooler"]
      */
@@ -413,6 +415,8 @@ export const specSchema = z.strictObject({
     backup: backupSchema.optional(),
     /** Settings of the add-on `kine`. */
     kine: kineSchema.optional(),
+    /** Settings of the add-on `monitoring`. */
+    monitoring: monitoringSchema.optional(),
     /** Settings of the add-on `pooler`. */
     pooler: poolerSchema.optional(),
     /** Access to the database from outside of Kubernetes. By default there is none. A change restarts no member. */
@@ -511,6 +515,9 @@ export function withDerived(parsed: ParsedSpec): ClusterSpec {
         ...(rest.platform === "gke" && { gke: rest.gke ?? gkeSchema.parse({}) }),
         storage: { ...storage, driver: storage.driver ?? defaultDriver(rest.platform) },
         ...(rest.addons.includes("kine") && { kine: rest.kine ?? kineSchema.parse({}) }),
+        ...(rest.addons.includes("monitoring") && {
+            monitoring: rest.monitoring ?? monitoringSchema.parse({}),
+        }),
         ...(rest.addons.includes("pooler") && { pooler: rest.pooler ?? poolerSchema.parse({}) }),
         layout,
         namespace: namespace ?? rest.name,

@@ -7,6 +7,7 @@ import { cockroachdb } from "./cockroachdb.js";
 import { kaiwudb } from "./kaiwudb.js";
 import { kine } from "./kine.js";
 import { mongodb } from "./mongodb.js";
+import { mongodbExporter, monitoring } from "./monitoring.js";
 import { mysql } from "./mysql.js";
 import { node, NODE_IMAGE } from "./node.js";
 import { olderServers } from "./older-servers.js";
@@ -24,6 +25,8 @@ export const RECIPES: readonly ImageRecipe[] = [
     kaiwudb,
     kine,
     mongodb,
+    mongodbExporter,
+    monitoring,
     node,
     olderServers,
     pooler,
@@ -49,19 +52,31 @@ const RECIPE_OF: Readonly<Record<string, ImageRecipe>> = {
     kaiwudb,
     kine,
     mongodb,
+    monitoring,
+    "mongodb-monitoring": mongodbExporter,
+    "mysql-monitoring": monitoring,
+    "postgresql-monitoring": monitoring,
     pooler,
     yugabytedb,
     backup,
 };
 
 /** The add-ons that name their image in a key of their own. */
-export const ADDONS = ["kine", "pooler"] as const;
+export const ADDONS = ["kine", "monitoring", "pooler"] as const;
+
+/** The name of an add-on's recipe for this engine. It has the engine in it if the engine decides the image; `undefined` for an engine without an exporter. */
+export function addonFor(engine: string, addon: string): string | undefined {
+    const name = addon === "monitoring" ? `${engine}-${addon}` : addon;
+    return name in RECIPE_OF ? name : undefined;
+}
 
 /** The tools whose binaries these recipes copy, and the object store for backups. */
 export function toolsFor(recipes: readonly ImageRecipe[]): ToolName[] {
     return [
         ...(recipes.includes(kine) ? (["kine"] as const) : []),
         ...(recipes.includes(backup) ? (["versitygw"] as const) : []),
+        ...(recipes.includes(monitoring) ? (["prometheus-operator-crds"] as const) : []),
+        ...(recipes.includes(mongodbExporter) ? (["mongodb_exporter"] as const) : []),
         // Simulators contain etcd.
         ...(recipes.some(({ root }) => root.kind === "program") ? (["etcd"] as const) : []),
     ];

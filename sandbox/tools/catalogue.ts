@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { programDirectory } from "../places.js";
 import { removeClouds } from "../pulumi/cli-source.js";
 import * as kubernetesProvider from "../pulumi/kubernetes-provider.js";
-import { compiled } from "./go.js";
+import { compiled, filesOfModule } from "./go.js";
 import { type Download, downloaded, fromConda, fromDebian } from "./released.js";
 import type { Source } from "./source.js";
 
@@ -18,6 +18,7 @@ const KINE_VERSION = "0.16.4";
 const ETCD_VERSION = "3.5.16";
 const COREDNS_VERSION = "1.13.2";
 const VERSITYGW_VERSION = "1.8.0";
+const MONGODB_EXPORTER_VERSION = "0.47.2";
 
 const KUBERNETES_BINARIES = [
     "kube-apiserver",
@@ -92,6 +93,10 @@ export type ToolName =
     | "kine"
     | "kine-yugabytedb"
     | "actionlint"
+    | "promtool"
+    | "prometheus-operator-crds"
+    | "google-prometheus-crds"
+    | "mongodb_exporter"
     | "versitygw";
 
 export interface Tool {
@@ -303,6 +308,45 @@ export const TOOLS: readonly Tool[] = [
             compiled({
                 seconds: 20,
                 binaries: { actionlint: "github.com/rhysd/actionlint/cmd/actionlint" },
+                install: true,
+            }),
+        ],
+    },
+    // The same release as the Prometheus of images/monitoring.ts.
+    { name: "promtool", version: "sid", sources: [fromDebian("sid", "promtool")] },
+    {
+        name: "prometheus-operator-crds",
+        version: "0.86.1",
+        binaries: ["podmonitors", "prometheusrules"].map(
+            (kind) => `monitoring.coreos.com_${kind}.yaml`,
+        ),
+        sources: [
+            filesOfModule(
+                "github.com/prometheus-operator/prometheus-operator",
+                "example/prometheus-operator-crd",
+            ),
+        ],
+    },
+    {
+        name: "google-prometheus-crds",
+        version: "0.19.4",
+        binaries: ["podmonitorings", "rules"].map(
+            (kind) => `monitoring.googleapis.com_${kind}.yaml`,
+        ),
+        sources: [
+            filesOfModule(
+                "github.com/GoogleCloudPlatform/prometheus-engine",
+                "charts/operator/crds",
+            ),
+        ],
+    },
+    {
+        name: "mongodb_exporter",
+        version: MONGODB_EXPORTER_VERSION,
+        sources: [
+            compiled({
+                seconds: 240,
+                binaries: { mongodb_exporter: "github.com/percona/mongodb_exporter" },
                 install: true,
             }),
         ],

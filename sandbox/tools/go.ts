@@ -1,8 +1,9 @@
 // Compiles a tool from its Go module. Each tool is a separate module, because the tools' dependencies conflict.
 
 import { execa } from "execa";
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { run } from "../command.js";
 import { SandboxError } from "../failure.js";
 import { isAtLeast, type Order, type Source } from "./source.js";
 
@@ -43,6 +44,19 @@ export const compiled = (build: Build): Source => ({
     seconds: build.seconds,
     isAvailable: () => Promise.resolve(true),
     install: (order) => compile(build, order),
+});
+
+/** Files in a folder of a module, in place of binaries. Nothing is compiled. */
+export const filesOfModule = (module: string, folder: string): Source => ({
+    title: "its Go module",
+    seconds: 10,
+    isAvailable: () => Promise.resolve(true),
+    install: async ({ version, binaries, work, output }) => {
+        await requireGo();
+        const download = ["mod", "download", "-json", `${module}@v${version}`];
+        const { Dir } = JSON.parse(await run("go", download, { cwd: work })) as { Dir: string };
+        for (const file of binaries) copyFileSync(join(Dir, folder, file), join(output, file));
+    },
 });
 
 async function requireGo(): Promise<void> {

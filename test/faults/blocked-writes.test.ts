@@ -1,12 +1,11 @@
 // A primary that answers its agent, while the application's writes or connections fail or are unsafe. For each cause the status names
 // it, and a real client succeeds after the printed remedy. No member restarts, and the primary stays.
-import { execa } from "execa";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { kubectl } from "../../sandbox/index.js";
 import { healthOf, quorum, showsVerdict } from "../cluster/command.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { openConnection } from "../cluster/mysql-client.js";
+import { carryOut } from "../cluster/remedies.js";
 import { unless } from "../cluster/skipped.js";
 import { mongodb, mysqlGroup, postgresql } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
@@ -249,13 +248,6 @@ const SUBJECTS = [
         client: mongodbClient(`blocked-${mongodb.cluster}`),
     },
 ];
-
-/** Runs the command at the end of a remedy. A shell splits it into words, as for a person. */
-async function carryOut(remedy = ""): Promise<void> {
-    const line = /: kubectl (.*)$/.exec(remedy)?.[1];
-    if (line === undefined) return;
-    await kubectl((await execa("bash", ["-c", `printf '%s\\n' ${line}`])).stdout.split("\n"));
-}
 
 for (const subject of SUBJECTS) {
     describe(subject.title, unless(subject.lack), () => {

@@ -14,7 +14,7 @@ test.each<[string, Record<string, unknown>]>([
         "every add-on",
         {
             engine: "postgresql",
-            addons: ["backup", "kine", "pooler"],
+            addons: ["backup", "kine", "monitoring", "pooler"],
             backup: { store },
             credentials: { rotate: 1 },
             access: DOOR,

@@ -182,6 +182,7 @@ describe("every key", () => {
             "credentials",
             "backup",
             "kine",
+            "monitoring",
             "pooler",
             "access",
             "names",

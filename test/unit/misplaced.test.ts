@@ -98,7 +98,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
             "All members hold the data, and quorum:replicas counts all of them",
         ),
         'metrics {"enabled":true}': none(
-            "Quorum installs no exporter. The command quorum status --json shows the members' state",
+            'Metrics and alerts are an add-on: quorum:addons ["monitoring"] (docs/monitoring.md)',
         ),
         'initdbScripts {"a.sql":"..."}': none(
             "A new database is empty, unless quorum:origin names an archive, a cluster or a server (docs/backup.md, docs/migrate.md)",
@@ -123,9 +123,6 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
             "quorum:durability says whether a write waits for a majority of the members",
         ),
         "priorityClassName high": write("pod.priorityClass", "high"),
-        'monitoring {"enablePodMonitor":true}': none(
-            "Quorum installs no exporter. The command quorum status --json shows the members' state",
-        ),
         'backups {"barmanObjectStore":{}}': none(
             'Backups are an add-on: quorum:addons ["backup"], with quorum:backup.store (docs/backup.md)',
         ),

@@ -78,7 +78,7 @@ describe("a specification", () => {
         [
             { addons: ["kin"], kine: { replicas: 9, pool: 3 } },
             [
-                '  quorum:addons.0 = "kin": must be one of backup, kine, pooler; did you mean "kine"?',
+                '  quorum:addons.0 = "kin": must be one of backup, kine, monitoring, pooler; did you mean "kine"?',
                 "  quorum:kine.replicas = 9: must be at most 4",
                 "  quorum:kine.pool = 3: there is no such key; known are image, replicas",
                 '  quorum:kine = {"replicas":9,"pool":3}: belongs to the add-on kine: add it (quorum:addons ["kine"]), or remove this key',

@@ -24,6 +24,11 @@ const DEFAULTS = {
             image(defaultVersion),
         ]),
     ),
+    ...Object.fromEntries(
+        ENGINE_NAMES.map(engineOf).flatMap(({ name, exporter }) =>
+            exporter ? [[`${name}-monitoring`, exporter.image]] : [],
+        ),
+    ),
     node: defaults.agentImage,
     backup: defaults.rcloneImage,
     kine: defaults.kine!.image,

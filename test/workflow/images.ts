@@ -13,6 +13,8 @@ export async function compareImage(
 ): Promise<string[]> {
     const type = typingIn(terminal);
     const { environment, versions, programs, lacks } = facts;
+    // The comparison needs a shell.
+    if (lacks.includes("sh")) return [];
     const image = terminal.images?.[name] ?? facts.image;
     const pod = `facts-${name}`;
     const inside = (line: string) => type(`kubectl exec ${pod} -- sh -c '${line}; true'`);

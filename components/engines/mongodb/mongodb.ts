@@ -8,6 +8,7 @@ import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { askingAgent, type Engine, type MemberPlan, type Needs, type Port } from "../engine";
+import { exporter } from "./exporter";
 import {
     DATA,
     DISK,
@@ -327,6 +328,7 @@ export const mongodb: Engine = {
         requests: { cpu: "10m", memory: "256Mi" },
         dumps: { means: "a dump by mongodump --oplog" },
     },
+    exporter,
     protocol: {
         name: "mongodb",
         parameters: (spec) => ({ ...setParameters(spec), tls: "true", tlsInsecure: "true" }),

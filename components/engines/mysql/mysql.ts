@@ -20,6 +20,7 @@ import {
     type Port,
 } from "../engine";
 import { removalAccess } from "../shared";
+import { exporter } from "./exporter";
 import { differencesQuery } from "./in-force";
 import { type MysqlAgentPlan, type MysqlJobPlan, RUN, SQL_PORT } from "./pod/plans";
 import { settingRefusal } from "./settings";
@@ -429,6 +430,7 @@ export const mysql: Engine = {
     client: () => ({ credentials: true, certificates: true, scratch: TMP }),
     membership: (facts) => ({ own: jobPlan(facts) }),
     certificates: { keys: "EC", reloaded: true },
+    exporter,
     protocol: {
         name: "mysql",
         // Drivers have no common names for parameters, and some drivers refuse unknown ones.

@@ -31,6 +31,7 @@ import {
 } from "../engine";
 import { removalAccess, SAME_OWNERS, sameBut } from "../shared";
 import { sqlKeywords } from "../sql-keywords";
+import { exporter } from "./exporter";
 import { ARCHIVE_SLOT } from "./pod/backup/slot";
 import {
     type AgentPart,
@@ -642,6 +643,7 @@ export const postgresql: Engine = {
     // Patroni's settings, and its note of the last leader, which the job removes when that leader is lost for good.
     jobAccess: (facts) => [patroniAccess(facts, "config", "sync")],
     certificates: { keys: "EC", reloaded: true },
+    exporter,
     protocol: {
         name: "postgresql",
         parameters: () => ENCRYPTED,

@@ -78,13 +78,16 @@ const metadataOf = (what: string, value: z.ZodString) =>
         )
         .default({});
 
+/** Labels in addition to Quorum's own. */
+export const labelsSchema = metadataOf("a label", labelValue);
+
 export const podSchema = z.strictObject({
     /**
      * Labels of every pod, in addition to Quorum's own.
      *
      * @example { team: "payments" }
      */
-    labels: metadataOf("a label", labelValue),
+    labels: labelsSchema,
     /**
      * Annotations of every pod, in addition to Quorum's own.
      *

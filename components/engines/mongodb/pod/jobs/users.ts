@@ -30,6 +30,8 @@ const MONITOR = {
             resource: { db: "", collection: "" },
             actions: ["dbStats", "collStats", "indexStats", "listCollections", "listIndexes"],
         },
+        // The command getDiagnosticData, which exporters use, includes the size of the oplog.
+        { resource: { db: "local", collection: "oplog.rs" }, actions: ["collStats"] },
     ],
 };
 

@@ -1,0 +1,238 @@
+// The alerts, as Prometheus' rules. docs/alerts.md has a runbook for each, and test/program/alerts.test.ts tests them with promtool. Pure.
+//
+// Agents and the backup's receiver judge the state, with the code that `quorum status` uses. The rules add only thresholds and patience.
+// No rule depends on the plan: the agents say which members the cluster has. So a member that joins or leaves raises no alert.
+
+import { ALERT_NAMES, type AlertName } from "../../specification/keys/monitoring";
+import type { CompleteSpec } from "../../specification/spec";
+import { quorumCommand } from "../../plan/commands";
+import { allowsExporters } from "../../plan/users";
+import { PATIENCE } from "../../pod/backup/status";
+import { SECOND } from "../../pod/backup/time";
+import type { METRICS } from "../../pod/metrics";
+import { CERTIFICATE_DAYS } from "../../pod/report";
+import type { Engine } from "../../engines/engine";
+
+/** The label that every series of a database has, beside `namespace`. Google's managed Prometheus reserves `cluster`. */
+export const CLUSTER_LABEL = "quorum_cluster";
+
+/** These thresholds are our choice. CloudNativePG's chart also warns at 80 % of the connections, and pages at 90 % of a disk. */
+const SHARE = { connections: 0.8, filling: 0.8, nearlyFull: 0.9, ofLimit: 0.7 };
+const LAG_SECONDS = 30;
+
+/** How long a member may be away, in minutes. A restart with the pull of an image takes less. */
+const RESTART_MINUTES = 10;
+
+interface Alert {
+    readonly severity: "warning" | "critical";
+    /** How long the condition must hold. */
+    readonly minutes: number;
+    readonly expr: string;
+    /** A clause. `MEMBER` stands for the member's name. */
+    readonly summary: string;
+}
+
+/** `false` for an alert that this cluster cannot have. */
+type Alerts<Name extends AlertName> = Readonly<Record<Name, Alert | false>>;
+type Named<Part extends string> = Extract<AlertName, `Quorum${Part}${string}`>;
+
+/** The expressions for one cluster's series. */
+class Series {
+    public constructor(private readonly spec: CompleteSpec) {}
+
+    public named(name: string, ...matchers: string[]): string {
+        const own = [`namespace="${this.spec.namespace}"`, `${CLUSTER_LABEL}="${this.spec.name}"`];
+        return `${name}{${[...own, ...matchers].join(", ")}}`;
+    }
+
+    public of(name: keyof typeof METRICS): string {
+        return this.named(name);
+    }
+
+    /** Without the labels of the pod. They change with a restart, which would reset an alert's timer. */
+    public byMember(name: keyof typeof METRICS): string {
+        return `max by (member) (${this.of(name)})`;
+    }
+
+    /** The members of the cluster, also those that have no pod. */
+    public get members(): string {
+        return `max by (member) (label_replace(max by (name) (${this.of("quorum_cluster_member")}), "member", "$1", "name", "(.*)"))`;
+    }
+}
+
+function availabilityAlerts(series: Series) {
+    const byProcess = (how: string, name: keyof typeof METRICS) =>
+        `${how} by (process) (${series.of(name)})`;
+    const hasNoReserve = `${byProcess("sum", "quorum_member_counts")} <= ${byProcess("max", "quorum_member_quorum")}`;
+    return {
+        QuorumNotWritable: {
+            severity: "critical",
+            // A failover takes up to 30 s, and Prometheus sees its end up to a minute later.
+            minutes: 2,
+            expr: `max(${series.of("quorum_member_writable")}) == 0`,
+            summary: "no member accepts writes",
+        },
+        QuorumMetricsAbsent: {
+            severity: "critical",
+            minutes: 5,
+            expr: `absent(${series.of("quorum_member_writable")})`,
+            summary: "no member answers Prometheus, so all of them may be down",
+        },
+        QuorumMemberDown: {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `${series.members} unless ${series.byMember("quorum_member_ready")} == 1`,
+            summary: "MEMBER is not ready",
+        },
+        // In an upgrade some member is always away. So each member has its own timer.
+        QuorumNextLossStopsWrites: {
+            severity: "critical",
+            minutes: RESTART_MINUTES,
+            expr: `(${series.members} unless ${series.byMember("quorum_member_counts")} == 1) and on () (${hasNoReserve})`,
+            summary: "MEMBER takes no part, and writes need all of the other members",
+        },
+    } satisfies Partial<Alerts<AlertName>>;
+}
+
+function memberAlerts(series: Series, exporter: Engine["exporter"]) {
+    const exporterUp = exporter && series.named(exporter.up);
+    const exporters = series.named("up", 'component="monitoring"');
+    return {
+        QuorumMemberProblem: {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `${series.byMember("quorum_member_problems")} > 0`,
+            summary: "the agent of MEMBER reports a problem that needs a person",
+        },
+        QuorumReplicationLag: {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `${series.byMember("quorum_member_lag_seconds")} > ${LAG_SECONDS} and ${series.members}`,
+            summary: `MEMBER is more than ${LAG_SECONDS} s behind the primary`,
+        },
+        QuorumConnectionsHigh: {
+            severity: "warning",
+            minutes: 5,
+            expr: `${series.byMember("quorum_member_connections")} / ${series.byMember("quorum_member_connections_limit")} > ${SHARE.connections}`,
+            summary: `MEMBER uses more than ${percent(SHARE.connections)} of its connections`,
+        },
+        QuorumCertificateExpiring: {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `min by (certificate) (${series.of("quorum_certificate_expiry_timestamp_seconds")}) - time() < ${CERTIFICATE_DAYS} * 86400`,
+            summary: `the {{ $labels.certificate }} certificate ends in less than ${CERTIFICATE_DAYS} days`,
+        },
+        QuorumExporterDown: exporterUp !== undefined && {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `(max by (member) (${exporters}) unless max by (member) (${exporterUp}) > 0) and ${series.byMember("quorum_member_ready")} == 1 or absent(${exporters})`,
+            summary: "an exporter cannot read the metrics of a server",
+        },
+    } satisfies Partial<Alerts<AlertName>>;
+}
+
+function diskAlerts(series: Series): Alerts<Named<"Disk">> {
+    const used = series.byMember("quorum_member_disk_used_bytes");
+    const share = `${used} / ${series.byMember("quorum_member_disk_size_bytes")}`;
+    const [capacity, requested, limit] = (["capacity", "requested", "limit"] as const).map((size) =>
+        series.byMember(`quorum_member_claim_${size}_bytes`),
+    );
+    return {
+        QuorumDiskFilling: {
+            severity: "warning",
+            minutes: 5,
+            expr: `${share} > ${SHARE.filling} unless ${capacity!} < ${limit!}`,
+            summary: `the disk of MEMBER is more than ${percent(SHARE.filling)} full, and does not grow by itself`,
+        },
+        QuorumDiskNearlyFull: {
+            severity: "critical",
+            minutes: 2,
+            expr: `${share} > ${SHARE.nearlyFull}`,
+            summary: `the disk of MEMBER is more than ${percent(SHARE.nearlyFull)} full`,
+        },
+        QuorumDiskLimitNear: {
+            severity: "warning",
+            minutes: 5,
+            expr: `${used} / ${limit!} > ${SHARE.ofLimit}`,
+            summary: `the data of MEMBER takes more than ${percent(SHARE.ofLimit)} of storage.maxSize`,
+        },
+        QuorumDiskGrowthHangs: {
+            severity: "warning",
+            minutes: 10,
+            expr: `${requested!} > ${capacity!}`,
+            summary: "the claim of MEMBER has asked for a larger disk, and has not got it",
+        },
+    };
+}
+
+function backupAlerts(series: Series, spec: CompleteSpec, engine: Engine): Alerts<Named<"Backup">> {
+    const isOn = spec.addons.includes("backup");
+    const value = (name: keyof typeof METRICS) => `max(${series.of(name)})`;
+    return {
+        QuorumBackupAlarm: isOn && {
+            severity: "warning",
+            minutes: RESTART_MINUTES,
+            expr: `${value("quorum_backup_alarms")} > 0`,
+            summary: "the backup has an alarm",
+        },
+        QuorumBackupSilent: isOn && {
+            severity: "critical",
+            minutes: RESTART_MINUTES,
+            expr: `absent(${series.of("quorum_backup_alarms")})`,
+            summary: "the backup does not answer Prometheus, so it may have stopped",
+        },
+        QuorumBackupBehind: isOn &&
+            !engine.backup?.dumps && {
+                severity: "critical",
+                minutes: RESTART_MINUTES,
+                expr: `time() - ${value("quorum_backup_recovery_point_timestamp_seconds")} > ${PATIENCE / SECOND}`,
+                summary: "recent writes cannot be restored, because the archive is behind",
+            },
+        QuorumBackupOld: isOn && {
+            severity: "critical",
+            minutes: 5,
+            expr: `${value("quorum_backup_base_overdue_timestamp_seconds")} < time()`,
+            summary: "two scheduled base backups or dumps in a row are missing",
+        },
+        QuorumBackupUnverified: isOn && {
+            severity: "critical",
+            minutes: 5,
+            expr: `${value("quorum_backup_verification_failed")} == 1 or ${value("quorum_backup_verification_overdue_timestamp_seconds")} < time()`,
+            summary: "the last verification of the backup has failed, or two in a row are missing",
+        },
+    };
+}
+
+const percent = (share: number): string => `${Math.round(share * 100)} %`;
+
+/** The group of rules of a cluster. */
+export function ruleGroupOf(spec: CompleteSpec, engine: Engine) {
+    const { name, namespace } = spec;
+    const { kind, without } = spec.monitoring!;
+    const series = new Series(spec);
+    const alerts: Alerts<AlertName> = {
+        ...availabilityAlerts(series),
+        ...memberAlerts(series, allowsExporters(spec) ? engine.exporter : undefined),
+        ...diskAlerts(series),
+        ...backupAlerts(series, spec, engine),
+    };
+    const ruleOf = (alert: AlertName, { expr, minutes, severity, summary }: Alert) => ({
+        alert,
+        expr,
+        for: `${minutes}m`,
+        // Google adds the namespace, and refuses a rule that has it (prometheus-engine, rules_config.go).
+        labels: { severity, [CLUSTER_LABEL]: name, ...(kind !== "google" && { namespace }) },
+        annotations: {
+            summary: `${name}: ${summary.replace("MEMBER", "{{ $labels.member }}")}.`,
+            description: `Begin with: ${quorumCommand("status", spec)}`,
+            runbook: `docs/alerts.md#${alert.toLowerCase()}`,
+        },
+    });
+    return {
+        name: `quorum.${namespace}.${name}`,
+        interval: "30s",
+        rules: ALERT_NAMES.filter((alert) => !without.includes(alert)).flatMap((alert) =>
+            alerts[alert] ? [ruleOf(alert, alerts[alert])] : [],
+        ),
+    };
+}

@@ -1,0 +1,47 @@
+// The alerts about disks, as in alerts.test.ts. The tests run on the stand-in for Google Cloud, where disks have a size and can grow. Their
+// file systems are real.
+import { test } from "vitest";
+import { ensureSandbox, imageFor, ON_CLOUD } from "../../sandbox/index.js";
+import { installPrometheus } from "../../sandbox/monitoring/prometheus.js";
+import { MEMBERS, openGoogleStack } from "../cluster/gke.js";
+import { Monitor } from "../cluster/monitoring.js";
+
+const google = openGoogleStack();
+const { namespace } = google;
+const monitor = new Monitor(namespace.name);
+const member = MEMBERS[1]!;
+
+const up = (storage: object) =>
+    google.up({ addons: ["monitoring"], monitoring: { image: imageFor("monitoring") }, storage });
+
+/** Adds a file to the member's disk, until this share of it is used. */
+async function fill(share: number): Promise<void> {
+    const inside = (...command: string[]) => namespace.inside(member, "postgresql", ...command);
+    const df = await inside("df", "--block-size=1", "--output=used,avail", "/quorum/data");
+    const [used, free] = df.match(/\d+/g)!.map(Number) as [number, number];
+    const bytes = Math.round(share * (used + free) - used);
+    await inside("fallocate", `--length=${bytes}`, `/quorum/data/filler-${Date.now()}`);
+}
+
+test("a cluster that is created with the add-on raises no alert", async () => {
+    await ensureSandbox(["postgresql", "monitoring"], undefined, ON_CLOUD);
+    await installPrometheus({ isHurried: true });
+    await up({ size: "10Gi" });
+    await monitor.start();
+    await monitor.scrapes(6);
+    await monitor.quiet();
+});
+
+test("a disk that fills up raises its alerts, and a larger size ends them", () =>
+    monitor.raises([`QuorumDiskFilling ${member}`, `QuorumDiskNearlyFull ${member}`], {
+        cause: () => fill(0.92),
+        remedy: () => up({ size: "15Gi" }),
+    }));
+
+test("data near the limit raises its alert, and a higher limit ends it", async () => {
+    await up({ size: "15Gi", maxSize: "16Gi" });
+    await monitor.raises([`QuorumDiskLimitNear ${member}`], {
+        cause: () => fill(0.78),
+        remedy: () => up({ size: "15Gi", maxSize: "30Gi" }),
+    });
+});
