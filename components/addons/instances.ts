@@ -141,6 +141,13 @@ export function registerInstances(
     const metadata = cluster.metadata(name, kind);
     const selector = { matchLabels: { ...selectorOf(addOn), ...instances.labels } };
     const spread = { maxSkew: 1, labelSelector: selector, matchLabelKeys: ["pod-template-hash"] };
+    const byZone = {
+        ...spread,
+        topologyKey: ZONE_LABEL,
+        whenUnsatisfiable: "DoNotSchedule",
+        // Without this, a zone without a running node would keep instances out of the other zones.
+        nodeTaintsPolicy: "Honor",
+    };
     return new k8s.apps.v1.Deployment(
         cluster.named(name),
         {
@@ -172,13 +179,8 @@ export function registerInstances(
                         securityContext: podSecurity(NOBODY),
                         affinity: inZones(spec.zones),
                         topologySpreadConstraints: [
-                            {
-                                ...spread,
-                                topologyKey: ZONE_LABEL,
-                                whenUnsatisfiable: "DoNotSchedule",
-                                // Without this, a zone without a running node would keep instances out of the other zones.
-                                nodeTaintsPolicy: "Honor",
-                            },
+                            // No node without the label satisfies this constraint.
+                            ...(spec.zones.length > 0 ? [byZone] : []),
                             {
                                 ...spread,
                                 topologyKey: HOST_LABEL,

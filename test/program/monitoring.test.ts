@@ -80,6 +80,12 @@ test("an exporter mounts only its own user's password, and no member's Service s
     expect(JSON.stringify(template)).not.toContain("quorum.dev/member");
 });
 
+test("an exporter needs no zone where nodes have none", async () => {
+    const result = await monitored({ zones: "[]", spread: "preferred" });
+    const template = inputOf(result, "Deployment database-monitoring-0", "spec.template");
+    expect(JSON.stringify(template)).not.toContain("topology.kubernetes.io/zone");
+});
+
 test("an experimental engine gets the agents' metrics, and `without` leaves alerts out", async () => {
     const result = await monitored({
         engine: "cockroachdb",
