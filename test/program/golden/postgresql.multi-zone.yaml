@@ -943,6 +943,14 @@ Role database-a-0-role:
         - pods
       verbs:
         - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-a-0
+      resources:
+        - persistentvolumeclaims
+      verbs:
+        - get
 Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role

@@ -723,6 +723,14 @@ Role database-a-0-role:
         - statefulsets
       verbs:
         - get
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-a-0
+      resources:
+        - persistentvolumeclaims
+      verbs:
+        - get
 Role database-certificates-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
@@ -798,6 +806,14 @@ Role database-master-a-0-role:
         - orders-master-a-0
       resources:
         - statefulsets
+      verbs:
+        - get
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-master-a-0
+      resources:
+        - persistentvolumeclaims
       verbs:
         - get
 Role database-membership-role:
