@@ -315,7 +315,8 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
             false,
             false,
         ]);
-        expect(await new Namespace("of-shop").names("secrets")).toEqual([`${name}-user-shop`]);
+        const own = `app.kubernetes.io/instance=${name}`;
+        expect(await new Namespace("of-shop").names("secrets", own)).toEqual([`${name}-user-shop`]);
         await scene.checkAccess();
 
         await up({ databases: CONFIG.databases, users: { billing: USERS.billing } });

@@ -1,11 +1,11 @@
 // Users in the whole program, on a fake engine: the order of the steps, the Secrets, and what is secret. test/engines/users.ts has real pods.
 import { beforeAll, expect, test } from "vitest";
+import { at } from "../../components/specification/input.js";
 import {
     dependsOnTransitively,
     runProgram,
     type RunResult,
     secretsSweep,
-    textAt,
 } from "../../sandbox/pulumi-engine/index.js";
 import { namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
 import { errorsOf, inputOf, named } from "./registered.js";
@@ -51,9 +51,10 @@ test("a user's Secret is delivered after the job, which waits for the members", 
 });
 
 test("the output has a URL that verifies the server, and the password is never outside of a secret", () => {
-    const { outputs } = result;
-    const password = textAt(outputs, "users.bi_team.password.secret");
-    expect(textAt(outputs, "users.bi_team.connection.secret")).toBe(
+    const secretOf = (part: string) =>
+        at(result.outputs, ["users", "bi_team", part, "secret"]) as string;
+    const password = secretOf("password");
+    expect(secretOf("connection")).toBe(
         `mongodb://bi_team:${password}@orders.orders.svc.cluster.local:27017/app?replicaSet=orders&authSource=admin&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
     );
     expect(secretsSweep(result, [password])).toEqual([]);
