@@ -35,7 +35,8 @@ const noImportsUpwards = ORDER.slice(0, -1).flatMap((folder, index) =>
 );
 
 /** The files outside of the folders pod/ that are bundled for pods. They import only types. */
-const FOR_PODS = "specification/quantity|specification/series|plan/names|plan/commands";
+const FOR_PODS =
+    "specification/quantity|specification/rights|specification/series|plan/names|plan/commands";
 
 const NO_PULUMI = { regex: "^@pulumi/", message: "Pods have no Pulumi." };
 

@@ -111,6 +111,7 @@ export function wholeDashboard(): object {
             exporter ? [[title, exporter.graphs.map(graph)] as const] : [],
         ),
     ];
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- Grafana before 12 reads only the first form of dashboards.
     const builder = new dashboard.DashboardBuilder("Quorum")
         .tags(["quorum"])
         .readonly()

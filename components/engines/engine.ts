@@ -1,7 +1,7 @@
 // The engine contract: everything that Quorum knows about one database, as data and pure functions.
 // Engines never import a platform. The commands of a database are only in its engine's folder.
 
-import type { Right } from "../specification/keys/users";
+import type { Right } from "../specification/rights";
 import type { Problem } from "../specification/problems";
 import type {
     ClusterSpec,

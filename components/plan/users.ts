@@ -1,6 +1,6 @@
 // The users and databases that a specification asks for, beside the application's own. Pure.
 
-import { ACCESS_LEVELS } from "../specification/keys/users";
+import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
 import type { ClusterSpec } from "../specification/spec";
 
 /** An entry of `users`, with its name. */
@@ -8,9 +8,6 @@ export type User = NonNullable<ClusterSpec["users"]>[string] & { readonly name: 
 
 /** An entry of `databases`, with its name. */
 export type Database = NonNullable<ClusterSpec["databases"]>[string] & { readonly name: string };
-
-/** The beginning of the names of Quorum's own accounts and roles. A configuration cannot use it. */
-export const OWN_PREFIX = "quorum_";
 
 /** Sorted, so that the order in a configuration changes no plan. */
 const listed = <T>(entries: Readonly<Record<string, T>>) =>
@@ -25,7 +22,7 @@ export const MONITOR_USER = `${OWN_PREFIX}monitor`;
 export const allowsExporters = ({ monitoring, origin }: ClusterSpec): boolean =>
     monitoring !== undefined && origin?.server === undefined;
 
-/** All users with a password of their own. An add-on that needs an account adds it here, with {@link OWN_PREFIX}. */
+/** All users with a password of their own. */
 export const usersOf = (spec: ClusterSpec): User[] =>
     listed({
         ...spec.users,

@@ -1,7 +1,7 @@
 // What the Pulumi program tells the programs in pods. Both sides compile against these types. A plan is JSON in the environment variable
 // QUORUM_PLAN. Its part `own` has the engine's type.
 
-import type { Database, User } from "../plan/users";
+import type { AccessLevel, Right } from "../specification/rights";
 
 /** The variables QUORUM_CLUSTER, QUORUM_NAMESPACE and so on. Shell scripts read them, too. */
 export interface ClusterNames {
@@ -73,7 +73,17 @@ export interface RotationPlan<Own = unknown> extends JobPlan<Own> {
 }
 
 /** A user as the database knows it. */
-export type Account = Omit<User, "namespaces">;
+export interface Account {
+    readonly name: string;
+    /** Database -> the user's access there. */
+    readonly access: Readonly<Record<string, AccessLevel>>;
+    readonly rights: readonly Right[];
+}
+
+export interface Database {
+    readonly name: string;
+    readonly extensions: readonly string[];
+}
 
 export interface UsersPlan<Own = unknown> extends JobPlan<Own> {
     /** The Secret `<cluster>-users` has their passwords. */

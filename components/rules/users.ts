@@ -1,18 +1,11 @@
 // Rules for `databases`, `users`, `logicalDecoding` and `access.namespaces`: accepted values, and the effects of a change.
 
-import { ACCESS_LEVELS } from "../specification/keys/users";
+import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
 import { type Problem, SpecError } from "../specification/problems";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { EXPOSURES, isOpen, policySeesNodes } from "../plan/outside";
-import {
-    clientNamespaces,
-    OWN_PREFIX,
-    receiversOf,
-    type User,
-    userSecret,
-    usersOf,
-} from "../plan/users";
+import { clientNamespaces, receiversOf, type User, userSecret, usersOf } from "../plan/users";
 import { type Engine, KINE_DATABASE, type ReservedNames } from "../engines/engine";
 import type { Running } from "../running/running";
 import { ADMIN_DATABASE, pooledDatabases } from "./addons/pooler";

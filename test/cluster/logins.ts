@@ -45,7 +45,10 @@ export async function logIn(login: Login, database: string, host = login.host): 
         connection.on("error", () => undefined);
         return {
             run: async (sql) => [(await connection.query(sql as string))[0]].flat() as never,
-            close: () => Promise.resolve(connection.destroy()),
+            close: () => {
+                connection.destroy();
+                return Promise.resolve();
+            },
         };
     }
     const ssl = { ca, servername: host };

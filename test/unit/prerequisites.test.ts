@@ -22,7 +22,7 @@ function register(name: string, component: string) {
     const props = { metadata: { labels: { "app.kubernetes.io/component": component } } };
     const resource = new k8s.core.v1.ConfigMap(name, props);
     const child = { type: "kubernetes:core/v1:ConfigMap", name, resource, props, opts: {} };
-    prerequisites.toStore(child, []);
+    void prerequisites.toStore(child, []);
     return child;
 }
 

@@ -4,7 +4,7 @@
 // The jobs keep no state outside of the database. A note for each account says what the account was given. So the first job finds the users
 // that it must lock also after an interruption, and in the data of a restore or of an earlier stack.
 
-import { ACCESS_LEVELS } from "../../specification/keys/users";
+import { ACCESS_LEVELS } from "../../specification/rights";
 import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
 import type { Account } from "../plans";

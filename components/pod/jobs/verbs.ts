@@ -1,8 +1,8 @@
 // What an engine implements for its jobs. The order of the steps, and the state of members in the record, are not the engine's business.
 
-import type { Database } from "../../plan/users";
 import type {
     Account,
+    Database,
     KinePlan,
     MembershipPlan,
     RotationPlan,

@@ -1,15 +1,8 @@
 // Keys of `databases`, `users` and `logicalDecoding`.
 
 import { z } from "zod";
+import { ACCESS_LEVELS, RIGHTS } from "../rights";
 import { dnsName } from "../schema";
-
-/** What a user may do in a database. Each level includes those before it. */
-export const ACCESS_LEVELS = ["read", "write", "owner"] as const;
-export type AccessLevel = (typeof ACCESS_LEVELS)[number];
-
-/** Rights on the whole server. */
-export const RIGHTS = ["monitor", "replication"] as const;
-export type Right = (typeof RIGHTS)[number];
 
 /** MySQL accepts 32 characters for a user. A user's name is also the end of a Secret's name, which cannot be an underscore. */
 const name = z

@@ -50,12 +50,13 @@ async function round(loaded: string): Promise<string> {
 }
 
 async function main(): Promise<never> {
-    for (let loaded = ""; ; await sleep(ROUND_MILLISECONDS)) {
+    for (let loaded = ""; ;) {
         try {
             loaded = await round(loaded);
         } catch (error) {
             console.error(String(error));
         }
+        await sleep(ROUND_MILLISECONDS);
     }
 }
 

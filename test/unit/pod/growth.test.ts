@@ -93,8 +93,10 @@ test("a limit is removed and set without a restart", async () => {
 
 test("a larger request that a person makes at the same moment stays", async () => {
     const scene = new Growing();
-    scene.api.before = ({ method }) =>
-        void (method === "PATCH" && scene.change(requesting("18Gi")));
+    scene.api.before = ({ method }) => {
+        if (method === "PATCH") scene.change(requesting("18Gi"));
+        return undefined;
+    };
     await expect(scene.next()).rejects.toThrow("the object has been modified");
     expect([await scene.next(), scene.growth.problem]).toEqual(["18Gi", undefined]);
 });

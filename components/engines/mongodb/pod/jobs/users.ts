@@ -1,8 +1,7 @@
 // The verbs of MongoDB's job for users and databases. A database exists by its first write, and a role on it covers every collection.
 
 import { randomUUID } from "node:crypto";
-import type { AccessLevel } from "../../../../specification/keys/users";
-import { OWN_PREFIX } from "../../../../plan/users";
+import { type AccessLevel, OWN_PREFIX } from "../../../../specification/rights";
 import type { UsersJob, UsersVerbs } from "../../../../pod/jobs/verbs";
 import { CODES, hasCode } from "../answers";
 import { USERS_DATABASE } from "../plans";

@@ -1,7 +1,7 @@
 // The verbs of MySQL's job for users and databases. A privilege on a database also covers the tables that are created later.
 
 import { randomUUID } from "node:crypto";
-import type { AccessLevel, Right } from "../../../../specification/keys/users";
+import type { AccessLevel, Right } from "../../../../specification/rights";
 import { ENDING } from "../../../../pod/jobs/passwords";
 import type { NewPassword, UsersVerbs } from "../../../../pod/jobs/verbs";
 import { exactly, FOR_MACHINES } from "../accounts";

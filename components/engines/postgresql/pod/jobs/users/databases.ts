@@ -1,6 +1,6 @@
 // Creates a database, and gives its roles their privileges. These sessions are the superuser's, so they read only the catalogue.
 
-import { ACCESS_LEVELS } from "../../../../../specification/keys/users";
+import { ACCESS_LEVELS } from "../../../../../specification/rights";
 import { Refused } from "../../../../../pod/log";
 import type { UsersJob } from "../../../../../pod/jobs/verbs";
 import { ADMIN } from "../../accounts";

@@ -5,7 +5,7 @@
 // a schema in which only superusers can create anything. Afterwards the extension moves to `public` if it can, where applications expect it.
 
 import { Refused } from "../../../../../pod/log";
-import type { Database } from "../../../../../plan/users";
+import type { Database } from "../../../../../pod/plans";
 import type { Job } from "../../../../../pod/jobs/job";
 import { runEach } from "../../network";
 import { named, type Session } from "../../session";

@@ -1,7 +1,6 @@
 // The roles through which users get their access. Each database has one for each level, so a user's access is one membership.
 
-import type { AccessLevel } from "../../../../../specification/keys/users";
-import { OWN_PREFIX } from "../../../../../plan/users";
+import { type AccessLevel, OWN_PREFIX } from "../../../../../specification/rights";
 import type { Pod } from "../../../../../pod/pod";
 
 /** The application's database belongs to the application's user. */

@@ -104,7 +104,9 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                         : `ALTER ROLE ${named(name)} REPLICATION`,
                 ),
             ]),
-        disconnect: async (user, member) => void (await rows(disconnection(user), member)),
+        disconnect: async (user, member) => {
+            await rows(disconnection(user), member);
+        },
         createDatabase: (name) => inSession((session) => createDatabase(job, session, name)),
         prepareDatabase: (database) =>
             inSession(
