@@ -102,16 +102,17 @@ const GREEN = {
 
 test("a list is green only if all its files have passed, and it names every commit", () => {
     const [first, ...others] = RECORDED["benchmarks"]!;
+    const count = others.length + 1;
     const most = Object.fromEntries(others.map((file) => [file, GREEN]));
     const shown = (results: Results) => row(conformancePage([], results), "benchmarks")!;
     expect(shown({})[0]).toBe("not run");
-    expect(shown(most)[0]).toBe("only 7 of 8 files");
+    expect(shown(most)[0]).toBe(`only ${others.length} of ${count} files`);
     expect(shown({ ...most, [first!]: { ...GREEN, failed: 1 } })[0]).toBe("FAILED");
     const later = { ...GREEN, commit: "def", time: "2026-12-29T10:00:00Z" };
     expect(shown({ ...most, [first!]: later })).toEqual([
         "green",
-        "8, 0, 0",
-        "80 s",
+        `${count}, 0, 0`,
+        `${10 * count} s`,
         "2026-12-28",
         "abc, def",
     ]);
