@@ -17,4 +17,7 @@ async function write(name: string, text: string): Promise<void> {
 await write("docs/changes.md", changesPage());
 await write("docs/configuration.md", configurationPage());
 await write("docs/stack-schema.json", JSON.stringify(stackSchema()));
-await write("components/addons/monitoring/generated-dashboard.json", JSON.stringify(wholeDashboard()));
+await write(
+    "components/addons/monitoring/generated-dashboard.json",
+    JSON.stringify(wholeDashboard()),
+);

@@ -158,7 +158,10 @@ export const DISK_RULES: RulesOf<
     // Another driver would remove volumes and disks from the program. No override allows that.
     "storage.driver": ["refused", driverRule],
     "storage.size": ["grows in place (not `local`); shrinking is refused", sizeRule],
-    "storage.maxSize": ["restarts no member; a disk above a lower limit keeps its size", maxSizeRule],
+    "storage.maxSize": [
+        "restarts no member; a disk above a lower limit keeps its size",
+        maxSizeRule,
+    ],
     "storage.onDelete": [
         "applies to the next `pulumi destroy`; `delete` is announced",
         onDeleteRule,
