@@ -58,7 +58,7 @@ async function compareWrites({ rounds, print, signal }: Run, ...sides: readonly 
     for (let round = 0; round < rounds; round++) {
         for (const [at, side] of sides.entries()) {
             const writers = new Writers(round * 1e9);
-            writers.start(await side.connector(), CLIENTS, 0);
+            writers.start(await side.numberedConnector(), CLIENTS, 0);
             await sleep(LOAD_SECONDS * 1000, undefined, { signal }).finally(() => writers.stop());
             const times = writers.writes.flatMap(({ sent, acknowledged }) =>
                 acknowledged ? acknowledged - sent : [],
@@ -92,7 +92,7 @@ async function watchRecoveryPoint({ print, signal }: Run, database: Database): P
         );
     };
     const writers = new Writers(-1e9);
-    writers.start(await database.connector(), CLIENTS, 0);
+    writers.start(await database.numberedConnector(), CLIENTS, 0);
     await database.archived();
     await watch("load").finally(() => writers.stop());
     await watch("quiet");

@@ -66,7 +66,7 @@ async function compareWrites(run: Run, database: Database): Promise<void> {
 async function writesPerSecond({ signal }: Run, database: Database): Promise<number> {
     await database.ask("TRUNCATE numbered");
     const writers = new Writers();
-    writers.start(await database.connector(), CLIENTS, 0);
+    writers.start(await database.numberedConnector(), CLIENTS, 0);
     await sleep(LOAD_SECONDS * 1000, undefined, { signal }).finally(() => writers.stop());
     return writers.writes.filter(({ acknowledged }) => acknowledged).length / LOAD_SECONDS;
 }

@@ -54,7 +54,7 @@ export const LONG: Readonly<Record<string, string>> = {
     QUORUM_CHANGES: "400",
     QUORUM_SHAPES: "all",
     QUORUM_ROTATED: "new-group,new-async,new-pgsql",
-    QUORUM_BACKED_UP: "postgresql,mysql-group,mysql-async",
+    QUORUM_BACKED_UP: "postgresql,mysql-group,mysql-async,mongodb",
     QUORUM_ADOPTED: "postgresql,mysql-group,mysql-async,mongodb",
     // In every second round a member is missing.
     QUORUM_ADOPTIONS: "2",

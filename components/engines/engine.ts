@@ -218,6 +218,10 @@ export interface BackupPart {
     /** What the container needs in which the backup program runs the database's tools. */
     readonly tools: (facts: PodFacts) => Omit<Needs, "credentials">;
     readonly requests: { readonly cpu: string; readonly memory: string };
+    /** How many copies of the data a base backup has on its scratch disk at one time. Default: 1. */
+    readonly scratchCopies?: number;
+    /** Whether `origin.server` is accepted. The program's `Database` then has a `migration`. */
+    readonly followsServers?: true;
     /** Left out where the log is archived. Otherwise the archive has dumps only, and the only origin is an archive. */
     readonly dumps?: {
         /** What a dump is, as a noun phrase: "an export by ysql_dump". */
@@ -294,6 +298,8 @@ export interface Finalize {
 
 /** Settings of the database server (`quorum:settings`). */
 export interface SettingsPart {
+    /** Whether the server tells names apart by their case. Default: it does not, and a name must be in lower case. */
+    readonly isCaseSensitive?: true;
     /** Why a setting is refused, as a clause; `undefined` when it is accepted. */
     readonly refusal: (spec: CompleteSpec, name: string, value: string) => string | undefined;
     /** When a changed setting takes effect: after a restart of the members, or at once for most settings. */

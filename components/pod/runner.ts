@@ -69,9 +69,14 @@ export class Runner {
         return readTextIfAny(`${this.folder}/started`) !== this.started;
     }
 
+    /** The path of a file in the folder that both containers have in memory. */
+    public pathOf(name: string): string {
+        return `${this.folder}/${name}`;
+    }
+
     /** Writes a file that only the pod's user may read, and returns its path. It stays in memory. */
     public file(name: string, content: string): string {
-        const path = `${this.folder}/${name}`;
+        const path = this.pathOf(name);
         // A command that has just started may be reading the file, and would find it empty.
         if (content === "" || readTextIfAny(path) !== content) writeShared(path, content);
         return path;

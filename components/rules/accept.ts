@@ -403,7 +403,11 @@ function choiceProblems(spec: CompleteSpec, { title, choices }: Engine): Problem
         );
     }
     for (const [name, value] of Object.entries(spec.settings ?? {})) {
-        const reason = choices.settings?.refusal(spec, name, value);
+        // In another case, a name would pass the engine's refusals.
+        const reason =
+            choices.settings && !choices.settings.isCaseSensitive && name !== name.toLowerCase()
+                ? `must be in lower case: ${name.toLowerCase()}`
+                : choices.settings?.refusal(spec, name, value);
         if (reason !== undefined) problems.push({ path: `settings.${name}`, value, reason });
     }
     const { finalizeUpgrade, version } = spec;

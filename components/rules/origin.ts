@@ -64,9 +64,14 @@ export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     if (!origin) return [];
     const refuse = (reason: string) => [{ path: "origin", value: spec.origin, reason }];
     if (!engine.backup) return refuse(noBackup(engine));
-    if (engine.backup.dumps && origin.from !== "archive") {
+    const { dumps, followsServers } = engine.backup;
+    if (origin.from === "server" ? !followsServers : origin.from === "cluster" && dumps) {
+        const engines =
+            dumps && origin.from === "cluster"
+                ? "MySQL, PostgreSQL and MongoDB"
+                : "MySQL and PostgreSQL";
         return refuse(
-            `must be an archive for ${engine.title}: quorum:origin.${origin.from} is for MySQL and PostgreSQL. docs/import.md has other ways`,
+            `must be an archive${dumps ? "" : " or a cluster"} for ${engine.title}: quorum:origin.${origin.from} is for ${engines}. docs/import.md has other ways`,
         );
     }
     if (spec.layout === "cluster-per-zone") {

@@ -79,7 +79,7 @@ export const serverSettings = z.record(
     z
         .string()
         .regex(
-            /^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)?$/,
+            /^[a-z]\w*(\.[a-z]\w*)*$/i,
             "must be the name of a setting, such as max_connections",
         ),
     mapValue(

@@ -316,8 +316,8 @@ export const specSchema = z.strictObject({
     /** Requirements of your Kubernetes cluster for every pod: members, jobs and add-ons. */
     pod: podSchema.prefault({}),
     /**
-     * Settings of the database server, for engines that take them (MySQL, PostgreSQL). Quorum refuses settings that its
-     * guarantees depend on, and settings of MySQL that may do harm (docs/engines/mysql.md). MySQL's members are restarted one
+     * Settings of the database server, for engines that take them (MySQL, PostgreSQL, MongoDB). Quorum refuses settings that its
+     * guarantees depend on, and settings of MySQL and MongoDB that may do harm (docs/engines). Their members are restarted one
      * by one. PostgreSQL applies most settings at once; for the others, its members are restarted in place, one by one.
      *
      * @default the engine's own settings

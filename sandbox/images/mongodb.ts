@@ -9,7 +9,7 @@ import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
 
 const VENDOR = vendorFacts("mongodb");
 /** The first is of the default series. */
-const RELEASES = ["8.0.23", "7.0.34", "8.3.7"];
+export const RELEASES = ["8.0.23", "7.0.34", "8.3.7"];
 
 export const mongodbImage = (version: string): string => `localhost/mongo:${seriesOf(version)}`;
 

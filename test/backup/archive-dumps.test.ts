@@ -1,5 +1,4 @@
 // What the engines with dumps share, on a real store with encryption. No database runs: the dump is a file with the time of its start.
-// test/backup/backup-dumps.test.ts has a real MongoDB.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { IS_LONG } from "../long.js";

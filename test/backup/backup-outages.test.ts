@@ -8,7 +8,7 @@ import {
     startObjectStore,
     stopObjectStore,
 } from "../../sandbox/index.js";
-import { BACKED_UP, Database, NUMBERED, Writers } from "../cluster/backup.js";
+import { BACKED_UP, Database, Writers } from "../cluster/backup.js";
 import { eventually, type Pod, processesOf, signalPod } from "../cluster/kubernetes.js";
 import { succeeded } from "../cluster/stack.js";
 import { sleep } from "../cluster/workload.js";
@@ -16,7 +16,7 @@ import { sleep } from "../cluster/workload.js";
 const AWAY_SECONDS = Number(process.env["QUORUM_STORE_AWAY"] ?? 600);
 
 describe.each(BACKED_UP)("$title", (subject) => {
-    const isMysql = subject.engine === "mysql";
+    const [isMysql, isMongodb] = [subject.engine === "mysql", subject.engine === "mongodb"];
     const writers = new Writers();
     const open: Database[] = [];
     let database: Database;
@@ -36,7 +36,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         const pod = await receiver();
         // Newer releases of Node.js give their process the name of its thread.
         const node = (await processesOf(pod, "node")).length > 0 ? "node" : "MainThread";
-        for (const name of [node, isMysql ? "mysqld" : "pg_receivewal"])
+        for (const name of isMongodb ? [node] : [node, isMysql ? "mysqld" : "pg_receivewal"])
             await signalPod(pod, name, signal);
     };
     const hasNoGap = async () => {
@@ -51,13 +51,20 @@ describe.each(BACKED_UP)("$title", (subject) => {
         open.push(database);
         const backup = {
             store: SANDBOX_STORE,
-            verify: { query: "SELECT count(*) >= 0 FROM information_schema.tables" },
+            verify: {
+                query: isMongodb
+                    ? "db.stats().ok"
+                    : "SELECT count(*) >= 0 FROM information_schema.tables",
+            },
         };
         // A disk of 1 GiB makes PostgreSQL's bound for slots small.
-        const storage = { ...(database.config["storage"] as object), size: "1Gi" };
+        const storage = {
+            ...(database.config["storage"] as object),
+            size: isMongodb ? "4Gi" : "1Gi",
+        };
         succeeded(await database.up({ addons: ["backup"], backup, storage }));
-        await database.ask(NUMBERED);
-        writers.start(await database.connector(), 2, 100);
+        await database.withNumbered(({ create }) => create());
+        writers.start(await database.numberedConnector(), 2, 100);
     });
 
     afterAll(async () => {
@@ -130,6 +137,13 @@ describe.each(BACKED_UP)("$title", (subject) => {
                 );
                 return logs.split("\n").length === 1;
             });
+        } else if (isMongodb) {
+            // The smallest oplog has 990 MB. Entries without an effect fill it.
+            const fill = `const oldest = () => db.getSiblingDB("local").oplog.rs.findOne({}, { ts: 1 }).ts.t;
+                const [start, data] = [Date.now() / 1000, { pad: "x".repeat(10e6) }];
+                db.adminCommand({ replSetResizeOplog: 1, size: 990 });
+                while (oldest() < start) { db.adminCommand({ appendOplogNote: 1, data }); sleep(500) }`;
+            await database.asSuperuser(leader, fill);
         } else {
             const needed = await database.asSuperuser(
                 leader,
@@ -163,7 +177,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(await database.command("status")).toMatch(
             /^Recovery window .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
         );
-        if (isMysql) return;
+        if (isMysql || isMongodb) return;
         for (const member of (await database.namespace.members()).keys()) {
             await eventually(
                 `${member} to have a slot again`,

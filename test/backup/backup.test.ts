@@ -3,7 +3,7 @@
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ensureSandbox, SANDBOX_STORE, storeKeys } from "../../sandbox/index.js";
-import { BACKED_UP, connect, Database, NUMBERED, WITH_BACKUP, Writers } from "../cluster/backup.js";
+import { BACKED_UP, connectNumbered, Database, WITH_BACKUP, Writers } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { succeeded } from "../cluster/stack.js";
 import { sleep } from "../cluster/workload.js";
@@ -40,13 +40,13 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(await original.command("status")).toMatch(
             /^Encryption +none by Quorum\n.*\nRecovery window +20.*\nLast base backup +20.*iB\n/m,
         );
-        await original.ask(NUMBERED);
+        await original.withNumbered(({ create }) => create());
         oldPassword = await original.password();
     });
 
     test("a failover makes no gap in the archive", async () => {
         const { namespace, name } = original;
-        writers.start(await original.connector());
+        writers.start(await original.numberedConnector());
         const leader = await subject.leader(namespace);
         if (subject.engine === "mysql") {
             // A GTID with a tag has another format in the log.
@@ -96,7 +96,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
         await sleep(2000);
         target = Date.now();
         await sleep(100);
-        await original.ask("DELETE FROM numbered");
+        await original.withNumbered(({ deleteAll }) => deleteAll());
         await original.archived();
         await writers.stop();
         await lose(original);
@@ -125,7 +125,9 @@ describe.each(BACKED_UP)("$title", (subject) => {
         expect(rows.includes(0)).toBe(subject.engine === "mysql");
         expect(writers.wrongAt(target, rows)).toEqual({ lost: [], tooNew: [] });
         const host = await restored.namespace.serviceIp(restored.name);
-        await expect(connect(subject.engine, host, oldPassword)).rejects.toThrow(/password|denied/);
+        await expect(connectNumbered(subject.engine, host, oldPassword)).rejects.toThrow(
+            /password|denied|Authentication failed/,
+        );
         if (subject.engine === "mysql") {
             const channels =
                 "SELECT COUNT(*) FROM mysql.slave_master_info WHERE host LIKE '%-backed%'";
@@ -181,7 +183,7 @@ describe.each(BACKED_UP)("$title", (subject) => {
     );
 
     test("the restored cluster backs itself up, and that is restored too", async () => {
-        await restored.ask("INSERT INTO numbered VALUES (-1, 'after the restore')");
+        await restored.withNumbered(({ insert }) => insert(-1));
         const rows = await restored.rows();
         await restored.archived();
         const { addons } = (await restored.stack.outputs()) as {

@@ -188,7 +188,7 @@ function testMove({ release, subject, ...move }: Move): void {
             `reader.quorum.dev/${copy.name}=true`,
         ];
         await moved.namespace.kubectl("annotate", ...consent);
-        load.start(await moved.connector());
+        load.start(await moved.numberedConnector());
         const began = Date.now() + 1000;
         const result = await copy
             .up({ replicas: 1, origin: { cluster: moved.name } })

@@ -97,7 +97,7 @@ export const kaiwudb: Subject = {
     config: { version: "3.2.2", resources: { cpu: "50m", memory: "1Gi" } },
 };
 
-export const mongodb: Subject = {
+export const mongodb: FaultSubject = {
     title: "MongoDB",
     lack: NO_MICROMAMBA,
     cluster: "mongo",
@@ -110,6 +110,8 @@ export const mongodb: Subject = {
     failsOver: true,
     scale: { out: 5, back: 3, again: 5 },
     leader: leaderOf,
+    process: "mongod",
+    allIn,
 };
 
 export const yugabytedb: Subject = {

@@ -260,8 +260,7 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
 
     test("a restored cluster has the same access with passwords of its own, and locks a user that it does not name", async () => {
         const original = scene.database;
-        if (subject.engine === "mongodb") await original.command("backupNow");
-        else await original.archived();
+        await original.archived();
         const restored = await open(`${subject.cluster}-copy`);
         const { billing, shop, reports } = USERS;
         const { addons } = (await original.stack.outputs()) as {

@@ -63,8 +63,9 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
         { nodeSelector: { databases: "yes" }, tolerations: [{ key: "databases", value: "yes" }] },
         { imagePullSecrets: ["registry"], priorityClass: "important" },
     ],
-    // The first setting is MySQL's, the second PostgreSQL's. The other engines refuse both.
-    settings: [{ long_query_time: 2 }, { work_mem: "16MB" }],
+    // The first setting is MySQL's, the second PostgreSQL's, the third MongoDB's. The other engines refuse all.
+    settings: [{ long_query_time: 2 }, { work_mem: "16MB" }, { "systemLog.quiet": true }],
+    users: [{ shop: { access: { app: "write" } } }, { shop: { access: { app: "read" } } }],
     storage: [
         { size: "10Gi" },
         { size: "20Gi" },

@@ -112,7 +112,7 @@ test("the origin fills the disk of the member that forms the cluster, and is in 
     expect(pod(result)).toEqual(pod(without));
 });
 
-test.each(["mongodb", "cockroachdb", "yugabytedb"])(
+test.each(["cockroachdb", "yugabytedb"])(
     "%s loads a dump with the members' certificates, and its tools cannot read the store's Secret",
     async (engine) => {
         const config = { name: "orders", zones: CONFIG.zones, engine, addons: BACKUP.addons };

@@ -20,7 +20,23 @@ const LOGIN = { AWS_ACCESS_KEY_ID: "bench", AWS_SECRET_ACCESS_KEY: "secret-of-th
 const OPTIONS: Record<string, string[]> = {
     postgresql: ["--max_prepared_transactions=2"],
     mysql: ["--plugin-load-add=mysql_clone.so"],
+    mongodb: [],
 };
+
+/** The statements for the table `numbered`. */
+const NUMBERED = {
+    sql: {
+        create: "CREATE TABLE numbered (id INT PRIMARY KEY)",
+        insert: (id: number) => `INSERT INTO numbered VALUES (${id})`,
+        all: "SELECT id FROM numbered ORDER BY id",
+    },
+    mongodb: {
+        create: 'db.createCollection("numbered")',
+        insert: (id: number) => `db.numbered.insertOne({ _id: ${id} })`,
+        all: 'db.numbered.distinct("_id").join()',
+    },
+};
+const numberedOf = ({ name }: Engine) => NUMBERED[name === "mongodb" ? name : "sql"];
 
 export async function startStore(bench: Bench) {
     await ensureTools(["versitygw"], () => undefined);
@@ -47,6 +63,10 @@ export type ObjectStore = Awaited<ReturnType<typeof startStore>>;
 /** What Quorum's membership job creates. */
 export function accountsOf(cluster: LocalCluster): string {
     const of = (account: string) => `'${cluster.password(account)}'`;
+    if (cluster.engine.name === "mongodb") {
+        return `db.createUser({ user: "quorum", pwd: ${of("admin")}, roles: ["root"] });
+            db.getSiblingDB("app").createUser({ user: "app", pwd: ${of("app")}, roles: ["dbOwner"] })`;
+    }
     return cluster.engine.name === "postgresql"
         ? `CREATE ROLE quorum LOGIN PASSWORD ${of("admin")} IN ROLE pg_monitor;
             CREATE ROLE replication LOGIN REPLICATION PASSWORD ${of("replication")};
@@ -88,7 +108,7 @@ export class Archived {
             accountsOf(cluster),
             ...OPTIONS[engine.name]!,
         );
-        await archived.member.run("CREATE TABLE numbered (id INT PRIMARY KEY)", "app");
+        await archived.member.run(numberedOf(engine).create, "app");
         await archived.startReceiver();
         return archived;
     }
@@ -135,9 +155,13 @@ export class Archived {
         if (exitCode !== 0) throw new Error(output + this.receiver!.output());
     }
 
+    public async insert(id: number): Promise<void> {
+        await this.member.run(numberedOf(this.cluster.engine).insert(id), "app");
+    }
+
     /** Writes a row, and waits until the archive has it. */
     public async write(id: number): Promise<void> {
-        await this.member.run(`INSERT INTO numbered VALUES (${id})`, "app");
+        await this.insert(id);
         const time = Date.now() * 1000;
         await this.until(`row ${id}`, ({ receiver }) => receiver!.ranges.at(-1)!.to >= time);
     }
@@ -188,7 +212,7 @@ export class Archived {
     /** Restores into a new cluster, and asks its member. `answer` is left out if the job has failed. */
     public async restore(
         { store = this.backup.store, ...how }: Partial<OriginTask & { from: "archive" }> = {},
-        query = "SELECT id FROM numbered ORDER BY id",
+        query = numberedOf(this.cluster.engine).all,
     ): Promise<{ output: string; answer?: string }> {
         const { bench, engine, spec } = this.cluster;
         const name = `${spec.name}-${++this.restores}`;

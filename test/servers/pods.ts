@@ -105,6 +105,7 @@ export class LocalCluster {
     /** The host of the Service for writes, and its address. */
     public readonly host: string;
     public readonly address: string;
+    public readonly memberHost: string;
     /** The member's disk. The origin job fills it. */
     public readonly disk: string;
     public readonly certificates: string;
@@ -127,7 +128,7 @@ export class LocalCluster {
         const hosts = [name, this.facts.first.name].map(
             (each) => `${each}.${namespace}.svc.${clusterDomain}`,
         );
-        this.host = hosts[0]!;
+        [this.host, this.memberHost] = hosts as [string, string];
         this.address = bench.address(...hosts);
         this.disk = bench.newFolder();
         this.certificates = bench.certificates(...hosts);

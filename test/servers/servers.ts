@@ -9,7 +9,8 @@ import { eventually } from "../cluster/kubernetes.js";
 import type { Container } from "./container.js";
 import type { Bench, LocalCluster } from "./pods.js";
 
-type EngineName = "postgresql" | "mysql";
+type EngineName = "postgresql" | "mysql" | "mongodb";
+type SqlEngine = Exclude<EngineName, "mongodb">;
 const [DISK, SOCKETS, TLS] = ["/quorum/data", "/quorum/sockets", PATHS.certificates];
 
 /** The password of an old server's administrator. It has characters that need quoting everywhere. */
@@ -53,12 +54,32 @@ const DIALECTS = {
             GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
         administrator: "root",
     },
+    // Statements are those of mongosh. The server asks for no login, but accepts one.
+    mongodb: {
+        data: "db",
+        initialise: `mkdir ${DISK}/db`,
+        serve: (address: string) =>
+            `exec mongod --dbpath=${DISK}/db --bind_ip=${address},${SOCKETS}/mongod.sock --nounixsocket --quiet --replSet=bench \\
+                --oplogSize=100 --tlsMode=preferTLS --tlsCertificateKeyFile=${TLS}/node.key --tlsCAFile=${TLS}/ca.crt \\
+                --tlsAllowConnectionsWithoutCertificates "$@"`,
+        client: (database = "admin") => [
+            ...["bash", "-c", 'HOME=/tmp exec mongosh --quiet --norc "$0" --eval "$(cat)"'],
+            `mongodb://${encodeURIComponent(`${SOCKETS}/mongod.sock`)}/${database}`,
+        ],
+    },
 };
+
+/** Makes a MongoDB server a replica set of its own, and waits until it leads. */
+const formed = (member: string) =>
+    `if (!db.hello().setName) rs.initiate({ _id: "bench", members: [{ _id: 0, host: "${member}" }] });
+    while (!db.hello().isWritablePrimary) sleep(100); 1`;
 
 interface ServerPlan {
     readonly engine: EngineName;
     readonly image: ImageRecipe;
     readonly host: string;
+    /** Its own host name in a cluster. */
+    readonly member?: string;
     readonly address: string;
     readonly mounts: Readonly<Record<string, string>>;
     readonly env: Readonly<Record<string, string>>;
@@ -84,7 +105,14 @@ export class Server {
         const { bench, host, address, disk, certificates, files } = cluster;
         const engine = cluster.engine.name as EngineName;
         const server = new Server(bench, {
-            ...{ engine, image: recipeFor(engine)!, host, address, options },
+            ...{
+                engine,
+                image: recipeFor(engine)!,
+                host,
+                member: cluster.memberHost,
+                address,
+                options,
+            },
             mounts: { ...files, [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
             env: engine === "mysql" ? { MYSQL_PWD: cluster.password("root") } : {},
         });
@@ -100,7 +128,14 @@ export class Server {
         const { bench, host, address, disk, certificates } = cluster;
         const engine = cluster.engine.name as EngineName;
         const plan = {
-            ...{ engine, image: recipeFor(engine)!, host, address, env: {} },
+            ...{
+                engine,
+                image: recipeFor(engine)!,
+                host,
+                member: cluster.memberHost,
+                address,
+                env: {},
+            },
             mounts: { [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
             options,
         };
@@ -113,10 +148,10 @@ export class Server {
     /** Starts an empty server, and creates the Secret `default/<first label of its host>` with its administrator's login and its CA. */
     public static async old(
         bench: Bench,
-        release: OlderRelease | EngineName,
+        release: OlderRelease | SqlEngine,
         ...options: readonly string[]
     ) {
-        const engine = release.split("-")[0] as EngineName;
+        const engine = release.split("-")[0] as SqlEngine;
         const { oldOptions, oldAccounts, administrator } = DIALECTS[engine];
         const name = `old-${Math.random().toString(36).slice(2, 8)}`;
         const host = `${name}.example`;
@@ -171,7 +206,8 @@ export class Server {
         if (!existsSync(`${mounts[DISK]!}/${data}`)) await this.execute(["sh", "-c", initialise]);
         const command = ["bash", "-c", serve(address), "serve", ...options];
         this.container = await this.bench.start({ ...this.plan, command });
-        await eventually(`the server ${this.host}`, 120, () => this.run("SELECT 1").then(Boolean));
+        const probe = this.plan.engine === "mongodb" ? formed(this.plan.member!) : "SELECT 1";
+        await eventually(`the server ${this.host}`, 120, () => this.run(probe).then(Boolean));
         return this;
     }
 }

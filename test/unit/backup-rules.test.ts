@@ -10,7 +10,7 @@ import type { SpecError } from "../../components/specification/problems.js";
 
 const store = { bucket: "backups", prefix: "prod", secret: "default/store" };
 const BACKUP = { addons: ["backup"], backup: { store } };
-const MONGODB = { engine: "mongodb", version: "8.0.9" };
+const DUMPED = { engine: "cockroachdb", version: undefined };
 const server = { host: "old.example.com", secret: "default/old" };
 
 const spec = (over: object) =>
@@ -73,11 +73,15 @@ describe("a configuration is refused", () => {
             /^addons.0: is not available for KaiwuDB: its export is incomplete/,
         ],
         [
-            { ...MONGODB, ...BACKUP, backup: { store, verify: { query: "1" } } },
-            /^backup.verify.query: is not available for MongoDB/,
+            { ...DUMPED, ...BACKUP, backup: { store, verify: { query: "1" } } },
+            /^backup.verify.query: is not available for CockroachDB/,
         ],
-        [{ ...MONGODB, origin: { server } }, /^origin: must be an archive for MongoDB/],
-        [{ ...MONGODB, origin: { cluster: "shop" } }, /^origin: must be an archive for MongoDB/],
+        [
+            { engine: "mongodb", version: undefined, origin: { server } },
+            /^origin: must be an archive or a cluster for MongoDB/,
+        ],
+        [{ ...DUMPED, origin: { server } }, /^origin: must be an archive for CockroachDB/],
+        [{ ...DUMPED, origin: { cluster: "shop" } }, /^origin: must be an archive for CockroachDB/],
         [
             { engine: "postgresql", version: "18", replicas: 2, origin: { server } },
             /^durability: can lose rows of quorum:origin.server in a failover/,
@@ -140,7 +144,7 @@ describe("with dumps", () => {
         expect(changes(cockroachdb, { ...cockroachdb, ...BACKUP, backup }).join()).toMatch(
             /stores a full backup .* No log is archived: .* up to 6 h\. The members .* get its keys/,
         );
-        expect(beginningOf(spec({ ...MONGODB, origin })).join()).toMatch(
+        expect(beginningOf(spec({ ...DUMPED, origin })).join()).toMatch(
             /^starts from the last dump that had ended by 2026-01-31T13:05:00Z .* do not come back/,
         );
         expect(
@@ -149,21 +153,21 @@ describe("with dumps", () => {
     });
 
     test("after a failed load another dump may be chosen, but the key may not be removed", () => {
-        const other = { ...MONGODB, origin: { ...origin, time: undefined } };
-        expect(changes({ ...MONGODB, origin }, other, unfinished)).toEqual([
+        const other = { ...DUMPED, origin: { ...origin, time: undefined } };
+        expect(changes({ ...DUMPED, origin }, other, unfinished)).toEqual([
             expect.stringMatching(/^announced: starts from the newest dump/),
         ]);
-        expect(changes({ ...MONGODB, origin }, MONGODB, unfinished)).toEqual([
+        expect(changes({ ...DUMPED, origin }, DUMPED, unfinished)).toEqual([
             expect.stringMatching(/^refused: .* only a part of the dump/),
         ]);
     });
 
     test("a cluster that was formed without an origin, or has loaded its dump, takes no dump", () => {
         const refused = [expect.stringMatching(/^refused: the cluster has data already/)];
-        const other = { ...MONGODB, origin: { ...origin, time: undefined } };
-        expect(changes(MONGODB, other, unfinished)).toEqual(refused);
-        expect(changes({ ...MONGODB, origin }, other)).toEqual(refused);
-        expect(changes({ ...MONGODB, origin }, MONGODB)).toEqual([]);
+        const other = { ...DUMPED, origin: { ...origin, time: undefined } };
+        expect(changes(DUMPED, other, unfinished)).toEqual(refused);
+        expect(changes({ ...DUMPED, origin }, other)).toEqual(refused);
+        expect(changes({ ...DUMPED, origin }, DUMPED)).toEqual([]);
     });
 });
 

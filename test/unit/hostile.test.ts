@@ -236,9 +236,10 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     [
         "settings",
         [{ work_mem: "8MB" }],
-        "MongoDB takes no settings from Quorum",
-        { engine: "mongodb" },
+        "CockroachDB takes no settings from Quorum",
+        { engine: "cockroachdb" },
     ],
+    ["settings.Sync_Binlog", ["0"], "must be in lower case: sync_binlog"],
     ["settings", [{ "max-connections": 3 }, { "a;b": "c" }], "must be the name of a setting"],
     ["settings", [{ sql_mode: "a\nb" }, { sql_mode: "$(HOME)" }], "must be one line of text"],
     ["settings.server_id", ["7"], "is Quorum's to set"],

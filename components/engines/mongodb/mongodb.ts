@@ -20,6 +20,7 @@ import {
     PRIVATE_FILES,
     USERS_DATABASE,
 } from "./pod/plans";
+import { settingRefusal, withSettings } from "./settings";
 
 const MONGODB: Port = { name: "mongodb", port: PORT, scope: "client" };
 
@@ -149,7 +150,9 @@ function configuration({ spec }: PodFacts): Record<string, string> {
             wiredTiger: { engineConfig: { cacheSizeGB: cacheSize(spec.resources.memory) } },
         },
     };
-    return { "mongod.conf": `${JSON.stringify(mongod, undefined, 2)}\n` };
+    return {
+        "mongod.conf": `${JSON.stringify(withSettings(mongod, spec.settings), undefined, 2)}\n`,
+    };
 }
 
 /** What `client.sh` needs. mongosh writes its history and settings below HOME. */
@@ -298,6 +301,7 @@ export const mongodb: Engine = {
     clusterPerZoneRefusal: () => undefined,
     upgradeRefusal,
     choices: {
+        settings: { isCaseSensitive: true, refusal: settingRefusal, taken: "by a restart" },
         users: {
             // A change stream needs only the access `read`.
             rights: ["monitor"],
@@ -324,9 +328,10 @@ export const mongodb: Engine = {
     client: () => CLIENT,
     membership: (facts) => ({ own: replicaSetOf(facts) }),
     backup: {
-        tools: () => ({ certificates: true, env: ON_EVERY_KERNEL }),
+        tools: () => ({ env: ON_EVERY_KERNEL }),
         requests: { cpu: "10m", memory: "256Mi" },
-        dumps: { means: "a dump by mongodump --oplog" },
+        // A dump, and the data that is loaded from it.
+        scratchCopies: 2,
     },
     exporter,
     protocol: {

@@ -439,6 +439,7 @@ export const mysql: Engine = {
         verifying: (authority) => ({ "ssl-mode": "VERIFY_IDENTITY", "ssl-ca": authority }),
     },
     backup: {
+        followsServers: true,
         tools: () => ({}),
         // The receiver's empty server.
         requests: { cpu: "10m", memory: "192Mi" },

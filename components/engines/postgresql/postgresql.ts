@@ -654,6 +654,7 @@ export const postgresql: Engine = {
         }),
     },
     backup: {
+        followsServers: true,
         tools: (facts) => {
             const { files, env } = programs(facts);
             return { files, env, configuration: true };

@@ -82,7 +82,8 @@ export interface Database {
     readonly copy: (cluster: Cluster, host: string, data: string) => Promise<Position>;
     /** Starts a server on a copy, and replays the log. */
     readonly open: (data: string, replay?: Replay) => Promise<Opened>;
-    readonly migration: Migration;
+    /** Left out for an engine that refuses `origin.server`. */
+    readonly migration?: Migration;
 }
 
 /** Makes an engine's {@link Database}. `folder` is on a disk, for its own files. */

@@ -81,7 +81,7 @@ async function openOrigin(pod: Pod, origin: OriginTask): Promise<OpenedOrigin> {
         case "cluster":
             return fromCluster(pod, origin.cluster);
         case "server":
-            return pod.database.migration.copy(
+            return pod.database.migration!.copy(
                 await sourceOf(pod.task),
                 restoredIn(pod),
                 await pod.cluster.passwords(),

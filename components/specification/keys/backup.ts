@@ -101,7 +101,7 @@ export const backupSchema = z.strictObject({
     /** The object store with the archive. */
     store: storeSchema,
     /**
-     * When a base backup is taken, as in a CronJob, in UTC. A restore replays the log since the last one, so rarer ones make it slower. MongoDB,
+     * When a base backup is taken, as in a CronJob, in UTC. A restore replays the log since the last one, so rarer ones make it slower.
      * CockroachDB and YugabyteDB have dumps and no log: a restore loses the writes since the last dump.
      */
     schedule: schedule.default("17 2 * * *"),
@@ -118,7 +118,8 @@ export const backupSchema = z.strictObject({
             schedule: schedule.default("47 4 * * 0"),
             /**
              * A query on the restored application's database, as the application's user. The verification fails if it has no row, or if
-             * its first value is false, 0 or NULL. For MySQL and PostgreSQL only.
+             * its first value is false, 0 or NULL. For MongoDB it is an expression of mongosh, such as `db.orders.countDocuments()`, and has
+             * all rights on the copy. Refused for engines with dumps.
              *
              * @default none
              * @example SELECT count(*) > 0 FROM orders
@@ -136,7 +137,7 @@ export const backupSchema = z.strictObject({
             /**
              * Its size, as a Kubernetes quantity.
              *
-             * @default `storage.maxSize`, or else the size of the largest disk of a member
+             * @default `storage.maxSize`, or else the size of the largest disk of a member; twice that for MongoDB
              * @example 200Gi
              */
             size: bytes("a disk size", "10Gi", ["1Gi", "1Pi"]).optional(),

@@ -5,6 +5,8 @@ export const PORT = 27017;
 /** Where the member's disk is mounted, and the data directory on it. */
 export const DISK = "/quorum/data";
 export const DATA = "db";
+/** This file is in a data directory that the origin job has made, until a replica set is formed on it. */
+export const RESTORED = "quorum-restored";
 
 /** A directory in memory with copies of mounted files. mongod refuses a keyfile that its group may read, as it may in a mounted Secret. */
 export const PRIVATE = "/run/quorum";

@@ -74,8 +74,8 @@ class Follower {
     private async withLink(work: (link: Link, source: Source) => Promise<void>): Promise<void> {
         const { task, database, cluster } = this.pod;
         const source = await sourceOf(task);
-        this.writer.note({ reopening: database.migration.reopening(source) });
-        const link = database.migration.link(source, cluster);
+        this.writer.note({ reopening: database.migration!.reopening(source) });
+        const link = database.migration!.link(source, cluster);
         await work(link, source).finally(link.end);
     }
 

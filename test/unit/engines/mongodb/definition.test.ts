@@ -262,3 +262,46 @@ test("a disk that the journal and the oplog would fill is refused", () => {
         { path: "storage.size" },
     ]);
 });
+
+describe("settings", () => {
+    test("are merged into the configuration file, and replace the cache's size", () => {
+        const settings = {
+            "storage.wiredTiger.engineConfig.cacheSizeGB": 1,
+            "systemLog.quiet": true,
+        };
+        const file = mongodb.configuration(facts(spec({ settings })))["mongod.conf"]!;
+        expect(JSON.parse(file)).toMatchObject({
+            storage: {
+                dbPath: "/quorum/data/db",
+                wiredTiger: { engineConfig: { cacheSizeGB: "1" } },
+            },
+            systemLog: { quiet: "true" },
+        });
+    });
+
+    test.each([
+        ["net.tls.mode", "disabled", "is Quorum's to set"],
+        ["net", "1", "is Quorum's to set"],
+        ["security.authorization", "disabled", "is Quorum's to set"],
+        ["storage.directoryPerDB", "true", "no member would start"],
+        ["systemLog.quiet", "yes", "must be one of true, false"],
+        ["systemLog.quiet.more", "true", "cannot stand beside systemLog.quiet"],
+        ["storage.wiredTiger.engineConfig.cacheSizeGB", "2", "80 % of quorum:resources.memory"],
+    ])("%s %s is refused, also with an allowance", (name, value, reason) => {
+        const problems = problemsOf({
+            settings: { [name]: value },
+            allowChanges: [`setting:${name}`],
+        });
+        expect(problems).toEqual([
+            { path: `settings.${name}`, value, reason: expect.stringContaining(reason) as unknown },
+        ]);
+    });
+
+    test("an unknown one needs an allowance", () => {
+        const settings = { ttlMonitorEnabled: false };
+        expect(problemsOf({ settings })[0]!.reason).toContain(
+            "did you mean setParameter.ttlMonitorEnabled?",
+        );
+        expect(problemsOf({ settings, allowChanges: ["setting:ttlMonitorEnabled"] })).toEqual([]);
+    });
+});

@@ -4,6 +4,7 @@
 import { UNFINISHED } from "../../../../pod/agent/admission";
 import { isFormed } from "../../../../pod/record";
 import { CODES, hasCode } from "../answers";
+import { DATA, RESTORED } from "../plans";
 import { IDENTITY, type Server } from "./server";
 
 /** Makes the next steps, and resolves to whether there are more. A restart of the agent or of the server may come between any two. */
@@ -18,6 +19,7 @@ export async function continueForming(server: Server): Promise<boolean> {
     const clusterId = record.forming === member.name && (await initiate(server));
     if (!clusterId) return true;
     if (member.disk.read(IDENTITY) !== clusterId) member.disk.write(IDENTITY, clusterId);
+    member.disk.remove(`${DATA}/${RESTORED}`);
     if (record.clusterId !== clusterId) await member.writeRecord(record, { clusterId });
     return true;
 }
@@ -25,9 +27,11 @@ export async function continueForming(server: Server): Promise<boolean> {
 /** Resolves to the set's id when it has a primary and its first user. */
 async function initiate({ member, set }: Server): Promise<string | undefined> {
     const { name, pod, plan } = member;
+    // Restored data has its users, and so no localhost exception.
+    const isAnonymous = !member.disk.has(`${DATA}/${RESTORED}`);
     /** Unauthorized: an earlier attempt has created the first user. */
     const once = (command: Record<string, unknown>, codeIfDone: number, text: string) =>
-        set.run({ member: name, isAnonymous: true }, command).then(
+        set.run({ member: name, isAnonymous }, command).then(
             () => member.log(text),
             (error: unknown) => {
                 if (!hasCode(error, codeIfDone, CODES.Unauthorized)) throw error;

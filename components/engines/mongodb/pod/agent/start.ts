@@ -5,7 +5,7 @@ import { machine } from "node:os";
 import { awaitAdmission, checkOwner } from "../../../../pod/agent/admission";
 import { MIB, spaceOf } from "../../../../pod/agent/disk";
 import type { DataVerbs } from "../../../../pod/agent/verbs";
-import { DATA, PRIVATE_FILES } from "../plans";
+import { DATA, PRIVATE_FILES, RESTORED } from "../plans";
 import { provideCertificates } from "./certificates";
 import { expectInSet } from "./removed";
 import { IDENTITY, type Server } from "./server";
@@ -47,9 +47,11 @@ function diskVerbs(server: Server): DataVerbs {
     const { pod, plan, disk } = server.member;
     const removeData = async () =>
         (await pod.tools()).run(["rm", "-rf", `${plan.disk}/${DATA}`], { seconds: REMOVE_SECONDS });
+    // Restored data belongs to no cluster until the set is formed on it.
+    const isRestored = () => disk.has(`${DATA}/${RESTORED}`) && !disk.has(IDENTITY);
     return {
         // The files beside the data directory say nothing: MongoDB's manual tells people to empty only that directory for a new copy.
-        hasData: () => Promise.resolve(disk.has(`${DATA}/WiredTiger`)),
+        hasData: () => Promise.resolve(disk.has(`${DATA}/WiredTiger`) && !isRestored()),
         clusterOfData: () => Promise.resolve(disk.read(IDENTITY) || "unknown"),
         emptyDisk: async () => {
             await removeData();
@@ -57,12 +59,14 @@ function diskVerbs(server: Server): DataVerbs {
         },
         // While the set has no id on the disk, no client knows a password, and no write was acknowledged.
         resumeForming: async () => {
-            if (!disk.has(IDENTITY)) await removeData();
+            if (!disk.has(IDENTITY) && !isRestored()) await removeData();
             return true;
         },
         // The member starts without a configuration, and copies all data from the others (initial sync).
         mayCopy: async (record) => {
             if (!(await abstain(server, record.members))) return false;
+            // Another member has formed the cluster, on a restore of its own.
+            if (isRestored()) await removeData();
             disk.write(IDENTITY, record.clusterId);
             return true;
         },
