@@ -2,12 +2,12 @@
 // server loads it at once. Thus a dump that does not load fails the backup, and never a restore.
 
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { createGunzip, gunzipSync } from "node:zlib";
+import { createGunzip, gunzipSync, gzipSync } from "node:zlib";
 import type { MongoClient } from "mongodb";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { BackupContext, Position } from "../../../../pod/backup/database";
 import { log, messageOf } from "../../../../pod/log";
-import { readBytes } from "../../../../pod/shared-files";
+import { readBytes, writeShared } from "../../../../pod/shared-files";
 import { documentsIn } from "./bson";
 import { connected, markOf, uriOf } from "./members";
 import { bytesIn, Entry, oplogOf, timestampOf } from "./oplog";
@@ -44,6 +44,7 @@ export async function copy(
 /** Makes a data directory of a dump, and deletes the dump. */
 export async function load(context: BackupContext, dump: string, data: string): Promise<void> {
     rmSync(`${dump}/config`, { recursive: true, force: true });
+    keepTemporaryCollections(dump);
     mkdirSync(data);
     const server = await PrivateServer.start(context, data);
     // A collection may have documents that are older than its validator.
@@ -130,21 +131,47 @@ export async function refuseUnbuiltIndexes(
     }
 }
 
-/** The names of a collection's indexes in the dump of a database. A file's name does not tell its collection if that has a long name. */
-function indexesIn(folder: string, collection: string): string[] {
-    interface Metadata {
-        collectionName?: string;
-        indexes?: { name: string }[] | null;
-    }
-    return (existsSync(folder) ? readdirSync(folder) : [])
+interface Metadata {
+    readonly collectionName?: string;
+    readonly options?: { readonly temp?: boolean };
+    readonly indexes?: readonly { readonly name: string }[] | null;
+}
+
+/** The files that describe the collections in the dump of a database. A file's name does not tell its collection if that has a long name. */
+const metadataIn = (folder: string) =>
+    (existsSync(folder) ? readdirSync(folder) : [])
         .filter((file) => file.endsWith(".metadata.json.gz"))
-        .map(
-            (file) => JSON.parse(gunzipSync(readBytes(`${folder}/${file}`)).toString()) as Metadata,
-        )
+        .map((file) => {
+            const path = `${folder}/${file}`;
+            const text = gunzipSync(readBytes(path)).toString();
+            return { ...(JSON.parse(text) as Metadata), path, text };
+        });
+
+/** The names of a collection's indexes in the dump of a database. */
+const indexesIn = (folder: string, collection: string): string[] =>
+    metadataIn(folder)
         .filter(
             ({ collectionName }) => collectionName === collection.replace(/^system\.buckets\./, ""),
         )
         .flatMap(({ indexes }) => (indexes ?? []).map(({ name }) => name));
+
+/**
+ * `$out` writes into a temporary collection, which the log renames later. mongorestore cannot create one, and a server would drop it at its
+ * next start. The text is edited, because an object would change the order of an index's keys.
+ */
+function keepTemporaryCollections(dump: string): void {
+    const databases = readdirSync(dump, { withFileTypes: true }).filter((each) =>
+        each.isDirectory(),
+    );
+    for (const { path, text, options } of databases.flatMap(({ name }) =>
+        metadataIn(`${dump}/${name}`),
+    )) {
+        if (options?.temp !== true) continue;
+        writeShared(
+            path,
+            gzipSync(text.replace(/("options":\{.*?)(,"temp":true|"temp":true,?)/, "$1")),
+        );
+    }
 }
 
 /** The tools' errors quote the address. */
