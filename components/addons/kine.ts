@@ -3,7 +3,6 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import * as random from "@pulumi/random";
 import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
@@ -13,6 +12,7 @@ import { jobContainers } from "../engines/containers";
 import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
 import { resources } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
+import { registerPassword } from "../objects/password";
 import { registerJob } from "../objects/job";
 import { RESTRICTED } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
@@ -33,8 +33,6 @@ const METRICS_PORT = 8080;
 /** Resources of one instance. Kine's memory grows with its largest answer, which is a list of all objects of a kind. */
 const REQUESTS = { cpu: "50m", memory: "64Mi" };
 const MEMORY_LIMIT = "512Mi";
-/** Length of the password without {@link KinePart.passwordEnd}. It is letters and digits only, because it is written into URLs and SQL. */
-const PASSWORD_LENGTH = 32;
 
 /**
  * Connections to the database, of all instances together. Without a limit Kine opens as many as there are requests. By Kine's own
@@ -144,20 +142,9 @@ function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): {
     secret: k8s.core.v1.Secret;
     endpoint: pulumi.Output<string>;
 } {
-    const { facts, spec, named, parent } = cluster;
-    const { credentials } = spec;
+    const { facts, spec, named } = cluster;
     const name = namesOf(spec).database;
-    const password = new random.RandomPassword(
-        named(`${spec.name}-kine-password`),
-        {
-            length: PASSWORD_LENGTH,
-            special: false,
-            // Another number creates another password.
-            ...(credentials && { keepers: { rotate: `${credentials.rotate}` } }),
-        },
-        { parent },
-    );
-    const text = password.result.apply((value) => `${value}${part.passwordEnd ?? ""}`);
+    const text = registerPassword(cluster, `${spec.name}-kine`, part.passwordEnd);
     const endpoint = pulumi.secret(text.apply((value) => part.endpoint(facts, value)));
     const secret = new k8s.core.v1.Secret(
         named(name),

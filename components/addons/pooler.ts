@@ -10,7 +10,7 @@ import { running } from "../engines/containers";
 import type { ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
 import { clusterEnvironment } from "../engines/shared";
-import { pooledDatabases } from "../rules/addons/pooler";
+import { databaseNames } from "../plan/users";
 import type { Cluster } from "../objects/cluster";
 import { podsOfClients } from "../objects/network-policy";
 import { container, RESTRICTED, volumes } from "../objects/pod";
@@ -202,7 +202,7 @@ function processContainer(
 /** PgBouncer's configuration (https://www.pgbouncer.org/config.html). */
 export function poolerConfiguration(spec: ClusterSpec, host: string, port: number): string {
     const { connections, replicas } = spec.pooler!;
-    const databases = pooledDatabases(spec);
+    const databases = databaseNames(spec);
     const share = Math.floor(connections / 2 / replicas / databases.length);
     const settings = {
         listen_addr: "*",

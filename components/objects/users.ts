@@ -3,7 +3,6 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import * as random from "@pulumi/random";
 import { at } from "../specification/input";
 import { objectNames } from "../plan/names";
 import {
@@ -26,10 +25,9 @@ import type { Cluster } from "./cluster";
 import { planHash } from "./files";
 import { uidOf } from "./identity";
 import { ofUpdate, registerJob } from "./job";
+import { registerPassword } from "./password";
 
 const COMPONENT = "users";
-/** Length of a password without its ending. */
-const PASSWORD_LENGTH = 32;
 
 /** The keys that need the job. */
 const KEYS = ["users", "databases", "logicalDecoding"] as const;
@@ -119,7 +117,10 @@ export class Users extends pulumi.ComponentResource {
         const cluster = database.below(this);
         const { engine, spec } = cluster;
         const { emptyDatabase, parameters } = engine.choices.users!;
-        const users = usersOf(spec).map((user) => [user, passwordOf(cluster, user)] as const);
+        const users = usersOf(spec).map(
+            (user) =>
+                [user, registerPassword(cluster, userSecret(spec, user.name), ENDING)] as const,
+        );
         if (users.length === 0) return undefined;
         const passwords = uidOf(registerPasswords(cluster, users));
         const job = this.registerJob(cluster, "user-passwords", { PASSWORDS_UID: passwords });
@@ -170,20 +171,6 @@ export class Users extends pulumi.ComponentResource {
                 }),
         });
     }
-}
-
-function passwordOf({ spec, named, parent }: Cluster, { name }: User): pulumi.Output<string> {
-    const { result } = new random.RandomPassword(
-        named(`${userSecret(spec, name)}-password`),
-        {
-            length: PASSWORD_LENGTH,
-            special: false,
-            // Another number creates another password.
-            ...(spec.credentials && { keepers: { rotate: `${spec.credentials.rotate}` } }),
-        },
-        { parent },
-    );
-    return pulumi.secret(pulumi.interpolate`${result}${ENDING}`);
 }
 
 /** Registers the Secret from which the job and the pooler take the passwords. */

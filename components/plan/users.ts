@@ -2,12 +2,10 @@
 
 import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
 import type { ClusterSpec } from "../specification/spec";
+import type { Database } from "../pod/plans";
 
 /** An entry of `users`, with its name. */
 export type User = NonNullable<ClusterSpec["users"]>[string] & { readonly name: string };
-
-/** An entry of `databases`, with its name. */
-export type Database = NonNullable<ClusterSpec["databases"]>[string] & { readonly name: string };
 
 /** Sorted, so that the order in a configuration changes no plan. */
 const listed = <T>(entries: Readonly<Record<string, T>>) =>
@@ -30,6 +28,10 @@ export const usersOf = (spec: ClusterSpec): User[] =>
             [MONITOR_USER]: { access: {}, rights: ["monitor" as const], namespaces: [] },
         }),
     });
+
+/** The application's database, and those of `databases`. */
+export const databaseNames = ({ database, databases }: ClusterSpec): string[] =>
+    Object.keys({ [database]: {}, ...databases });
 
 /** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stays as it is. */
 export const databasesOf = ({ database, databases, users }: ClusterSpec): Database[] =>

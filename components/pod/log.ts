@@ -47,3 +47,11 @@ export class RoundLog {
         [this.previous, this.current] = [this.current, new Set()];
     }
 }
+
+/** For `catch`: accepts a driver's error with this code, and perhaps runs something else instead. */
+export const onCode =
+    (code: number | string, instead?: () => Promise<unknown>) =>
+    async (error: unknown): Promise<void> => {
+        if ((error as { code?: unknown }).code !== code) throw error;
+        await instead?.();
+    };

@@ -25,6 +25,8 @@ export function runProcess(work: () => Promise<unknown>, lineOf = failureLine): 
     process.on("uncaughtException", fail);
     process.umask(0o077);
     // If the work waits for something that never comes, Node.js ends by itself. That is no success.
-    process.exitCode = 1;
+    process.once("beforeExit", () =>
+        fail(new Error("the program waits for an answer that cannot come")),
+    );
     work().then(() => process.stdout.write("", () => process.exit(0)), fail);
 }

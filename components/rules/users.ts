@@ -5,10 +5,17 @@ import { type Problem, SpecError } from "../specification/problems";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { EXPOSURES, isOpen, policySeesNodes } from "../plan/outside";
-import { clientNamespaces, receiversOf, type User, userSecret, usersOf } from "../plan/users";
+import {
+    databaseNames,
+    clientNamespaces,
+    receiversOf,
+    type User,
+    userSecret,
+    usersOf,
+} from "../plan/users";
 import { type Engine, KINE_DATABASE, type ReservedNames } from "../engines/engine";
 import type { Running } from "../running/running";
-import { ADMIN_DATABASE, pooledDatabases } from "./addons/pooler";
+import { ADMIN_DATABASE } from "./addons/pooler";
 import { announced, type Finding, type Rule, type RulesOf, same } from "./rule";
 
 const list = (names: readonly string[]): string => names.join(", ");
@@ -35,7 +42,7 @@ function nameProblems(path: string, name: string, engine: Engine): Problem[] {
 }
 
 function unknownDatabase(path: string, name: string, spec: CompleteSpec): Problem[] {
-    const known = Object.keys({ [spec.database]: {}, ...spec.databases });
+    const known = databaseNames(spec);
     const reason = `is no database of this cluster, which has ${list(known)}: add it to quorum:databases`;
     return known.includes(name) ? [] : [{ path, value: name, reason }];
 }
@@ -282,9 +289,9 @@ const walLevelRule = announced("logicalDecoding", (old, { logicalDecoding }) =>
 const poolerRule: Rule = (old, wanted) => {
     const served = (spec: CompleteSpec) => [
         usersOf(spec).map(({ name }) => name),
-        pooledDatabases(spec),
+        databaseNames(spec),
     ];
-    const { length } = pooledDatabases(wanted);
+    const { length } = databaseNames(wanted);
     const reason =
         "the pooler's instances are replaced one after the other: their clients connect again." +
         (length > 1 ? ` The ${length} databases share quorum:pooler.connections equally.` : "");

@@ -1,8 +1,9 @@
 // Rules for the add-on `pooler`.
 
+import { databaseNames } from "../../plan/users";
 import { at } from "../../specification/input";
 import type { Problem } from "../../specification/problems";
-import { type ClusterSpec, type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
+import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
 import { engineOf } from "../../engines";
 import type { Engine } from "../../engines/engine";
 import type { AddOn } from "./addon";
@@ -10,10 +11,6 @@ import { announced, type RulesOf } from "../rule";
 
 /** Name of the database that PgBouncer reserves for its administration. */
 export const ADMIN_DATABASE = "pgbouncer";
-
-/** The databases that PgBouncer serves. */
-export const pooledDatabases = ({ database, databases }: ClusterSpec): string[] =>
-    Object.keys({ [database]: {}, ...databases });
 
 function problems(input: unknown, isNamed: boolean): Problem[] {
     const [part, database] = [at(input, ["pooler"]), at(input, ["database"])];
@@ -50,7 +47,7 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
 
 function shareProblems(spec: CompleteSpec): Problem[] {
     const { connections, replicas } = spec.pooler!;
-    const { length } = pooledDatabases(spec);
+    const { length } = databaseNames(spec);
     const least = 2 * replicas * length;
     const reason = `must be at least ${least}: each of the ${replicas} instances needs one for writes and one for reads, for each of the ${length} databases`;
     return connections < least ? [{ path: "pooler.connections", value: connections, reason }] : [];

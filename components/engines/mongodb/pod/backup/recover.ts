@@ -2,8 +2,9 @@
 
 import type { BackupContext, Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
+import { onCode } from "../../../../pod/log";
 import { writeShared } from "../../../../pod/shared-files";
-import { CODES, hasCode } from "../answers";
+import { CODES } from "../answers";
 import { RESTORED } from "../plans";
 import { PrivateServer } from "./private-server";
 import { replay } from "./replay";
@@ -68,8 +69,11 @@ async function renew(
     role: string,
 ): Promise<void> {
     const home = client.db(database);
-    await home.command({ updateUser: user, pwd }).catch((error: unknown) => {
-        if (!hasCode(error, CODES.UserNotFound)) throw error;
-        return home.command({ createUser: user, pwd, roles: [role] });
-    });
+    await home
+        .command({ updateUser: user, pwd })
+        .catch(
+            onCode(CODES.UserNotFound, () =>
+                home.command({ createUser: user, pwd, roles: [role] }),
+            ),
+        );
 }

@@ -3,7 +3,8 @@
 import { randomUUID } from "node:crypto";
 import { type AccessLevel, OWN_PREFIX } from "../../../../specification/rights";
 import type { UsersJob, UsersVerbs } from "../../../../pod/jobs/verbs";
-import { CODES, hasCode } from "../answers";
+import { onCode } from "../../../../pod/log";
+import { CODES } from "../answers";
 import { USERS_DATABASE } from "../plans";
 import type { ReplicaSet } from "../replica-set";
 
@@ -44,11 +45,6 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
     const change = async (command: Readonly<Record<string, unknown>>) => {
         await set.run(await primary(), { ...command, writeConcern: { w: "majority" } });
     };
-    /** For `catch`: runs something else after one error. */
-    const after = (code: number, instead?: () => Promise<void>) => async (error: unknown) => {
-        if (!hasCode(error, code)) throw error;
-        await instead?.();
-    };
     return {
         isWritable: () => job.lookAtRecord().then(primary).then(Boolean),
         accounts: async (member) => {
@@ -64,7 +60,7 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
         },
         note: (user, note) =>
             change({ updateUser: user, customData: { note } }).catch(
-                after(CODES.UserNotFound, () =>
+                onCode(CODES.UserNotFound, () =>
                     change({
                         createUser: user,
                         pwd: randomUUID(),
@@ -74,7 +70,7 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
                 ),
             ),
         // MongoDB cannot lock an account, and a new password ends no login. The next note creates the account again, as another one.
-        lock: (user) => change({ dropUser: user }).catch(after(CODES.UserNotFound)),
+        lock: (user) => change({ dropUser: user }).catch(onCode(CODES.UserNotFound)),
         revoke: (user) => change({ updateUser: user, roles: [] }),
         grant: async ({ name, access, rights }) => {
             const roles = Object.entries(access).flatMap(([db, level]) =>
@@ -83,7 +79,7 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
             if (rights.includes("monitor")) {
                 const { role, privileges } = MONITOR;
                 await change({ createRole: role, privileges, roles: [] }).catch(
-                    after(CODES.RoleExists, () =>
+                    onCode(CODES.RoleExists, () =>
                         change({ updateRole: role, privileges, roles: [] }),
                     ),
                 );

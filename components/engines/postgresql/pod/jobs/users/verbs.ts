@@ -1,6 +1,7 @@
 // The verbs of PostgreSQL's jobs for users and databases. They log in as the superuser, with the members' certificate and a password.
 
 import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
+import { onCode } from "../../../../../pod/log";
 import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
@@ -17,12 +18,6 @@ const LOCK_TIMEOUT = "SET lock_timeout = '5s'";
 
 /** The server has checked the password when it finds that all connections are in use. */
 const CODES = { tooManyConnections: "53300", lockNotAvailable: "55P03" };
-
-/** For `catch`: runs something else after one error. */
-const after = (code: string, instead?: () => Promise<unknown>) => async (error: unknown) => {
-    if ((error as { code?: string }).code !== code) throw error;
-    await instead?.();
-};
 
 /** Only a superuser can change the comment of a role that it has created. */
 const ACCOUNTS = `SELECT rolname AS name, coalesce(shobj_description(oid, 'pg_authid'), '') AS note FROM pg_roles`;
@@ -58,7 +53,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
             await session
                 .rows(text)
                 .catch(
-                    after(CODES.lockNotAvailable, () => session.rows(`${END_BLOCKERS};${text}`)),
+                    onCode(CODES.lockNotAvailable, () => session.rows(`${END_BLOCKERS};${text}`)),
                 );
         });
 
@@ -128,7 +123,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
             const host = pod.serviceHost();
             const login = verifiedLogin(pod, { host, database: "postgres", user, password });
             await withSession(network, login, () => Promise.resolve()).catch(
-                after(CODES.tooManyConnections),
+                onCode(CODES.tooManyConnections),
             );
         },
     };
