@@ -43,6 +43,8 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
     ];
     const steps = [
         ["mount", "--rbind", "/dev", `${root}/dev`],
+        // MongoDB's memory allocator reads the number of processors there.
+        ["mount", "--rbind", "/sys", `${root}/sys`],
         ["mount", "--types=proc", "proc", `${root}/proc`],
         ...["/quorum", "/run", "/tmp", "/dev/shm"].map((path) => [
             ...["mount", "--types=tmpfs", "tmpfs", root + path],

@@ -59,7 +59,7 @@ const DIALECTS = {
         data: "db",
         initialise: `mkdir ${DISK}/db`,
         serve: (address: string) =>
-            `exec mongod --dbpath=${DISK}/db --bind_ip=${address},${SOCKETS}/mongod.sock --nounixsocket --quiet --replSet=bench \\
+            `GLIBC_TUNABLES= exec mongod --dbpath=${DISK}/db --bind_ip=${address},${SOCKETS}/mongod.sock --nounixsocket --quiet --replSet=bench \\
                 --oplogSize=100 --tlsMode=preferTLS --tlsCertificateKeyFile=${TLS}/node.key --tlsCAFile=${TLS}/ca.crt \\
                 --tlsAllowConnectionsWithoutCertificates "$@"`,
         client: (database = "admin") => [
