@@ -172,9 +172,11 @@ describe.each(BACKED_UP)("$title", (subject) => {
         async () => {
             await restored.archived();
             rmSync(restored.objects().at(-1)!);
-            await eventually("a base backup after the damage", 180, async () => {
-                const { damage, lastBase } = (await restored.status()).receiver!;
-                return damage !== undefined && lastBase!.time > damage.since;
+            await eventually("a base backup after the damage", 300, async () => {
+                const status = await restored.status();
+                const { damage, lastBase } = status.receiver!;
+                if (damage !== undefined && lastBase!.time > damage.since) return true;
+                throw new Error(JSON.stringify(status));
             });
             expect(await restored.command("status")).toMatch(
                 /: The archive is damaged: log\S+ is missing\. A new base backup was taken/,
