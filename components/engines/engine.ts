@@ -262,6 +262,8 @@ export interface ExporterPart {
     };
     /** A metric that is above 0 only while the exporter can read from its server. */
     readonly up: string;
+    /** For a server whose transaction IDs wrap around: the metrics of the oldest ID's age, and of the age at which the server freezes it. */
+    readonly transactionIds?: Readonly<Record<"age" | "frozenAt", string>>;
     /** After a change, `npm run changes:table` writes the dashboard. */
     readonly graphs: readonly Graph[];
 }

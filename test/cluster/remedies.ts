@@ -15,11 +15,16 @@ export async function carryOut(remedy = ""): Promise<void> {
     await kubectl((await execa("bash", ["-c", `printf '%s\\n' ${line}`])).stdout.split("\n"));
 }
 
-/** Runs the block of commands in an alert's runbook, for the cluster that has the name of its namespace. */
-export async function followRunbook(alert: AlertName, { name }: Namespace): Promise<void> {
+/** The first block of code in an alert's runbook. */
+export function codeOfRunbook(alert: AlertName): string {
     const page = readFileSync(path.join(ROOT, "docs/alerts.md"), "utf8");
     const section = page.split(/^## /m).find((each) => each.startsWith(`${alert}\n`))!;
-    const commands = /```sh\n([^]*?)```/.exec(section)![1]!.replaceAll("orders", name);
+    return /```\w+\n([^]*?)```/.exec(section)![1]!;
+}
+
+/** Runs the block of commands in an alert's runbook, for the cluster that has the name of its namespace. */
+export async function followRunbook(alert: AlertName, { name }: Namespace): Promise<void> {
+    const commands = codeOfRunbook(alert).replaceAll("orders", name);
     const quorum = `quorum() { "${process.execPath}" "${ROOT}/cli/quorum.cjs" "$@"; }`;
     const PATH = [path.dirname(binary("kubernetes")), process.env["PATH"]].join(path.delimiter);
     await execa("bash", ["-ec", `${quorum}\n${commands}`], {

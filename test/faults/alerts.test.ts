@@ -17,7 +17,7 @@ import { healthOf, quorum, showsVerdict } from "../cluster/command.js";
 import { eventually } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { Monitor } from "../cluster/monitoring.js";
-import { carryOut, followRunbook } from "../cluster/remedies.js";
+import { carryOut, codeOfRunbook, followRunbook } from "../cluster/remedies.js";
 import { PROTOCOLS, RogueServer } from "../cluster/rogue-server.js";
 import { unless } from "../cluster/skipped.js";
 import { mongodb, mysqlGroup, postgresql } from "../cluster/subjects.js";
@@ -32,9 +32,14 @@ const ROGUE = `${HERE}:15000`;
 const signalling = (signal: string) =>
     `COPY (SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup') TO PROGRAM 'read pid; kill -${signal} $pid'`;
 
+const MANY_TRANSACTIONS =
+    "DO $$ BEGIN FOR each IN 1..210000 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END $$";
+
 const SUBJECTS = [
     {
         ...postgresql,
+        // The least value. With it, a test can make a transaction ID too old.
+        config: { ...postgresql.config, settings: { autovacuum_freeze_max_age: "100000" } },
         flag: "--command",
         blockWrites: ["ALTER DATABASE app SET default_transaction_read_only=on"],
         lockOut: [
@@ -251,6 +256,23 @@ for (const subject of SUBJECTS) {
                     cause: stopObjectStore,
                     remedy: startObjectStore,
                 }));
+        });
+
+        test.runIf(engine === "postgresql")("a transaction that stays open", async () => {
+            const primary = await withRole("primary");
+            const alert = "QuorumTransactionIdWraparound";
+            await monitor.raises([alert], {
+                cause: async () => {
+                    // The remedy ends this session.
+                    admin(primary, "SELECT pg_current_xact_id(), pg_sleep(900)").catch(String);
+                    await sleep(10_000);
+                    await admin(primary, MANY_TRANSACTIONS);
+                },
+                remedy: async () => {
+                    const list = await trial.admin(primary, flag, codeOfRunbook(alert));
+                    await admin(primary, /(SELECT|ROLLBACK) [^|]+/.exec(list)![0]);
+                },
+            });
         });
 
         /** Gives the members a certificate of their CA that ends in 20 days. */

@@ -43,6 +43,8 @@ const replica = (member: string): Scenario =>
 
 const HEALTHY: Scenario = {
     ...{ ...replica("a"), ...replica("b"), ...replica("c"), "a/quorum_member_writable": 1 },
+    'a/pg_database_wraparound_age_datfrozenxid_seconds{datname="app"}': 400e6,
+    "a/pg_settings_autovacuum_freeze_max_age": 200e6,
     "/quorum_backup_alarms": 0,
     "/quorum_backup_recovery_point_timestamp_seconds": (minute) => 60 * minute - 60,
     "/quorum_backup_base_overdue_timestamp_seconds": YEAR,
@@ -183,6 +185,21 @@ const FAULTS: readonly (readonly [string, Scenario, number, ...`${AlertName}${st
         { ...away("a/up"), ...away("b/up"), ...away("c/up") },
         10,
         "QuorumExporterDown",
+    ],
+    [
+        "vacuum does not freeze old transaction IDs",
+        { 'a/pg_database_wraparound_age_datfrozenxid_seconds{datname="app"}': 401e6 },
+        10,
+        "QuorumTransactionIdWraparound",
+    ],
+    [
+        "the settings let transaction IDs become very old",
+        {
+            'a/pg_database_wraparound_age_datfrozenxid_seconds{datname="app"}': 1501e6,
+            "a/pg_settings_autovacuum_freeze_max_age": 2000e6,
+        },
+        10,
+        "QuorumTransactionIdWraparound",
     ],
     ["the backup has an alarm", { "/quorum_backup_alarms": 1 }, 10, "QuorumBackupAlarm"],
     ["the receiver is gone", away("/"), 10, "QuorumBackupSilent"],

@@ -20,6 +20,9 @@ export const CLUSTER_LABEL = "quorum_cluster";
 const SHARE = { connections: 0.8, filling: 0.8, nearlyFull: 0.9, ofLimit: 0.7 };
 const LAG_SECONDS = 30;
 
+/** PostgreSQL stops writes when an ID is 2.1 billion transactions old. The alert comes at this age at the latest, whatever the settings. */
+const OLDEST_TRANSACTION_ID = 1_500_000_000;
+
 /** How long a member may be away, in minutes. A restart with the pull of an image takes less. */
 const RESTART_MINUTES = 10;
 
@@ -131,6 +134,19 @@ function memberAlerts(series: Series, exporter: Engine["exporter"]) {
     } satisfies Partial<Alerts<AlertName>>;
 }
 
+function wraparoundAlert(series: Series, exporter: Engine["exporter"]): Alert | false {
+    if (!exporter?.transactionIds) return false;
+    const { age, frozenAt } = exporter.transactionIds;
+    return {
+        severity: "critical",
+        minutes: RESTART_MINUTES,
+        // Every busy database reaches the age at which vacuum begins. At twice that age, vacuum is blocked or too slow.
+        expr: `max(${series.named(age)}) > clamp_max(2 * max(${series.named(frozenAt)}), ${OLDEST_TRANSACTION_ID})`,
+        summary:
+            "vacuum does not freeze old transaction IDs, and writes stop before they wrap around",
+    };
+}
+
 function diskAlerts(series: Series): Alerts<Named<"Disk">> {
     const used = series.byMember("quorum_member_disk_used_bytes");
     const share = `${used} / ${series.byMember("quorum_member_disk_size_bytes")}`;
@@ -210,9 +226,11 @@ export function ruleGroupOf(spec: CompleteSpec, engine: Engine) {
     const { name, namespace } = spec;
     const { kind, without } = spec.monitoring!;
     const series = new Series(spec);
+    const exporter = allowsExporters(spec) ? engine.exporter : undefined;
     const alerts: Alerts<AlertName> = {
         ...availabilityAlerts(series),
-        ...memberAlerts(series, allowsExporters(spec) ? engine.exporter : undefined),
+        ...memberAlerts(series, exporter),
+        QuorumTransactionIdWraparound: wraparoundAlert(series, exporter),
         ...diskAlerts(series),
         ...backupAlerts(series, spec, engine),
     };

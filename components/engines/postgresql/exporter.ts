@@ -4,6 +4,9 @@ import type { ExporterPart } from "../engine";
 
 const EXPORTER_IMAGE = "quay.io/prometheuscommunity/postgres-exporter:v0.19.1";
 
+/** The name has a wrong unit: the value is a number of transactions. */
+const OLDEST_ID_AGE = "pg_database_wraparound_age_datfrozenxid_seconds";
+
 export const exporter: ExporterPart = {
     image: EXPORTER_IMAGE,
     // The path /probe connects to any server that a caller names. It would send a password from PGPASSWORD or PGPASSFILE, and does not
@@ -17,6 +20,7 @@ export const exporter: ExporterPart = {
         },
     }),
     up: "pg_up",
+    transactionIds: { age: OLDEST_ID_AGE, frozenAt: "pg_settings_autovacuum_freeze_max_age" },
     graphs: [
         {
             title: "Commits",
@@ -36,8 +40,7 @@ export const exporter: ExporterPart = {
         {
             title: "Age of the oldest transaction ID",
             unit: "short",
-            // The name has a wrong unit: the value is a number of transactions.
-            query: "max by (datname) (pg_database_wraparound_age_datfrozenxid_seconds{})",
+            query: `max by (datname) (${OLDEST_ID_AGE}{})`,
             legend: "{{datname}}",
         },
     ],

@@ -23,6 +23,7 @@ export const ALERT_NAMES = [
     "QuorumDiskGrowthHangs",
     "QuorumCertificateExpiring",
     "QuorumExporterDown",
+    "QuorumTransactionIdWraparound",
     "QuorumBackupAlarm",
     "QuorumBackupSilent",
     "QuorumBackupBehind",
