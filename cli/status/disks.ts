@@ -1,14 +1,16 @@
 // Problems of a member's disk: it is full, it is near its limit, or its growth hangs. Pure.
 
 import { formatBytes } from "../../components/pod/backup/catalogue";
-import { GROWS_AT, type Report, SLOW_GROWTH_SECONDS } from "../../components/pod/report";
+import {
+    GROWS_AT,
+    NEARLY_FULL,
+    type Report,
+    SLOW_GROWTH_SECONDS,
+} from "../../components/pod/report";
 import type { Member, Situation } from "./members";
 import { duration, kubectl, quorum } from "./remedies";
 import { conditionOf } from "./snapshot";
 import type { Problem } from "./status";
-
-/** The share of a disk from which it is nearly full. */
-const NEARLY_FULL = 0.9;
 
 export const fullDisk = (situation: Situation, member: Member): Problem | undefined =>
     member.report?.disk?.isFull ? shortage(situation, member, "is full") : undefined;

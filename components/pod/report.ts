@@ -54,6 +54,12 @@ export interface Growth {
 /** The used share from which a disk grows. Percona's operators have the same. */
 export const GROWS_AT = 0.8;
 
+/** The used share from which a disk is nearly full. CloudNativePG's chart also pages there. */
+export const NEARLY_FULL = 0.9;
+
+/** The share of `storage.maxSize` from which the data is near that limit. It is below {@link GROWS_AT}, so people hear of it first. */
+export const NEAR_LIMIT = 0.7;
+
 /** A growth that takes longer, in seconds, hangs. The kubelet notices a larger disk within 90 s (`syncFrequency`, and up to half of it). */
 export const SLOW_GROWTH_SECONDS = 600;
 

@@ -10,14 +10,20 @@ import { allowsExporters } from "../../plan/users";
 import { PATIENCE } from "../../pod/backup/status";
 import { SECOND } from "../../pod/backup/time";
 import type { METRICS } from "../../pod/metrics";
-import { CERTIFICATE_DAYS } from "../../pod/report";
+import {
+    CERTIFICATE_DAYS,
+    GROWS_AT,
+    NEAR_LIMIT,
+    NEARLY_FULL,
+    SLOW_GROWTH_SECONDS,
+} from "../../pod/report";
 import type { Engine } from "../../engines/engine";
 
 /** The label that every series of a database has, beside `namespace`. Google's managed Prometheus reserves `cluster`. */
 export const CLUSTER_LABEL = "quorum_cluster";
 
-/** These thresholds are our choice. CloudNativePG's chart also warns at 80 % of the connections, and pages at 90 % of a disk. */
-const SHARE = { connections: 0.8, filling: 0.8, nearlyFull: 0.9, ofLimit: 0.7 };
+/** These thresholds are our choice. CloudNativePG's chart also warns at 80 % of the connections. */
+const CONNECTIONS_SHARE = 0.8;
 const LAG_SECONDS = 30;
 
 /** PostgreSQL stops writes when an ID is 2.1 billion transactions old. The alert comes at this age at the latest, whatever the settings. */
@@ -116,8 +122,8 @@ function memberAlerts(series: Series, exporter: Engine["exporter"]) {
         QuorumConnectionsHigh: {
             severity: "warning",
             minutes: 5,
-            expr: `${series.byMember("quorum_member_connections")} / ${series.byMember("quorum_member_connections_limit")} > ${SHARE.connections}`,
-            summary: `MEMBER uses more than ${percent(SHARE.connections)} of its connections`,
+            expr: `${series.byMember("quorum_member_connections")} / ${series.byMember("quorum_member_connections_limit")} > ${CONNECTIONS_SHARE}`,
+            summary: `MEMBER uses more than ${percent(CONNECTIONS_SHARE)} of its connections`,
         },
         QuorumCertificateExpiring: {
             severity: "warning",
@@ -157,24 +163,24 @@ function diskAlerts(series: Series): Alerts<Named<"Disk">> {
         QuorumDiskFilling: {
             severity: "warning",
             minutes: 5,
-            expr: `${share} > ${SHARE.filling} unless ${capacity!} < ${limit!}`,
-            summary: `the disk of MEMBER is more than ${percent(SHARE.filling)} full, and does not grow by itself`,
+            expr: `${share} > ${GROWS_AT} unless ${capacity!} < ${limit!}`,
+            summary: `the disk of MEMBER is more than ${percent(GROWS_AT)} full, and does not grow by itself`,
         },
         QuorumDiskNearlyFull: {
             severity: "critical",
             minutes: 2,
-            expr: `${share} > ${SHARE.nearlyFull}`,
-            summary: `the disk of MEMBER is more than ${percent(SHARE.nearlyFull)} full`,
+            expr: `${share} > ${NEARLY_FULL}`,
+            summary: `the disk of MEMBER is more than ${percent(NEARLY_FULL)} full`,
         },
         QuorumDiskLimitNear: {
             severity: "warning",
             minutes: 5,
-            expr: `${used} / ${limit!} > ${SHARE.ofLimit}`,
-            summary: `the data of MEMBER takes more than ${percent(SHARE.ofLimit)} of storage.maxSize`,
+            expr: `${used} / ${limit!} > ${NEAR_LIMIT}`,
+            summary: `the data of MEMBER takes more than ${percent(NEAR_LIMIT)} of storage.maxSize`,
         },
         QuorumDiskGrowthHangs: {
             severity: "warning",
-            minutes: 10,
+            minutes: SLOW_GROWTH_SECONDS / 60,
             expr: `${requested!} > ${capacity!}`,
             summary: "the claim of MEMBER has asked for a larger disk, and has not got it",
         },
