@@ -1,7 +1,12 @@
 // An agent enlarges its member's claim. test/program/rights.test.ts shows what the API server lets it do, and
 // test/faults/growing-disks.test.ts the effect on real disks.
 import { expect, test } from "vitest";
-import { DiskGrowth, GROWTH_SECONDS, PAUSE_SECONDS } from "../../../components/pod/agent/growth.js";
+import {
+    DiskGrowth,
+    GROWTH_SECONDS,
+    IDLE_SECONDS,
+    PAUSE_SECONDS,
+} from "../../../components/pod/agent/growth.js";
 import { nextSize } from "../../../components/pod/claim.js";
 import { GIB } from "../../../components/specification/quantity.js";
 import { A, Scene } from "./scene.js";
@@ -89,6 +94,18 @@ test("a limit is removed and set without a restart", async () => {
     expect(scene.api.requests).toEqual([`GET ${CLAIMS}/${A}`]);
     scene.change(limited("12Gi"));
     expect([await scene.growth.next(), await scene.next()]).toEqual([GROWTH_SECONDS, "12Gi"]);
+});
+
+test("without a limit, the claim is seldom read until its disk fills up", async () => {
+    const scene = new Growing();
+    scene.change(limited(null));
+    scene.percent = 69;
+    for (let seconds = 0; seconds <= IDLE_SECONDS; seconds += PAUSE_SECONDS)
+        await scene.clock.sleep(await scene.growth.next());
+    expect(scene.api.requests).toEqual([`GET ${CLAIMS}/${A}`, `GET ${CLAIMS}/${A}`]);
+    scene.change(limited("20Gi"));
+    scene.percent = 71;
+    expect(await scene.growth.next()).toBe(GROWTH_SECONDS);
 });
 
 test("a larger request that a person makes at the same moment stays", async () => {
