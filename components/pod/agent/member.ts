@@ -38,6 +38,8 @@ export class Member<Own = unknown> {
     public readonly name: string;
     /** The record as it was read or written last. */
     public record: ClusterRecord = EMPTY_RECORD;
+    /** When {@link record} was read last, by the pod's clock. */
+    public recordReadAt = -Infinity;
     /** Why the database is not started yet. */
     public waiting: Waiting | undefined;
 
@@ -70,7 +72,9 @@ export class Member<Own = unknown> {
      * use the result, and not {@link record}.
      */
     public async readRecord(): Promise<ClusterRecord> {
-        return (this.record = await this.pod.records.read());
+        this.record = await this.pod.records.read();
+        this.recordReadAt = this.pod.clock.now();
+        return this.record;
     }
 
     /** Writes changes that were decided from this version of the record. Rejects with a conflict if there is a newer one. */

@@ -1,7 +1,7 @@
 // A member's metrics: its report as numbers (../metrics.ts).
 
 import type { Sample } from "../metrics";
-import { type ClusterRecord, without } from "../record";
+import { without } from "../record";
 import { type Report, STALE_SECONDS } from "../report";
 import { within } from "../wait";
 import type { DiskGrowth } from "./growth";
@@ -13,6 +13,9 @@ import type { AgentVerbs, Connections } from "./verbs";
 
 /** The time limit of each question of a scrape, in seconds. Prometheus waits for 10 s. */
 const QUESTION_SECONDS = 2;
+
+/** The age up to which a scrape uses the cluster record that the agent has, in seconds. Most agents read it more often anyway. */
+const RECORD_SECONDS = 15;
 
 /** The parts of an agent that a report is made from. */
 interface Sources {
@@ -27,7 +30,6 @@ export function collector(
     { observer, obstacles, growth }: Sources,
     verbs: Pick<AgentVerbs, "connections">,
 ): () => Promise<Sample[]> {
-    let record: ClusterRecord | undefined;
     let asked: Promise<Connections> | undefined;
     const ifInTime = async <T>(question: Promise<T> | undefined) =>
         question && within(QUESTION_SECONDS, question).catch(() => undefined);
@@ -35,14 +37,14 @@ export function collector(
         const { server, silence } = await observer.view(STALE_SECONDS);
         // A question that has no answer yet is not asked a second time.
         if (server) asked ??= verbs.connections?.().finally(() => (asked = undefined));
-        const [report, connections, newest] = await Promise.all([
+        const isRecordOld = member.pod.clock.now() - member.recordReadAt > RECORD_SECONDS;
+        const [report, connections] = await Promise.all([
             reportOf(member, { server: server && obstacles.addTo(server), silence }, growth),
             ifInTime(asked),
-            ifInTime(member.pod.records.read()),
+            isRecordOld && ifInTime(member.readRecord()),
         ]);
         // While the API server is away, the members stay the same.
-        record = newest ?? record;
-        const { members, leaving } = record ?? member.record;
+        const { members, leaving } = member.record;
         return [
             ...samplesOf(report, member.plan.role),
             ["quorum_member_connections", connections?.used],

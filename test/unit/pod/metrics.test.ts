@@ -34,7 +34,7 @@ async function openAgent() {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/metrics`;
     const scrape = async () =>
         linesOf(await (await fetch(url)).text()).filter((line) => !line.includes("_disk_"));
-    return { scene, observe, connections, scrape };
+    return { scene, member, observe, connections, scrape };
 }
 
 const MEMBERS = [A, B].map((name) => `quorum_cluster_member{name="${name}"} 1`);
@@ -79,6 +79,17 @@ test("many scrapes ask the server once, and a question that hangs is not repeate
     await scene.clock.sleep(10);
     expect(await scrape()).toContain("quorum_member_ready 1");
     expect(connections).toHaveBeenCalledOnce();
+});
+
+test("a scrape reads the cluster record only if the agent has no recent one", async () => {
+    const { scene, member, scrape } = await openAgent();
+    await member.readRecord();
+    await scene.clock.sleep(10);
+    expect(await scrape()).toEqual(expect.arrayContaining(MEMBERS));
+    expect(scene.api.requests).toHaveLength(1);
+    await scene.clock.sleep(10);
+    await scrape();
+    expect(scene.api.requests).toHaveLength(2);
 });
 
 test("disk, claim and certificates are in bytes and seconds, and a wait that needs a person is a problem", () => {
