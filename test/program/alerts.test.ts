@@ -272,3 +272,10 @@ test("every alert has a rule, a test and a runbook", () => {
         ]),
     ).toEqual(GROUP.rules.map((rule) => [rule.alert, rule.labels.severity, rule.for]));
 });
+
+test("an alert links to its runbook if the page has an address", () => {
+    const runbooks = "https://git.example.com/docs/alerts.md";
+    const linked = ruleGroupOf({ ...spec, monitoring: { ...spec.monitoring!, runbooks } }, engine);
+    expect(linked.rules[0]!.annotations.runbook_url).toBe(`${runbooks}#quorumnotwritable`);
+    expect(GROUP.rules[0]!.annotations).not.toHaveProperty("runbook_url");
+});

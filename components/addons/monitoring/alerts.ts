@@ -230,7 +230,7 @@ const percent = (share: number): string => `${Math.round(share * 100)} %`;
 /** The group of rules of a cluster. */
 export function ruleGroupOf(spec: CompleteSpec, engine: Engine) {
     const { name, namespace } = spec;
-    const { kind, without } = spec.monitoring!;
+    const { kind, without, runbooks } = spec.monitoring!;
     const series = new Series(spec);
     const exporter = allowsExporters(spec) ? engine.exporter : undefined;
     const alerts: Alerts<AlertName> = {
@@ -250,6 +250,7 @@ export function ruleGroupOf(spec: CompleteSpec, engine: Engine) {
             summary: `${name}: ${summary.replace("MEMBER", "{{ $labels.member }}")}.`,
             description: `Begin with: ${quorumCommand("status", spec)}`,
             runbook: `docs/alerts.md#${alert.toLowerCase()}`,
+            ...(runbooks !== undefined && { runbook_url: `${runbooks}#${alert.toLowerCase()}` }),
         },
     });
     return {

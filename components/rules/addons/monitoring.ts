@@ -74,11 +74,12 @@ const readersRule: Rule = (old, wanted) =>
         }));
 
 /** The change rules of the add-on's keys. */
-const changes: RulesOf<`monitoring.${"kind" | "namespace" | "labels" | "without" | "image"}`> = {
+const changes: RulesOf<`monitoring.${keyof NonNullable<CompleteSpec["monitoring"]>}`> = {
     "monitoring.kind": ["replaces the monitors and the rules", readersRule],
     "monitoring.namespace": ["changes the network policy", readersRule],
     "monitoring.labels": ["in place"],
     "monitoring.without": ["changes the rules"],
+    "monitoring.runbooks": ["changes the rules"],
     "monitoring.image": ["replaces the exporters"],
 };
 

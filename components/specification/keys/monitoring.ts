@@ -60,6 +60,18 @@ export const monitoringSchema = z.strictObject({
      */
     without: z.array(z.enum(ALERT_NAMES)).default([]),
     /**
+     * The address at which your team reads docs/alerts.md. Each alert then has the annotation `runbook_url`, which Grafana and most
+     * templates of Alertmanager show as a link.
+     *
+     * @default none: an alert names its runbook only by the annotation `runbook`
+     * @example https://git.example.com/platform/quorum/blob/main/docs/alerts.md
+     */
+    runbooks: z
+        .string()
+        // Prometheus reads braces in an annotation as a template.
+        .regex(/^https?:\/\/[^\s#{}]+$/, "must be the URL of a page, without an anchor")
+        .optional(),
+    /**
      * Image of the engine's exporter, for MySQL, PostgreSQL and MongoDB. A change replaces the exporters, and restarts no member.
      *
      * @default the maker's image of mysqld_exporter, postgres_exporter or Percona's mongodb_exporter, pinned
