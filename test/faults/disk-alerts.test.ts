@@ -1,6 +1,8 @@
 // The alerts about disks, as in alerts.test.ts. The tests run on the stand-in for Google Cloud, where disks have a size and can grow. Their
 // file systems are real.
-import { test } from "vitest";
+import { expect, test } from "vitest";
+import { startCloud, stopCloud } from "../../sandbox/cluster/cloud.js";
+import { sandboxesOnCloud } from "../../sandbox/cluster/marks.js";
 import { ensureSandbox, imageFor, ON_CLOUD } from "../../sandbox/index.js";
 import { installPrometheus } from "../../sandbox/monitoring/prometheus.js";
 import { MEMBERS, openGoogleStack } from "../cluster/gke.js";
@@ -44,4 +46,15 @@ test("data near the limit raises its alert, and a higher limit ends it", async (
         cause: () => fill(0.78),
         remedy: () => up({ size: "15Gi", maxSize: "30Gi" }),
     });
+});
+
+test("a growth that the cloud does not carry out raises its alert, until the cloud is back", async () => {
+    const before = await google.sizeOf(member);
+    await monitor.raises([`QuorumDiskGrowthHangs ${member}`], {
+        // The cloud's process has the storage driver. The machines and their disks go on without it.
+        cause: () => stopCloud().then(() => fill(0.85)),
+        remedy: () => startCloud(sandboxesOnCloud()),
+    });
+    expect(await google.sizeOf(member)).toBeGreaterThan(before + 3);
+    await monitor.quiet();
 });
