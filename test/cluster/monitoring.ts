@@ -2,7 +2,7 @@
 import { HURRY } from "../../sandbox/monitoring/operator/configuration.js";
 import { awaitPrometheus, installPrometheus } from "../../sandbox/monitoring/prometheus.js";
 import type { AlertName } from "../../components/specification/keys/monitoring.js";
-import { eventually } from "./kubernetes.js";
+import { eventually, type Namespace } from "./kubernetes.js";
 
 type Labels = Readonly<Partial<Record<string, string>>>;
 
@@ -33,6 +33,31 @@ export class Monitor {
         const query = encodeURIComponent(text.replaceAll("{}", `{namespace="${this.cluster}"}`));
         const url = `${this.urls.prometheus}/api/v1/query?query=${query}`;
         return (await get<{ data: { result: Series[] } }>(url)).data.result;
+    }
+
+    /** Sends each query of the cluster's dashboard. Resolves to their number, and to those without data. */
+    public async askDashboard(namespace: Namespace): Promise<{ count: number; empty: string[] }> {
+        const { data } = await namespace.get<{ data: Record<string, string> }>(
+            "configmap",
+            `${this.cluster}-monitoring-dashboard`,
+        );
+        const { panels, templating } = JSON.parse(Object.values(data)[0]!) as {
+            panels: { targets?: { expr: string }[] }[];
+            templating: { list: { name: string; query: string }[] };
+        };
+        const variables = [...templating.list, { name: "__rate_interval", query: "2m" }];
+        const queries = panels
+            .flatMap(({ targets = [] }) => targets)
+            // With this ending, a query has data without any series.
+            .map(({ expr }) => expr.replace(" or vector(0)", ""))
+            .map((expr) =>
+                variables.reduce((all, each) => all.replaceAll(`$${each.name}`, each.query), expr),
+            );
+        const answers = await Promise.all(queries.map((query) => this.query(query)));
+        return {
+            count: queries.length,
+            empty: queries.filter((_, at) => answers[at]!.length === 0),
+        };
     }
 
     /** Waits until Prometheus has read from so many pods, and from no other. */

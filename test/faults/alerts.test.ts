@@ -130,28 +130,9 @@ for (const subject of SUBJECTS) {
             const since = Date.now();
             expect((await quorum(["backup", "verify", name])).exitCode).toBe(0);
             await sleep(60_000);
-            const { data } = await namespace.get<{ data: Record<string, string> }>(
-                "configmap",
-                `${name}-monitoring-dashboard`,
-            );
-            const { panels, templating } = JSON.parse(Object.values(data)[0]!) as {
-                panels: { targets?: { expr: string }[] }[];
-                templating: { list: { name: string; query: string }[] };
-            };
-            const variables = [...templating.list, { name: "__rate_interval", query: "2m" }];
-            const queries = panels
-                .flatMap(({ targets = [] }) => targets)
-                // With this ending, a query has data without any series.
-                .map(({ expr }) => expr.replace(" or vector(0)", ""))
-                .map((expr) =>
-                    variables.reduce(
-                        (all, each) => all.replaceAll(`$${each.name}`, each.query),
-                        expr,
-                    ),
-                );
-            expect(queries.length).toBeGreaterThan(15);
-            const answers = await Promise.all(queries.map((query) => monitor.query(query)));
-            expect(queries.filter((_, at) => answers[at]!.length === 0)).toEqual([]);
+            const { empty, count } = await monitor.askDashboard(namespace);
+            expect(count).toBeGreaterThan(15);
+            expect(empty).toEqual([]);
             expect(await monitor.firedSince(since, "hurried")).toEqual([]);
         });
 
