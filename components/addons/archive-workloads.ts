@@ -1,7 +1,6 @@
 // The objects around the pods of archive-pod.ts, which the add-on backup and the origin both have.
 
 import * as k8s from "@pulumi/kubernetes";
-import { binaryQuantity, parseQuantity } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import type { AccessRule } from "../engines/engine";
 import type { Connection } from "../running/connection";
@@ -17,8 +16,7 @@ export function scratchOf({ engine, spec, facts }: Cluster): NonNullable<Archive
     const members =
         storage.provisioner === undefined ? storage.className : objectNames(spec).storageClass;
     // The members' disks grow between two updates, and a pod's template does not.
-    const room = parseQuantity(facts.diskSizes.ceiling) * (engine.backup?.scratchCopies ?? 1);
-    const { size = binaryQuantity(room), className = members } = spec.backup?.scratch ?? {};
+    const { size = facts.diskSizes.ceiling, className = members } = spec.backup?.scratch ?? {};
     if (storage.driver === "local" && className === undefined)
         return { emptyDir: { sizeLimit: size } };
     const claim = {

@@ -75,17 +75,37 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         await scene.run("shop", "billing", temporary);
         const blocker = await logIn(await scene.login("reports"), "billing");
         await blocker.run("BEGIN; ALTER ROLE reports PASSWORD 'kept'");
+        // This one commits again and again.
+        const restless = await logIn(await scene.login("shop"), "billing");
+        const loop = `DO $$ BEGIN LOOP ALTER ROLE shop PASSWORD NULL; PERFORM pg_sleep(1); COMMIT; END LOOP; END $$`;
+        const looping = restless.run(loop).catch(String);
         await up({ credentials: { rotate: 2 } });
+        await scene.admin(
+            "--command",
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop'",
+        );
+        await looping;
+        // Its own changes may have come after the job's.
+        await scene.admin(
+            "--command",
+            `ALTER ROLE shop PASSWORD '${(await scene.login("shop")).password}'`,
+        );
         await expect(blocker.run("COMMIT")).rejects.toThrow();
         await scene.run("reports", "billing", "SELECT 1");
     });
 
-    test("an owner that has tables of its own cannot become a reader before they are handed over", async () => {
+    test("an owner that has tables or types of its own cannot become a reader before they are handed over", async () => {
         const { stack, config } = scene.database;
         const users = { ...USERS, migrator: { access: { billing: "read" } } };
         const { exitCode, output } = await stack.up({ ...config, users });
         expect(exitCode).not.toBe(0);
         const [remedy] = /REASSIGN OWNED BY "migrator" TO "\w+"/.exec(output)!;
+        await scene.admin("--dbname=billing", "--command", remedy);
+        const domain =
+            "CREATE DOMAIN public.amount AS int; ALTER DOMAIN public.amount OWNER TO migrator";
+        await scene.admin("--dbname=billing", "--command", domain);
+        const again = await stack.up({ ...config, users });
+        expect(again.output).toContain("user migrator owns public.amount in database billing");
         await scene.admin("--dbname=billing", "--command", remedy);
     });
 

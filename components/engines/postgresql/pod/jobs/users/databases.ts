@@ -41,8 +41,14 @@ const LACKING = `WITH o AS (${OBJECTS}) SELECT owner, string_agg(name, ', ') AS 
 
 const OF_SUPERUSER = `SELECT count(*)::int AS count FROM (${OBJECTS}) AS o WHERE kind = 'TABLE' AND rolsuper`;
 
-/** An object of one of some users. Its owner can change and drop it, whatever its privileges say. */
-const OWNED = `SELECT owner, name FROM (${OBJECTS}) AS o WHERE owner = ANY ($1) LIMIT 1`;
+/**
+ * An object of one of some users, of any kind. Its owner can change it, and drop it with all columns that depend on it. Left out are the
+ * kinds that the access `write` allows, or that nothing depends on.
+ */
+const OWNED = `SELECT rolname AS owner, o.identity AS name FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid
+    JOIN pg_database d ON d.oid = dbid, pg_identify_object(classid, objid, 0) AS o
+    WHERE datname = current_database() AND deptype = 'o' AND rolname = ANY ($1) AND o.identity IS NOT NULL
+    AND classid <> ALL ('{pg_largeobject,pg_default_acl,pg_user_mapping}'::regclass[]) AND coalesce(o.schema, '') !~ '^pg_' LIMIT 1`;
 
 /** `session` is in the database `postgres`. */
 export async function createDatabase(job: UsersJob, session: Session, name: string): Promise<void> {

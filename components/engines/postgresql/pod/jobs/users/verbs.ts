@@ -17,10 +17,13 @@ import { configureSlots } from "./slots";
 const LOCK_TIMEOUT = "SET lock_timeout = '5s'";
 
 /** The server has checked the password when it finds that all connections are in use. */
-const CODES = { tooManyConnections: "53300", lockNotAvailable: "55P03" };
+const CODES = { tooManyConnections: "53300", lockNotAvailable: "55P03", deadlock: "40P01" };
 
 /** Only a superuser can change the comment of a role that it has created. */
 const ACCOUNTS = `SELECT rolname AS name, coalesce(shobj_description(oid, 'pg_authid'), '') AS note FROM pg_roles`;
+
+/** Without this lock, a user that changes its own role again and again would make each change fail with "tuple concurrently updated". */
+const LOCK_ROLES = "LOCK pg_authid, pg_db_role_setting IN SHARE ROW EXCLUSIVE MODE";
 
 /** Ends the sessions of users that have changed their own password or settings, and do not commit. */
 const END_BLOCKERS = `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_roles r ON r.oid = usesysid
@@ -48,13 +51,13 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
     /** Changes roles in one transaction. */
     const change = (statements: readonly string[]) =>
         inSession(async (session) => {
-            const text = statements.join(";");
+            const text = [LOCK_ROLES, ...statements].join(";");
+            const insist = () => session.rows(`${END_BLOCKERS};${text}`);
             await session.rows(HIDE_ALL_STATEMENTS);
             await session
                 .rows(text)
-                .catch(
-                    onCode(CODES.lockNotAvailable, () => session.rows(`${END_BLOCKERS};${text}`)),
-                );
+                .catch(onCode(CODES.lockNotAvailable, insist))
+                .catch(onCode(CODES.deadlock, insist));
         });
 
     return {
