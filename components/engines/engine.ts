@@ -218,8 +218,6 @@ export interface BackupPart {
     /** What the container needs in which the backup program runs the database's tools. */
     readonly tools: (facts: PodFacts) => Omit<Needs, "credentials">;
     readonly requests: { readonly cpu: string; readonly memory: string };
-    /** How many copies of the data a base backup has on its scratch disk at one time. Default: 1. */
-    readonly scratchCopies?: number;
     /** Whether `origin.server` is accepted. The program's `Database` then has a `migration`. */
     readonly followsServers?: true;
     /** Left out where the log is archived. Otherwise the archive has dumps only, and the only origin is an archive. */

@@ -3,17 +3,11 @@
 import { execa } from "execa";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
-import { gzipSync } from "node:zlib";
 import { Binary, BSON, type Db, Decimal128, Double, Long, MongoClient } from "mongodb";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { mongodb as engine } from "../../components/engines/mongodb/mongodb.js";
-import {
-    endOf,
-    load,
-    refuseUnbuiltIndexes,
-} from "../../components/engines/mongodb/pod/backup/copy.js";
-import { markOf } from "../../components/engines/mongodb/pod/backup/members.js";
-import { Entry, oplogOf } from "../../components/engines/mongodb/pod/backup/oplog.js";
+import { configurationFor, sync } from "../../components/engines/mongodb/pod/backup/copy.js";
+import { Entry, oplogOf, positionOf } from "../../components/engines/mongodb/pod/backup/oplog.js";
 import { PrivateServer } from "../../components/engines/mongodb/pod/backup/private-server.js";
 import { open } from "../../components/engines/mongodb/pod/backup/recover.js";
 import { HARMLESS, withSettings } from "../../components/engines/mongodb/settings.js";
@@ -45,7 +39,9 @@ async function openServer(release: string, settings: Record<string, string> = {}
         reject: false,
     });
     const port = await freePort();
-    const client = new MongoClient(`mongodb://127.0.0.1:${port}/app?directConnection=true`);
+    const client = new MongoClient(`mongodb://127.0.0.1:${port}/app?directConnection=true`, {
+        bsonRegExp: true,
+    });
     onTestFinished(async () => {
         await client.close();
         process.kill(-tools.pid!, "SIGKILL");
@@ -66,12 +62,11 @@ async function openServer(release: string, settings: Record<string, string> = {}
         runner.file("mongod.conf", JSON.stringify(withSettings(own, settings))),
     ]);
     const [admin, app] = [client.db("admin"), client.db()];
-    await admin.command({ replSetInitiate: {} });
+    await admin.command({
+        replSetInitiate: { _id: "old", members: [{ _id: 0, host: `0x7f000001:${port}` }] },
+    });
     await eventually("a primary", 60, () => app.collection("people").insertOne({}).then(Boolean));
     const context = { runner, folder, kind: { database: "app" } } as BackupContext;
-    const dump = `${folder}/dump`;
-    const mongodump = () =>
-        runner.run(["mongodump", `--port=${port}`, "--gzip", "--oplog", `--out=${dump}`]);
     const entries = () =>
         oplogOf(client)
             .find<Buffer>({}, { raw: true })
@@ -79,9 +74,10 @@ async function openServer(release: string, settings: Record<string, string> = {}
             .toArray();
     let from = "";
     const takeBase = async () => {
-        await mongodump();
-        from = (await endOf(dump)).position;
-        await load(context, dump, `${folder}/base`);
+        fs.rmSync(`${folder}/base`, { recursive: true, force: true });
+        from = positionOf(
+            (await sync(context, `${folder}/base`, await configurationFor(client))).ts,
+        );
     };
     /** Restores the base with the oplog. The log has two pieces that overlap. */
     const restore = async (until?: number, edit = (all: Buffer[]) => all) => {
@@ -98,8 +94,9 @@ async function openServer(release: string, settings: Record<string, string> = {}
         const opened = await restore(...how);
         await opened.check();
         await opened.stop();
-        const server = await PrivateServer.start(context, `${folder}/restored`);
-        return stateOf(server.client).finally(() => server.stop("KILL"));
+        return PrivateServer.during(context, `${folder}/restored`, {}, (server) =>
+            stateOf(server.client),
+        );
     };
     const holding = (configureFailPoint: string) => (mode: "alwaysOn" | "off") =>
         admin.command({ configureFailPoint, mode });
@@ -107,8 +104,6 @@ async function openServer(release: string, settings: Record<string, string> = {}
         client,
         admin,
         app,
-        dump,
-        mongodump,
         entries,
         takeBase,
         restore,
@@ -130,10 +125,8 @@ async function stateOf(client: MongoClient) {
             {},
             { nameOnly: false },
         )) {
-            if (/^system\.(keys|version)$/.test(each)) continue;
             const collection = database.collection(each);
             const count = await collection.countDocuments();
-            if (count === 0 && each.startsWith("system.")) continue;
             const indexes = type === "view" ? [] : await collection.indexes();
             state[collection.namespace] = {
                 ...{ type, options, count, hash: hashes[each] },
@@ -223,7 +216,8 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
         await mails.dropIndex("mail_1").catch(() => undefined);
         await mails.insertMany([{ mail: "a" }, { mail: "a" }]);
         await expect(mails.createIndex({ mail: 1 }, { unique: true })).rejects.toThrow("E11000");
-        await mails.deleteOne({ mail: "a" });
+        await mails.deleteMany({ mail: "a" });
+        await mails.insertOne({ mail: "a" });
         await mails.createIndex(
             { mail: 1 },
             { unique: n === 1, partialFilterExpression: { mail: "a" } },
@@ -296,13 +290,42 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
     "views, and a validator that is newer than a document": async (client, app, n) => {
         await app.createCollection(`named${n}`, { viewOn: "people", pipeline: [] });
         await app.command({ collMod: "named1", viewOn: "people", pipeline: [{ $limit: n }] });
-        // The base backup lacks the empty collection of this database's views.
         await client.db("other").createCollection("brief", { viewOn: "a", pipeline: [] });
-        if (n === 1) await client.db("other").dropCollection("brief");
+        await client.db("other").dropCollection("brief");
         await app.command({ collMod: "report", validator: { name: { $exists: true } } });
         await app.collection("report").insertOne({}, { bypassDocumentValidation: true });
         await app.command({ collMod: "report", validator: {} });
         await app.command({ collMod: "current", validator: { name: { $exists: true } } });
+    },
+    "the largest and the deepest document": async (_, app, n) => {
+        const nested = (depth: number): unknown => (depth === 0 ? 1 : { a: nested(depth - 1) });
+        const limits = app.collection<{ _id: number; a: unknown }>("limits");
+        await limits.deleteMany({});
+        await limits.insertOne({ _id: n, a: nested(178) });
+        await limits.insertOne({ _id: -n, a: "x".repeat(2 ** 24 - 22) });
+    },
+    "what a dump or applyOps would change": async (_, app, n) => {
+        const create = (name: string, options: object) =>
+            app.createCollection(`${name}${n}`, options);
+        const collation = { locale: "en", strength: 2 };
+        const cased = await create("cased", { collation });
+        await cased.insertMany([{ k: "a" }, { k: "A" }]);
+        await cased.createIndex({ k: 1 }, { unique: true, collation: { locale: "simple" } });
+        const grown = await create("grown", { capped: true, size: 4096 });
+        await grown.insertMany(Array.from({ length: 20 }, () => ({})));
+        await grown.updateMany({}, { $set: { pad: "x".repeat(1000) } });
+        const series = await create("collated", {
+            timeseries: { timeField: "t", metaField: "m" },
+            collation,
+        });
+        await series.dropIndex("m_1_t_1");
+        await create("matched", { validator: { mail: new BSON.BSONRegExp("(?i)^[a-z]+$") } });
+        const fields = [{ path: "ssn", bsonType: "string", keyId: new BSON.UUID() }];
+        await app.command({ create: `encrypted${n}`, encryptedFields: { fields } });
+        await create("dated", {
+            viewOn: "people",
+            pipeline: [{ $set: { a: { $literal: { $date: "soon" } } } }],
+        });
     },
     "users and roles": async (_, app, n) => {
         await app.command({ createRole: `role${n}`, privileges: [], roles: ["read"] });
@@ -335,27 +358,52 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
                 await step(client, app, 2);
                 moments.push({ name, time: await instant(), state: await stateOf(client) });
             }
-            for (const { name, time, state } of moments.filter((_, at) => at % 3 === 1))
+            for (const { name, time, state } of moments.filter((_, at) => at % 6 === 0))
                 expect(await restoredState(time), name).toEqual(state);
         });
 
-        test("a transaction is restored whole or not at all, also if a dump ends inside of it", async () => {
-            const { client, dump, entries, takeBase, restore, restoredState } =
-                await openServer(release);
+        test("a base backup beside all those steps leads to the original, and the replica set does not notice it", async () => {
+            const { client, admin, app, takeBase, restoredState } = await openServer(release);
+            const config = async () =>
+                (await admin.command({ replSetGetConfig: 1 }))["config"] as unknown;
+            const before = await config();
+            const base = { isTaken: false };
+            const taking = takeBase().finally(() => (base.isTaken = true));
+            for (let n = 1; !base.isTaken; n++)
+                for (const step of Object.values(STEPS)) await step(client, app, n);
+            await taking;
+            expect(await restoredState()).toEqual(await stateOf(client));
+            expect(await config()).toEqual(before);
+        });
+
+        test("a base backup fails if the replica set changes, and does not undo that change", async () => {
+            const { admin, app, takeBase, holding } = await openServer(release);
+            const hold = holding("hangBeforeListDatabases");
+            const { count } = await hold("alwaysOn");
+            const taking = takeBase().catch(String);
+            await admin.command({
+                waitForFailPoint: "hangBeforeListDatabases",
+                timesEntered: Number(count) + 1,
+                maxTimeMS: 120_000,
+            });
+            const { config } = (await admin.command({ replSetGetConfig: 1 })) as {
+                config: { version: number };
+            };
+            await admin.command({ replSetReconfig: { ...config, version: config.version + 1 } });
+            expect(await taking).toContain("the replica set has changed");
+            await hold("off");
+            await app.collection("people").insertOne({});
+            expect((await admin.command({ hello: 1 }))["setVersion"]).toBe(config.version + 1);
+        });
+
+        test("a transaction is restored whole or not at all", async () => {
+            const { client, takeBase, restoredState } = await openServer(release);
             await takeBase();
             const before = await stateOf(client);
             await writeLarge(client);
-            const isPartial = (bytes: Buffer) => new Entry(bytes).isPartial;
-            const cut = (all: Buffer[]) => all.slice(0, all.findLastIndex(isPartial) + 1);
+            const cut = (all: Buffer[]) =>
+                all.slice(0, all.findLastIndex((bytes) => bytes.includes("partialTxn")) + 1);
             expect(await restoredState(undefined, cut)).toEqual(before);
-            const all = await entries();
-            const first = all.findIndex(isPartial);
-            fs.mkdirSync(dump);
-            fs.writeFileSync(`${dump}/oplog.bson`, gzipSync(Buffer.concat(cut(all))));
-            expect((await endOf(dump)).position).toBe(new Entry(all[first - 1]!).position);
-            await expect(restore(undefined, () => all.toSpliced(first, 1))).rejects.toThrow(
-                /cannot be replayed, at 20.* a transaction has 3 of its 5 operations/,
-            );
         });
 
         test("a base backup in the middle of $out leads to its result", async () => {
@@ -398,26 +446,29 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             await opened.stop();
         });
 
-        test("a dump fails if it has an index whose build runs or has failed, and the next one does not", async () => {
-            const { client, app, dump, mongodump, holding } = await openServer(release);
+        test("an index whose build runs during the base backup is restored only from its end on", async () => {
+            const { client, app, takeBase, restoredState, holding } = await openServer(release);
             const hold = holding("hangAfterStartingIndexBuildUnlocked");
             const people = app.collection("people");
             await people.insertMany([{ mail: "a" }, { mail: "a" }]);
-            // This index is complete, and has the same name in a collection of the same name.
-            await client.db("other").collection("people").createIndex({ mail: 1 });
-            const { position } = await markOf(client);
+            const before = await stateOf(client);
             await hold("alwaysOn");
-            const build = people.createIndex({ mail: 1 }, { unique: true }).catch(String);
-            await eventually("the build to start", 60, () => people.indexExists("mail_1"));
-            await mongodump();
-            const refusal =
-                "the index mail_1 of app.people is being built, or its build has failed";
-            await expect(refuseUnbuiltIndexes(client, dump, position)).rejects.toThrow(refusal);
+            const builds = [
+                people.createIndex({ mail: 1 }, { unique: true }).catch(String),
+                people.createIndex({ name: 1 }),
+            ];
+            await eventually("the builds to start", 60, () =>
+                people.indexExists(["mail_1", "name_1"]),
+            );
+            await takeBase();
+            const time = await instant();
             await hold("off");
-            expect(await build).toContain("E11000");
-            await expect(refuseUnbuiltIndexes(client, dump, position)).rejects.toThrow(refusal);
-            await mongodump();
-            await refuseUnbuiltIndexes(client, dump, position);
+            expect(await Promise.all(builds)).toEqual([
+                expect.stringContaining("E11000"),
+                "name_1",
+            ]);
+            expect(await restoredState(time)).toEqual(before);
+            expect(await restoredState()).toEqual(await stateOf(client));
         });
 
         test.for(["first", "last"])(

@@ -141,7 +141,9 @@ export class LocalCluster {
 
     /** The password of an account: `admin`, `app`. */
     public password(account: string): string {
-        return `${account}-of-${this.spec.name}-Aa1`;
+        const text = `${account}-of-${this.spec.name}-Aa1`;
+        // MongoDB's keyfile is in Base64.
+        return account === "keyfile" ? text.replaceAll("-", "") : text;
     }
 
     /** The folders with a bundled program and with the engine's driver, by the paths at which pods have them. */

@@ -54,16 +54,20 @@ const DIALECTS = {
             GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
         administrator: "root",
     },
-    // Statements are those of mongosh. The server asks for no login, but accepts one.
+    // Statements are those of mongosh. It logs in as MongoDB's own user, whose password is the keyfile.
     mongodb: {
         data: "db",
         initialise: `mkdir ${DISK}/db`,
         serve: (address: string) =>
-            `GLIBC_TUNABLES= exec mongod --dbpath=${DISK}/db --bind_ip=${address},${SOCKETS}/mongod.sock --nounixsocket --quiet --replSet=bench \\
+            `umask 077; echo "$KEYFILE" >/tmp/keyfile; GLIBC_TUNABLES= exec mongod --keyFile=/tmp/keyfile --dbpath=${DISK}/db --bind_ip=${address},${SOCKETS}/mongod.sock --nounixsocket --quiet --replSet=bench \\
                 --oplogSize=100 --tlsMode=preferTLS --tlsCertificateKeyFile=${TLS}/node.key --tlsCAFile=${TLS}/ca.crt \\
                 --tlsAllowConnectionsWithoutCertificates "$@"`,
         client: (database = "admin") => [
-            ...["bash", "-c", 'HOME=/tmp exec mongosh --quiet --norc "$0" --eval "$(cat)"'],
+            ...[
+                "bash",
+                "-c",
+                'HOME=/tmp exec mongosh --quiet --norc "$0" -u __system -p "$KEYFILE" --authenticationDatabase local --eval "$(cat)"',
+            ],
             `mongodb://${encodeURIComponent(`${SOCKETS}/mongod.sock`)}/${database}`,
         ],
     },
@@ -114,7 +118,10 @@ export class Server {
                 options,
             },
             mounts: { ...files, [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
-            env: engine === "mysql" ? { MYSQL_PWD: cluster.password("root") } : {},
+            env:
+                engine === "mysql"
+                    ? { MYSQL_PWD: cluster.password("root") }
+                    : { KEYFILE: cluster.password("keyfile") },
         });
         return server.start();
     }
@@ -134,7 +141,7 @@ export class Server {
                 host,
                 member: cluster.memberHost,
                 address,
-                env: {},
+                env: { KEYFILE: cluster.password("keyfile") },
             },
             mounts: { [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
             options,

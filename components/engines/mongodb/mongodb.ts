@@ -328,10 +328,8 @@ export const mongodb: Engine = {
     client: () => CLIENT,
     membership: (facts) => ({ own: replicaSetOf(facts) }),
     backup: {
-        tools: () => ({ env: ON_EVERY_KERNEL }),
+        tools: () => ({ certificates: true, env: ON_EVERY_KERNEL }),
         requests: { cpu: "10m", memory: "256Mi" },
-        // A dump, and the data that is loaded from it.
-        scratchCopies: 2,
     },
     exporter,
     protocol: {

@@ -49,10 +49,13 @@ export class Cluster {
         return members.map((member) => `${member}.${domain}`);
     }
 
-    /** Returns the passwords that the servers have now, by account: `admin`, `app` (objects/credentials.ts). */
+    /** Returns the passwords that the servers have now, by account: `admin`, `app`, or MongoDB's `keyfile` (objects/credentials.ts). */
     public async passwords(): Promise<(account: string) => string> {
         const secret = await readSecret(this.object("credentials"));
-        return (account) => secret[`servers.${account}-password`] ?? secret[`${account}-password`]!;
+        return (account) =>
+            secret[`servers.${account}-password`] ??
+            secret[`${account}-password`] ??
+            secret[account]!;
     }
 
     /** How much of its disk a member uses, by its own report. */

@@ -137,7 +137,7 @@ export const backupSchema = z.strictObject({
             /**
              * Its size, as a Kubernetes quantity.
              *
-             * @default `storage.maxSize`, or else the size of the largest disk of a member; twice that for MongoDB
+             * @default `storage.maxSize`, or else the size of the largest disk of a member
              * @example 200Gi
              */
             size: bytes("a disk size", "10Gi", ["1Gi", "1Pi"]).optional(),

@@ -12,7 +12,7 @@ export interface Value {
 const [DOCUMENT, ARRAY] = [3, 4];
 const END = Buffer.of(0);
 
-/** The fields of a document, or the elements of an array. */
+/** The fields of a document. */
 export function fieldsOf(bytes: Buffer): Map<string, Value> {
     const elements = [...BSON.onDemand.parseToElements(bytes)];
     return new Map(
@@ -23,13 +23,14 @@ export function fieldsOf(bytes: Buffer): Map<string, Value> {
     );
 }
 
-export const elementsOf = ({ bytes }: Value): Value[] => [...fieldsOf(bytes).values()];
-
-/** A document with these fields in their order. Those without a value are left out. */
-export function documentOf(fields: Iterable<readonly [string, Value | undefined]>): Value {
-    const parts = [...fields].flatMap(([name, value]) =>
-        value ? [Buffer.of(value.type), Buffer.from(name), END, value.bytes] : [],
-    );
+/** A document with these fields in their order. */
+export function documentOf(fields: Iterable<readonly [string, Value]>): Value {
+    const parts = [...fields].flatMap(([name, value]) => [
+        Buffer.of(value.type),
+        Buffer.from(name),
+        END,
+        value.bytes,
+    ]);
     const bytes = Buffer.concat([Buffer.alloc(4), ...parts, END]);
     bytes.writeInt32LE(bytes.length);
     return { type: DOCUMENT, bytes };
@@ -42,10 +43,6 @@ export const arrayOf = (elements: readonly Value[]): Value => ({
 
 export const encoded = (value: unknown): Value =>
     fieldsOf(Buffer.from(BSON.serialize({ value }))).get("value")!;
-
-/** For what MongoDB itself has written, and not for people's data. */
-export const decoded = (value: Value | undefined): unknown =>
-    value && BSON.deserialize(documentOf([["value", value]]).bytes)["value"];
 
 /** Splits bytes into documents, or into messages of a server. Both begin with their length. */
 export async function* documentsIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -1,18 +1,44 @@
-// Copies a member's data. MongoDB's free edition has no physical backup of a running server. So mongodump reads the data, and a private
-// server loads it at once. Thus a dump that does not load fails the backup, and never a restore.
+// Copies a member's data by MongoDB's own initial sync. The free edition has no physical backup of a running server, and a dump is not
+// exact: it cuts capped collections, changes indexes of time series, and fails beside renames [measured: tools 100.13.0].
+//
+// The server that syncs is not in the replica set. Its own configuration lists the donor and itself, with the version and the term of the
+// real one. Servers fetch only a newer configuration, so each side keeps its own, and the members never count that server.
 
-import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { createGunzip, gunzipSync, gzipSync } from "node:zlib";
-import type { MongoClient } from "mongodb";
+import { mkdirSync } from "node:fs";
+import type { Document, MongoClient } from "mongodb";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { BackupContext, Position } from "../../../../pod/backup/database";
-import { log, messageOf } from "../../../../pod/log";
-import { readBytes, writeShared } from "../../../../pod/shared-files";
-import { documentsIn } from "./bson";
-import { connected, markOf, uriOf } from "./members";
-import { bytesIn, Entry, oplogOf, timestampOf } from "./oplog";
+import { PATHS } from "../../../../pod/paths";
+import { waitFor } from "../../../../pod/wait";
+import type { Optime } from "../answers";
+import { connected } from "./members";
+import { lastEntry, oplogOf, positionOf } from "./oplog";
 import { PrivateServer } from "./private-server";
 import { awaitMajority } from "./receive";
+import { ALONE } from "./replay";
+
+const PORT = 27099;
+/** The syncing server in its own configuration. */
+const SELF = {
+    // No real member gets this id, so the server's progress cannot count for one.
+    _id: 1_000_000_000,
+    // This is 127.0.0.1. mongod refuses that spelling beside other hosts.
+    host: `0x7f000001:${PORT}`,
+    votes: 0,
+    priority: 0,
+    hidden: true,
+};
+
+const OPTIONS = [
+    `--port=${PORT}`,
+    // A replay appends the log of a long time, and none of it may be removed before it is applied. The size is only a limit, in MB.
+    "--oplogSize=100000000",
+    ...[
+        "numInitialSyncAttempts=1",
+        // A donor that restarts is waited for.
+        "initialSyncTransientErrorRetryPeriodSeconds=300",
+    ].map((each) => `--setParameter=${each}`),
+];
 
 /** How long a copy waits until a majority has its last write, in seconds. */
 const MAJORITY_SECONDS = 60;
@@ -23,158 +49,90 @@ export async function copy(
     host: string,
     data: string,
 ): Promise<Position> {
-    const { runner, folder } = context;
-    const dump = `${folder}/dump`;
-    const authority = runner.file("ca.crt", await cluster.authority());
-    const uri = `${await uriOf(cluster, host)}&tlsCAFile=${authority}`;
-    const config = runner.file("mongodump.yaml", `uri: ${JSON.stringify(uri)}\n`);
-    const start = await connected(cluster, host, markOf);
-    // With the oplog of its own duration, a dump has the state of one instant: its end.
-    await runner
-        .run(["mongodump", `--config=${config}`, "--gzip", "--oplog", `--out=${dump}`])
-        .catch(withoutLogin);
-    await connected(cluster, host, (client) => refuseUnbuiltIndexes(client, dump, start.position));
-    const end = await endOf(dump);
-    await connected(cluster, cluster.writeHost, (client) => refuseRollback(client, end));
-    log("load the dump into a private server");
-    await load(context, dump, data);
-    return end.position;
+    const { runner } = context;
+    const keyfile = (await cluster.passwords())("keyfile");
+    const pair = runner.pathOf("member.pem");
+    await runner.run(["sh", "-c", `cat ${PATHS.certificates}/node.* >${pair}`]);
+    // mongod uses TLS only if it has a certificate. That of a copy has another CA than the original's members, so they do not get it.
+    const options = [
+        ...[`--keyFile=${runner.file("keyfile", keyfile)}`, "--tlsMode=preferTLS"],
+        `--tlsCAFile=${runner.file("ca.crt", await cluster.authority())}`,
+        ...[`--tlsCertificateKeyFile=${pair}`, "--setParameter=tlsWithholdClientCertificate=true"],
+    ];
+    const config = await connected(cluster, host, configurationFor);
+    const last = await sync(context, data, config, { options, keyfile });
+    await connected(cluster, cluster.writeHost, (client) => refuseRollback(client, last));
+    return positionOf(last.ts);
 }
 
-/** Makes a data directory of a dump, and deletes the dump. */
-export async function load(context: BackupContext, dump: string, data: string): Promise<void> {
-    rmSync(`${dump}/config`, { recursive: true, force: true });
-    keepTemporaryCollections(dump);
+/** The configuration for a server that syncs from this member. */
+export async function configurationFor(donor: MongoClient): Promise<Document> {
+    const admin = donor.db("admin");
+    const { me } = await admin.command({ hello: 1 });
+    const { config } = (await admin.command({ replSetGetConfig: 1 })) as {
+        config: Record<"_id" | "version" | "term", unknown> & {
+            members: { _id: number; host: string }[];
+            settings: { replicaSetId: unknown };
+        };
+    };
+    const { _id, host } = config.members.find((member) => member.host === me)!;
+    return {
+        _id: config._id,
+        version: config.version,
+        // A forced configuration has no term.
+        ...(config.term !== undefined && { term: config.term }),
+        protocolVersion: 1,
+        members: [{ _id, host }, SELF],
+        settings: { replicaSetId: config.settings.replicaSetId },
+    };
+}
+
+/** Fills a new data directory, and resolves to the last entry of its oplog. `login` is left out for a donor without security. */
+export async function sync(
+    context: BackupContext,
+    data: string,
+    config: Document,
+    login?: { readonly options: readonly string[]; readonly keyfile: string },
+) {
     mkdirSync(data);
-    const server = await PrivateServer.start(context, data);
-    // A collection may have documents that are older than its validator.
-    await context.runner.run([
-        ...["mongorestore", `--uri=${server.uri}`, `--dir=${dump}`, "--gzip", "--oplogReplay"],
-        ...["--stopOnError", "--bypassDocumentValidation", "--maintainInsertionOrder"],
-    ]);
-    await server.stop("TERM");
-    rmSync(dump, { recursive: true });
+    await PrivateServer.during(context, data, {}, ({ client }) => configure(client, config));
+    const options = [`--replSet=${String(config["_id"])}`, ...OPTIONS, ...(login?.options ?? [])];
+    await PrivateServer.during(context, data, { options, keyfile: login?.keyfile }, (server) =>
+        waitFor({ seconds: Infinity }, () => hasSynced(server)),
+    );
+    return PrivateServer.during(context, data, {}, async ({ client }) => {
+        await configure(client, ALONE);
+        return lastEntry(client);
+    });
 }
 
-/** The last entry of a dump's oplog that mongorestore applies. A secondary may have only the first parts of a large transaction. */
-export async function endOf(dump: string): Promise<Entry> {
-    let last: Entry | undefined;
-    for await (const bytes of documentsIn(bytesIn(`${dump}/oplog.bson`).pipe(createGunzip()))) {
-        const entry = new Entry(bytes);
-        if (!entry.isPartial) last = entry;
-    }
-    if (!last) throw new Error("the dump has no complete entry of the oplog");
-    return last;
+async function configure(client: MongoClient, config: Document): Promise<void> {
+    const stored = client.db("local").collection("system.replset");
+    await stored.deleteMany({});
+    await stored.insertOne(config);
+}
+
+/** A replay begins at a stable checkpoint, which the server takes when a majority has all that it has copied. */
+async function hasSynced(server: PrivateServer): Promise<boolean> {
+    const admin = server.client.db("admin");
+    const { info } = await admin.command({ hello: 1 });
+    // Until it has read its configuration, the server says the same.
+    if (info !== undefined && server.hasLogged("This node is not a member of the config"))
+        throw new Error("the replica set has changed, or has elected a primary, during the copy");
+    if (info !== undefined) return false;
+    const status = await admin.command({ replSetGetStatus: 1, initialSync: 0 });
+    const stable = status["lastStableRecoveryTimestamp"] as Optime["ts"] | undefined;
+    return status["myState"] === 2 && (stable?.t ?? 0) > 0;
 }
 
 /** A member may have writes that a failover takes back. The log would not continue such a copy. */
-async function refuseRollback(client: MongoClient, { position, term }: Entry): Promise<void> {
-    if (!(await awaitMajority(client, position, MAJORITY_SECONDS)))
-        throw new Error("no majority of the members has the writes of the dump");
-    const same = { ts: timestampOf(position), t: term };
-    if (await oplogOf(client).findOne(same, { projection: { ts: 1 }, readConcern: "majority" }))
-        return;
-    throw new Error("a failover has taken writes of the dump back");
-}
-
-/** An index build as `$currentOp` has it in `command`, and the oplog in `o`. */
-interface Build {
-    readonly createIndexes?: string;
-    readonly abortIndexBuild?: string;
-    readonly indexes?: readonly { readonly name: string }[];
-}
-
-/** The indexes whose build runs now, or has failed since a position. */
-async function unbuiltIndexes(client: MongoClient, start: Position) {
-    const running = await client
-        .db("admin")
-        .aggregate<{ ns: string; command: Build }>([
-            { $currentOp: { allUsers: true } },
-            { $match: { "command.createIndexes": { $exists: true } } },
-        ])
-        .toArray();
-    const failed = await oplogOf(client)
-        .find<{ ns: string; o: Build }>({
-            ts: { $gte: timestampOf(start) },
-            op: "c",
-            "o.abortIndexBuild": { $exists: true },
-        })
-        .toArray();
-    return [...running, ...failed.map(({ ns, o }) => ({ ns, command: o }))].flatMap(
-        ({ ns, command: { createIndexes, abortIndexBuild, indexes = [] } }) =>
-            indexes.map(({ name }) => ({
-                database: ns.split(".")[0]!,
-                collection: (createIndexes ?? abortIndexBuild)!,
-                name,
-            })),
-    );
-}
-
-/**
- * Fails if the dump has an index that the server has not completed. mongodump takes such an index, and mongorestore ignores that its build
- * has failed. So the copy would have an index that the original lacks, or would not load [measured: MongoDB 8.0.23, tools 100.13.0].
- */
-export async function refuseUnbuiltIndexes(
+async function refuseRollback(
     client: MongoClient,
-    dump: string,
-    start: Position,
-): Promise<void> {
-    const unbuilt = await unbuiltIndexes(client, start);
-    const found = unbuilt.find(({ database, collection, name }) =>
-        indexesIn(`${dump}/${database}`, collection).includes(name),
-    );
-    if (found) {
-        throw new Error(
-            `the index ${found.name} of ${found.database}.${found.collection} is being built, or its build has failed, so a copy might not be exact. ` +
-                "Try again when the build has ended",
-        );
-    }
-}
-
-interface Metadata {
-    readonly collectionName?: string;
-    readonly options?: { readonly temp?: boolean };
-    readonly indexes?: readonly { readonly name: string }[] | null;
-}
-
-/** The files that describe the collections in the dump of a database. A file's name does not tell its collection if that has a long name. */
-const metadataIn = (folder: string) =>
-    (existsSync(folder) ? readdirSync(folder) : [])
-        .filter((file) => file.endsWith(".metadata.json.gz"))
-        .map((file) => {
-            const path = `${folder}/${file}`;
-            const text = gunzipSync(readBytes(path)).toString();
-            return { ...(JSON.parse(text) as Metadata), path, text };
-        });
-
-/** The names of a collection's indexes in the dump of a database. */
-const indexesIn = (folder: string, collection: string): string[] =>
-    metadataIn(folder)
-        .filter(
-            ({ collectionName }) => collectionName === collection.replace(/^system\.buckets\./, ""),
-        )
-        .flatMap(({ indexes }) => (indexes ?? []).map(({ name }) => name));
-
-/**
- * `$out` writes into a temporary collection, which the log renames later. mongorestore cannot create one, and a server would drop it at its
- * next start. The text is edited, because an object would change the order of an index's keys.
- */
-function keepTemporaryCollections(dump: string): void {
-    const databases = readdirSync(dump, { withFileTypes: true }).filter((each) =>
-        each.isDirectory(),
-    );
-    for (const { path, text, options } of databases.flatMap(({ name }) =>
-        metadataIn(`${dump}/${name}`),
-    )) {
-        if (options?.temp !== true) continue;
-        writeShared(
-            path,
-            gzipSync(text.replace(/("options":\{.*?)(,"temp":true|"temp":true,?)/, "$1")),
-        );
-    }
-}
-
-/** The tools' errors quote the address. */
-function withoutLogin(error: unknown): never {
-    throw new Error(messageOf(error).replaceAll(/(?<=mongodb:\/\/)[^@\s]*@/g, ""));
+    { ts, t }: Awaited<ReturnType<typeof lastEntry>>,
+) {
+    if (!(await awaitMajority(client, positionOf(ts), MAJORITY_SECONDS)))
+        throw new Error("no majority of the members has the writes of the copy");
+    const options = { projection: { ts: 1 }, readConcern: "majority" } as const;
+    if (await oplogOf(client).findOne({ ts, t }, options)) return;
+    throw new Error("a failover has taken writes of the copy back");
 }

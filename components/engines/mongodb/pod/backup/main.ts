@@ -1,4 +1,4 @@
-// Backup and restore of MongoDB: a dump that is loaded at once for bases and copies, and the oplog for the log. pod/backup has the rest.
+// Backup and restore of MongoDB: an initial sync for bases and copies, and the oplog for the log. pod/backup has the rest.
 
 import { main } from "../../../../pod/backup/main";
 import { seriesOf } from "../../../../specification/series";

@@ -11,8 +11,8 @@ import { positionOf } from "./oplog";
 const CONNECT_SECONDS = 15;
 const ANSWER_SECONDS = 60;
 
-/** The Service for writes leads to any member, which names the primary. The URI has the password, so it is never an argument. */
-export async function uriOf(cluster: Cluster, host: string): Promise<string> {
+/** The Service for writes leads to any member, which names the primary. */
+async function uriOf(cluster: Cluster, host: string): Promise<string> {
     const password = encodeURIComponent((await cluster.passwords())("admin"));
     const alone = "&directConnection=true&readPreference=secondaryPreferred";
     return `mongodb://quorum:${password}@${host}:${PORT}/?authSource=admin&tls=true${host === cluster.writeHost ? "" : alone}`;

@@ -6,8 +6,8 @@ import { onCode } from "../../../../pod/log";
 import { writeShared } from "../../../../pod/shared-files";
 import { CODES } from "../answers";
 import { RESTORED } from "../plans";
-import { PrivateServer } from "./private-server";
-import { replay } from "./replay";
+import type { PrivateServer } from "./private-server";
+import { replayed } from "./replay";
 
 /** The number of collections that a note names. */
 const LISTED = 10;
@@ -16,8 +16,8 @@ const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 
 export async function open(context: BackupContext, data: string, log?: Replay): Promise<Opened> {
     const { runner, kind } = context;
-    const server = await PrivateServer.start(context, data);
-    if (log) await replay(server, log);
+    const server = await replayed(context, data, log);
+    await leaveReplicaSet(server);
     return {
         check: () => check(server),
         notes: () => notesOf(server),
@@ -32,8 +32,23 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
             await renew(server, kind.database, kind.database, passwordOf("app"), "dbOwner");
             writeShared(`${data}/${RESTORED}`, "");
         },
-        stop: () => server.stop("TERM"),
+        stop: () => server.stop(),
     };
+}
+
+/** Removes the replica set's state, and the work that had not ended: transactions and index builds. */
+async function leaveReplicaSet(server: PrivateServer): Promise<void> {
+    for (const { database, collection } of await server.collections()) {
+        const listed = database.runCursorCommand({
+            listIndexes: collection.collectionName,
+            includeBuildUUIDs: true,
+        });
+        for (const { spec } of (await listed.toArray()) as { spec?: { name: string } }[])
+            if (spec) await collection.dropIndex(spec.name);
+    }
+    for (const name of ["transactions", "image_collection", "system.indexBuilds"])
+        await server.client.db("config").collection(name).deleteMany({});
+    await server.client.db("local").dropDatabase();
 }
 
 async function check(server: PrivateServer): Promise<void> {
