@@ -169,7 +169,11 @@ export class LocalCluster {
         const tools = await bench.start({
             image: recipeFor(engine.name)!,
             command: plans.tools.command,
-            mounts: { ...shared, ...this.filesOf(plans.tools) },
+            mounts: {
+                ...shared,
+                ...this.filesOf(plans.tools),
+                ...(plans.tools.certificates && { [PATHS.certificates]: this.certificates }),
+            },
             env: { ...plans.tools.env },
         });
         const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
