@@ -2,6 +2,7 @@
 
 import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
 import { onCode } from "../../../../../pod/log";
+import { sleep } from "../../../../../pod/wait";
 import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
@@ -48,11 +49,23 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
     };
     const rows = <Row extends object>(text: string, member?: string) =>
         inSession((session) => session.rows<Row>(text), { member });
+    /** Ends the sessions that hold the roles' tables, for as long as a statement runs. A user could take them again after one look. */
+    const endingBlockers = async (statement: Promise<unknown>) => {
+        const hasEnded = statement.then(
+            () => true,
+            () => true,
+        );
+        await inSession(async (session) => {
+            do await session.rows(END_BLOCKERS);
+            while (!(await Promise.race([hasEnded, sleep(0.2)])));
+        });
+        await statement;
+    };
     /** Changes roles in one transaction. */
     const change = (statements: readonly string[]) =>
         inSession(async (session) => {
             const text = [LOCK_ROLES, ...statements].join(";");
-            const insist = () => session.rows(`${END_BLOCKERS};${text}`);
+            const insist = () => endingBlockers(session.rows(text));
             await session.rows(HIDE_ALL_STATEMENTS);
             await session
                 .rows(text)
