@@ -306,7 +306,7 @@ export interface SettingsPart {
     readonly taken: "by a restart" | "at once";
     /** Settings that cannot change after a server was initialised, with their defaults. */
     readonly permanent?: Readonly<Record<string, string>>;
-    /** Settings that the stored data depends on, with their defaults. A backup records them, and a restore needs the same. */
+    /** Settings that the stored data depends on, with their defaults. A backup gets and records them, and a restore may need the same. */
     readonly stored?: Readonly<Record<string, string>>;
 }
 

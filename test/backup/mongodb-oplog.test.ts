@@ -10,6 +10,7 @@ import { configurationFor, sync } from "../../components/engines/mongodb/pod/bac
 import { Entry, oplogOf, positionOf } from "../../components/engines/mongodb/pod/backup/oplog.js";
 import { PrivateServer } from "../../components/engines/mongodb/pod/backup/private-server.js";
 import { open } from "../../components/engines/mongodb/pod/backup/recover.js";
+import { COMPRESSOR } from "../../components/engines/mongodb/pod/plans.js";
 import { HARMLESS, withSettings } from "../../components/engines/mongodb/settings.js";
 import type { BackupContext } from "../../components/pod/backup/database.js";
 import { Runner } from "../../components/pod/runner.js";
@@ -66,7 +67,11 @@ async function openServer(release: string, settings: Record<string, string> = {}
         replSetInitiate: { _id: "old", members: [{ _id: 0, host: `0x7f000001:${port}` }] },
     });
     await eventually("a primary", 60, () => app.collection("people").insertOne({}).then(Boolean));
-    const context = { runner, folder, kind: { database: "app" } } as BackupContext;
+    const context = {
+        runner,
+        folder,
+        kind: { database: "app", version: release, settings },
+    } as BackupContext;
     const entries = () =>
         oplogOf(client)
             .find<Buffer>({}, { raw: true })
@@ -102,6 +107,7 @@ async function openServer(release: string, settings: Record<string, string> = {}
         admin.command({ configureFailPoint, mode });
     return {
         client,
+        port,
         admin,
         app,
         entries,
@@ -302,6 +308,7 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
         const limits = app.collection<{ _id: number; a: unknown }>("limits");
         await limits.deleteMany({});
         await limits.insertOne({ _id: n, a: nested(178) });
+        await app.createCollection(`deep${n}`, { validator: { a: { $ne: nested(195) } } });
         await limits.insertOne({ _id: -n, a: "x".repeat(2 ** 24 - 22) });
     },
     "what a dump or applyOps would change": async (_, app, n) => {
@@ -320,6 +327,8 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
         });
         await series.dropIndex("m_1_t_1");
         await create("matched", { validator: { mail: new BSON.BSONRegExp("(?i)^[a-z]+$") } });
+        // Recovery writes a validator into the server's log.
+        await create("logged", { validator: { msg: "Waiting for connections" } });
         const fields = [{ path: "ssn", bsonType: "string", keyId: new BSON.UUID() }];
         await app.command({ create: `encrypted${n}`, encryptedFields: { fields } });
         await create("dated", {
@@ -394,6 +403,41 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             await hold("off");
             await app.collection("people").insertOne({});
             expect((await admin.command({ hello: 1 }))["setVersion"]).toBe(config.version + 1);
+        });
+
+        test("a collection whose name is not UTF-8 is restored, and the copy has the members' compression", async () => {
+            const { port, takeBase, restore } = await openServer(release, {
+                [COMPRESSOR.name]: "zstd",
+            });
+            const name = { type: 2, bytes: Buffer.from("\x05\0\0\0caf\xe9\0", "latin1") };
+            // The test's server has a port in place of the socket.
+            await PrivateServer.prototype.run.call({ socket: port }, "app", { create: name });
+            await takeBase();
+            const opened = await restore();
+            await opened.check();
+            expect(await opened.query("db.people.stats().wiredTiger.creationString")).toContain(
+                "block_compressor=zstd",
+            );
+            await opened.stop();
+        });
+
+        test("data whose timestamps are ahead of the clock is refused, and an earlier time is restored", async () => {
+            const { client, app, takeBase, restore, restoredState } = await openServer(release);
+            await takeBase();
+            const [time, state] = [await instant(), await stateOf(client)];
+            await client.withSession(async (session) => {
+                const clusterTime = new BSON.Timestamp({
+                    t: Math.floor(Date.now() / 1000) + 3600,
+                    i: 1,
+                });
+                session.advanceClusterTime({
+                    clusterTime,
+                    signature: { hash: new Binary(Buffer.alloc(20)), keyId: Long.ZERO },
+                });
+                await app.collection("people").insertOne({}, { session });
+            });
+            expect(await restoredState(time)).toEqual(state);
+            await expect(restore()).rejects.toThrow("because a member's clock was ahead");
         });
 
         test("a transaction is restored whole or not at all", async () => {

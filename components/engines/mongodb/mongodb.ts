@@ -10,6 +10,7 @@ import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { askingAgent, type Engine, type MemberPlan, type Needs, type Port } from "../engine";
 import { exporter } from "./exporter";
 import {
+    COMPRESSOR,
     DATA,
     DISK,
     MAX_VOTERS,
@@ -301,7 +302,12 @@ export const mongodb: Engine = {
     clusterPerZoneRefusal: () => undefined,
     upgradeRefusal,
     choices: {
-        settings: { isCaseSensitive: true, refusal: settingRefusal, taken: "by a restart" },
+        settings: {
+            isCaseSensitive: true,
+            refusal: settingRefusal,
+            taken: "by a restart",
+            stored: { [COMPRESSOR.name]: COMPRESSOR.standard },
+        },
         users: {
             // A change stream needs only the access `read`.
             rights: ["monitor"],

@@ -6,6 +6,7 @@ import { allowance } from "../../specification/allowances";
 import { nearest } from "../../specification/nearest";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import type { CompleteSpec } from "../../specification/spec";
+import { COMPRESSOR } from "./pod/plans";
 
 /** The values of a setting. mongod does not start with others. */
 interface Values {
@@ -55,7 +56,7 @@ export const HARMLESS: Readonly<Record<string, Values>> = {
     "setParameter.transactionLifetimeLimitSeconds": whole(1),
     "setParameter.ttlMonitorEnabled": BOOLEAN,
     "storage.oplogMinRetentionHours": number(0, 24 * 365),
-    "storage.wiredTiger.collectionConfig.blockCompressor": oneOf("none", ...COMPRESSORS),
+    [COMPRESSOR.name]: oneOf("none", ...COMPRESSORS),
     "storage.wiredTiger.engineConfig.cacheSizeGB": {
         has: (value, spec) =>
             number(0.25, (parseQuantity(spec.resources.memory) * MOST_CACHE_SHARE) / GIB).has(

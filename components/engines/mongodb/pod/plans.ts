@@ -8,6 +8,12 @@ export const DATA = "db";
 /** This file is in a data directory that the origin job has made, until a replica set is formed on it. */
 export const RESTORED = "quorum-restored";
 
+/** The setting by which new collections are compressed, and its default. */
+export const COMPRESSOR = {
+    name: "storage.wiredTiger.collectionConfig.blockCompressor",
+    standard: "snappy",
+} as const;
+
 /** A directory in memory with copies of mounted files. mongod refuses a keyfile that its group may read, as it may in a mounted Secret. */
 export const PRIVATE = "/run/quorum";
 export const PRIVATE_FILES = {

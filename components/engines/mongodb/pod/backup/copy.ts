@@ -41,7 +41,8 @@ const OPTIONS = [
 ];
 
 /** How long a copy waits until a majority has its last write, in seconds. */
-const MAJORITY_SECONDS = 60;
+const MAJORITY_SECONDS = 300;
+const NO_MAJORITY = "no majority of the members has confirmed the writes of the copy";
 
 export async function copy(
     context: BackupContext,
@@ -97,9 +98,7 @@ export async function sync(
     mkdirSync(data);
     await PrivateServer.during(context, data, {}, ({ client }) => configure(client, config));
     const options = [`--replSet=${String(config["_id"])}`, ...OPTIONS, ...(login?.options ?? [])];
-    await PrivateServer.during(context, data, { options, keyfile: login?.keyfile }, (server) =>
-        waitFor({ seconds: Infinity }, () => hasSynced(server)),
-    );
+    await PrivateServer.during(context, data, { options, keyfile: login?.keyfile }, awaitSync);
     return PrivateServer.during(context, data, {}, async ({ client }) => {
         await configure(client, ALONE);
         return lastEntry(client);
@@ -112,17 +111,24 @@ async function configure(client: MongoClient, config: Document): Promise<void> {
     await stored.insertOne(config);
 }
 
-/** A replay begins at a stable checkpoint, which the server takes when a majority has all that it has copied. */
-async function hasSynced(server: PrivateServer): Promise<boolean> {
-    const admin = server.client.db("admin");
-    const { info } = await admin.command({ hello: 1 });
-    // Until it has read its configuration, the server says the same.
-    if (info !== undefined && server.hasLogged("This node is not a member of the config"))
-        throw new Error("the replica set has changed, or has elected a primary, during the copy");
-    if (info !== undefined) return false;
-    const status = await admin.command({ replSetGetStatus: 1, initialSync: 0 });
-    const stable = status["lastStableRecoveryTimestamp"] as Optime["ts"] | undefined;
-    return status["myState"] === 2 && (stable?.t ?? 0) > 0;
+async function awaitSync(server: PrivateServer): Promise<void> {
+    const ask = (command: Document) => {
+        if (server.log.has("This node is not a member of the config"))
+            throw new Error(
+                "the replica set has changed, or has elected a primary, during the copy",
+            );
+        return server.client.db("admin").command(command);
+    };
+    await waitFor(
+        { seconds: Infinity },
+        async () => (await ask({ hello: 1 }))["secondary"] === true,
+    );
+    // A replay begins at a stable checkpoint, which the server takes when a majority has all that it has copied.
+    const isStable = await waitFor({ seconds: MAJORITY_SECONDS }, async () => {
+        const status = await ask({ replSetGetStatus: 1 });
+        return ((status["lastStableRecoveryTimestamp"] as Optime["ts"] | undefined)?.t ?? 0) > 0;
+    });
+    if (!isStable) throw new Error(NO_MAJORITY);
 }
 
 /** A member may have writes that a failover takes back. The log would not continue such a copy. */
@@ -131,7 +137,7 @@ async function refuseRollback(
     { ts, t }: Awaited<ReturnType<typeof lastEntry>>,
 ) {
     if (!(await awaitMajority(client, positionOf(ts), MAJORITY_SECONDS)))
-        throw new Error("no majority of the members has the writes of the copy");
+        throw new Error(NO_MAJORITY);
     const options = { projection: { ts: 1 }, readConcern: "majority" } as const;
     if (await oplogOf(client).findOne({ ts, t }, options)) return;
     throw new Error("a failover has taken writes of the copy back");

@@ -1,22 +1,31 @@
 // A mongod on a copy of the data. The program talks to it by a socket in the pod.
 
-import { rmSync } from "node:fs";
 import { connect } from "node:net";
-import { BSON, type Document, MongoClient } from "mongodb";
+import { BSON, type Db, type Document, MongoClient } from "mongodb";
 import type { BackupContext } from "../../../../pod/backup/database";
 import type { Process } from "../../../../pod/runner";
-import { readTextIfAny } from "../../../../pod/shared-files";
 import { waitFor } from "../../../../pod/wait";
+import { seriesOf } from "../../../../specification/series";
+import { COMPRESSOR } from "../plans";
 import { documentOf, documentsIn, encoded, type Value } from "./bson";
+import { ServerLog } from "./server-log";
 
 /** The start of an OP_MSG with one document: length, two ids, the operation's code, flags, and the kind of its section. */
 const HEADER = { length: 21, codeAt: 12, code: 2013 };
 
-const OPTIONS = [
+const optionsOf = ({ version, settings }: BackupContext["kind"]) => [
+    // The copy must not be larger than a member's data.
+    `--wiredTigerCollectionBlockCompressor=${settings[COMPRESSOR.name] ?? COMPRESSOR.standard}`,
+    // The server must not give an index build up that the original completes.
+    ...(seriesOf(version) === "7.0" ? [] : ["--setParameter=indexBuildMinAvailableDiskSpaceMB=0"]),
     ...["--nounixsocket", "--quiet", "--setParameter=diagnosticDataCollectionEnabled=false"],
     // The server must change nothing by itself. The log has the deletions of TTL indexes and of sessions.
     "--setParameter=ttlMonitorEnabled=false",
     "--setParameter=disableLogicalSessionCacheRefresh=true",
+    // A secondary would wait 15 s for its clients before it stops.
+    "--setParameter=shutdownTimeoutMillisForSignaledShutdown=0",
+    // A validator may have the default's 200 levels. The answers and commands that carry it have some more.
+    "--setParameter=maxBSONDepth=220",
     // Otherwise each base backup would have 200 MB of empty journal files.
     "--wiredTigerEngineConfigString=log=(prealloc=false)",
 ];
@@ -27,13 +36,22 @@ interface Start {
     readonly keyfile?: string | undefined;
 }
 
+interface Collection {
+    readonly database: Db;
+    readonly name: string;
+    readonly options: Document;
+    readonly indexes: readonly Document[];
+    /** The names of the indexes whose build has not ended. */
+    readonly unbuilt: readonly string[];
+}
+
 export class PrivateServer {
     public readonly uri: string;
     public readonly client: MongoClient;
 
     private constructor(
         private readonly socket: string,
-        private readonly log: string,
+        public readonly log: ServerLog,
         private readonly process: Process,
         password: string | undefined,
     ) {
@@ -46,17 +64,26 @@ export class PrivateServer {
     }
 
     /** Resolves when the server has recovered. Only one in a replica set has a port, on the pod's loopback address. */
-    public static async start({ runner, folder }: BackupContext, data: string, how: Start = {}) {
+    public static async start(
+        { runner, kind, folder }: BackupContext,
+        data: string,
+        how: Start = {},
+    ) {
         const { options = [], keyfile } = how;
-        const [socket, log] = [runner.pathOf("mongod.sock"), `${folder}/mongod.log`];
+        const [socket, log] = [runner.pathOf("mongod.sock"), new ServerLog(`${folder}/mongod.log`)];
         const hasPort = options.some((option) => option.startsWith("--port="));
-        rmSync(log, { force: true });
         const process = runner.start([
-            ...["mongod", `--dbpath=${data}`, `--logpath=${log}`, ...OPTIONS, ...options],
+            ...[
+                "mongod",
+                `--dbpath=${data}`,
+                `--logpath=${log.path}`,
+                ...optionsOf(kind),
+                ...options,
+            ],
             `--bind_ip=${socket}${hasPort ? ",127.0.0.1" : ""}`,
         ]);
         const server = new PrivateServer(socket, log, process, keyfile);
-        const listens = () => process.hasEnded() || server.hasLogged("Waiting for connections");
+        const listens = () => process.hasEnded() || log.has("Waiting for connections");
         await waitFor({ seconds: Infinity, every: 0.2 }, listens);
         if (process.hasEnded()) throw server.failure();
         return server;
@@ -80,10 +107,6 @@ export class PrivateServer {
         return result;
     }
 
-    public hasLogged(message: string): boolean {
-        return readTextIfAny(this.log).includes(`"msg":"${message}"`);
-    }
-
     /** Runs a command whose values keep their bytes. The driver has no way to do that. */
     public async run(database: string, command: Readonly<Record<string, Value>>): Promise<void> {
         const { bytes } = documentOf(Object.entries({ ...command, $db: encoded(database) }));
@@ -101,17 +124,27 @@ export class PrivateServer {
         throw new Error("mongod has ended without an answer");
     }
 
-    /** The collections of all databases but those with the state of a replica set, without views. */
-    public async collections() {
+    /** The collections of all databases but those with the state of a replica set. A time series appears as its buckets. */
+    public async collections(): Promise<Collection[]> {
         const { databases } = await this.client.db().admin().listDatabases({ nameOnly: true });
-        const found = [];
+        const found: Collection[] = [];
         for (const { name } of databases.filter(
             ({ name }) => !["config", "local"].includes(name),
         )) {
             const database = this.client.db(name);
-            const listed = database.listCollections({ type: { $ne: "view" } }, { nameOnly: false });
-            for await (const { name, options = {} } of listed)
-                found.push({ database, collection: database.collection(name), options });
+            const listed = database.listCollections({}, { nameOnly: false });
+            for await (const { name, info, options = {} } of listed) {
+                if (!info?.uuid) continue;
+                // The UUID also finds a collection whose name is not UTF-8.
+                const all = (await database
+                    .runCursorCommand({ listIndexes: info.uuid, includeBuildUUIDs: true })
+                    .toArray()) as Document[];
+                const indexes = all.filter((index) => !("buildUUID" in index));
+                const unbuilt = all
+                    .filter((index) => "buildUUID" in index)
+                    .map(({ spec }) => (spec as { name: string }).name);
+                found.push({ database, name, options, indexes, unbuilt });
+            }
         }
         return found;
     }
@@ -120,14 +153,13 @@ export class PrivateServer {
     public async stop(): Promise<void> {
         await this.client.close();
         await this.process.stop("TERM");
-        if (!/"msg":"Shutting down","attr":\{"exitCode":0\}/.test(readTextIfAny(this.log)))
-            throw this.failure();
+        if (!this.log.hasCleanEnd) throw this.failure();
     }
 
-    /** The first errors in the server's log. They may quote a whole document. */
     private failure(): Error {
-        const lines = readTextIfAny(this.log).match(/(?<="s":"[EF]".*"msg":).*/g) ?? [];
-        const said = lines.slice(0, 2).map((line) => line.slice(0, 400));
-        return new Error(`mongod has failed: ${said.join(" ") || this.process.failure().message}`);
+        const said = this.log.errors || this.process.errors().trim();
+        return new Error(
+            `mongod has failed: ${said || "it has left no message, as when it runs out of memory"}`,
+        );
     }
 }

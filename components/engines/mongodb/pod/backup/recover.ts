@@ -2,13 +2,18 @@
 
 import type { BackupContext, Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
-import { onCode } from "../../../../pod/log";
+import { onCode, Refused } from "../../../../pod/log";
 import { writeShared } from "../../../../pod/shared-files";
+import { formatTime, MINUTE, now, SECOND } from "../../../../pod/backup/time";
+import { sleep } from "../../../../pod/wait";
 import { CODES } from "../answers";
 import { RESTORED } from "../plans";
+import { lastEntry } from "./oplog";
 import type { PrivateServer } from "./private-server";
 import { replayed } from "./replay";
 
+/** How long a restore waits until the clock has passed the data. */
+const MOST_AHEAD = 10 * MINUTE;
 /** The number of collections that a note names. */
 const LISTED = 10;
 /** What mongosh prints -> the same value in SQL, which the verification takes for false. */
@@ -17,6 +22,7 @@ const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 export async function open(context: BackupContext, data: string, log?: Replay): Promise<Opened> {
     const { runner, kind } = context;
     const server = await replayed(context, data, log);
+    await awaitClock(server);
     await leaveReplicaSet(server);
     return {
         check: () => check(server),
@@ -30,6 +36,8 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
         renew: async (passwordOf) => {
             await renew(server, "admin", "quorum", passwordOf("admin"), "root");
             await renew(server, kind.database, kind.database, passwordOf("app"), "dbOwner");
+            // With these keys, the new cluster's administrator could sign a cluster time for the original.
+            await server.client.db("admin").collection("system.keys").deleteMany({});
             writeShared(`${data}/${RESTORED}`, "");
         },
         stop: () => server.stop(),
@@ -38,35 +46,49 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
 
 /** Removes the replica set's state, and the work that had not ended: transactions and index builds. */
 async function leaveReplicaSet(server: PrivateServer): Promise<void> {
-    for (const { database, collection } of await server.collections()) {
-        const listed = database.runCursorCommand({
-            listIndexes: collection.collectionName,
-            includeBuildUUIDs: true,
-        });
-        for (const { spec } of (await listed.toArray()) as { spec?: { name: string } }[])
-            if (spec) await collection.dropIndex(spec.name);
-    }
+    for (const { database, name, unbuilt } of await server.collections())
+        for (const index of unbuilt) await database.command({ dropIndexes: name, index });
     for (const name of ["transactions", "image_collection", "system.indexBuilds"])
         await server.client.db("config").collection(name).deleteMany({});
     await server.client.db("local").dropDatabase();
 }
 
+/**
+ * A new replica set takes its timestamps from the clock. If the data has later ones, the server returns old documents and then crashes
+ * [measured: 8.0.23]. A set's timestamps never go back, so one primary with a fast clock is enough for that.
+ */
+async function awaitClock({ client }: PrivateServer): Promise<void> {
+    const end = ((await lastEntry(client)).ts.t + 1) * SECOND;
+    if (end - now() > MOST_AHEAD) {
+        throw new Refused(
+            `the data has timestamps until ${formatTime(end)}, because a member's clock was ahead, or this machine's is behind. ` +
+                "MongoDB cannot form a replica set on it before that time: wait until then, or choose an earlier quorum:origin.time",
+        );
+    }
+    await sleep(Math.max(0, end - now()) / SECOND);
+}
+
 async function check(server: PrivateServer): Promise<void> {
-    for (const { database, collection } of await server.collections()) {
-        const { valid, errors } = await database.command({ validate: collection.collectionName });
+    // No command reaches a collection by a name that is not UTF-8.
+    for (const { database, name } of (await server.collections()).filter(
+        ({ name }) => !name.includes("\uFFFD"),
+    )) {
+        const { valid, errors } = await database.command({ validate: name });
         if (valid === true) continue;
-        throw new Error(`collection ${collection.namespace} is damaged: ${String(errors)}`);
+        throw new Error(
+            `collection ${database.databaseName}.${name} is damaged: ${String(errors)}`,
+        );
     }
 }
 
 async function notesOf(server: PrivateServer): Promise<string[]> {
-    const expiring: string[] = [];
-    for (const { collection, options } of await server.collections()) {
-        if (collection.collectionName.startsWith("system.")) continue;
-        const all = [options, ...(await collection.indexes())];
-        if (all.some((each) => "expireAfterSeconds" in each))
-            expiring.push(JSON.stringify(collection.namespace));
-    }
+    const expiring = (await server.collections())
+        .filter(({ options, indexes }) =>
+            [options, ...indexes].some((each) => "expireAfterSeconds" in each),
+        )
+        .map(({ database, name }) =>
+            JSON.stringify(`${database.databaseName}.${name.replace(/^system\.buckets\./, "")}`),
+        );
     if (expiring.length === 0) return [];
     const more = expiring.length > LISTED ? ` and ${expiring.length - LISTED} more` : "";
     return [

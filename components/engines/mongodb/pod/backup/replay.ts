@@ -1,6 +1,7 @@
 // Replays the oplog by MongoDB's own recovery: the entries are appended to the copy's oplog, and the server applies them as after a crash.
 // `mongorestore --oplogReplay` is not exact. It builds indexes only at its end, and enforces the limits of capped collections.
 
+import { rmSync } from "node:fs";
 import type { BackupContext, Position, Replay } from "../../../../pod/backup/database";
 import { MIB } from "../../../../specification/quantity";
 import { arrayOf, documentOf, documentsIn, encoded, type Value } from "./bson";
@@ -77,4 +78,6 @@ async function append(server: PrivateServer, log: Replay, end: Position): Promis
         bytes += operation.bytes.length;
     }
     await flush();
+    // Recovery needs their room.
+    for (const file of log.files) rmSync(`${log.folder}/${file}`);
 }
