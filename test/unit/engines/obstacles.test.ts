@@ -118,6 +118,7 @@ describe("PostgreSQL", () => {
         commit: null,
         unsafe: null,
         receiver: null,
+        lostSlots: null,
         verifiers: null,
     };
     test.each([
@@ -125,6 +126,8 @@ describe("PostgreSQL", () => {
         [{ unsafe: { fsync: "ALTER SYSTEM" } }, REPLICA, one("ALTER SYSTEM RESET fsync")],
         [{ unsafe: { fsync: "Patroni's configuration" } }, REPLICA, one("--pg fsync=null")],
         [{ receiver: 7 }, REPLICA, one("quorum restart")],
+        [{ lostSlots: ["changes"] }, PRIMARY, one("quorum:logicalDecoding.slots")],
+        [{ lostSlots: ["changes"] }, REPLICA, []],
         [{ readOnlyBy: "system" }, PRIMARY, one("ALTER SYSTEM RESET", "acceptsWrites")],
         [{ readOnlyBy: "database" }, PRIMARY, one("ALTER DATABASE", "acceptsWrites")],
         [{ readOnlyBy: "file" }, PRIMARY, one("quorum:settings", "acceptsWrites")],

@@ -35,6 +35,8 @@ export interface Findings {
     readonly unsafe: Readonly<Record<string, "ALTER SYSTEM" | "Patroni's configuration">> | null;
     /** The process of a WAL receiver that hangs. */
     readonly receiver: number | null;
+    /** The logical slots whose changes the server has given up. */
+    readonly lostSlots: readonly string[] | null;
     /** What the server stores of the passwords of {@link LOGINS}. */
     readonly verifiers: Readonly<Record<string, string | null>> | null;
 }
@@ -59,6 +61,7 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
         FROM pg_settings WHERE source = 'configuration file' AND (name = 'synchronous_standby_names' AND sourcefile LIKE '%.auto.conf'
         OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local'))) AS unsafe,
     (SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND ${RECEIVER_HANGS}) AS receiver,
+    (SELECT json_agg(slot_name) FROM pg_replication_slots WHERE slot_type = 'logical' AND invalidation_reason IS NOT NULL) AS "lostSlots",
     (SELECT json_object_agg(rolname, rolpassword) FROM pg_authid WHERE rolname IN ('${Object.keys(LOGINS).join("', '")}')) AS verifiers`;
 
 /** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
@@ -154,6 +157,13 @@ export function obstaclesIn(
             key: `receiver ${findings.receiver}`,
             what: `${name} gets no new writes, because its WAL receiver hangs`,
             remedy: `If its disk answers, restart it: ${memberCommand(member, "restart")}`,
+        });
+    }
+    for (const slot of (seen.role === "primary" && findings.lostSlots) || []) {
+        found.push({
+            key: `slot ${slot}`,
+            what: `the logical slot ${slot} has lost changes, so its reader cannot continue`,
+            remedy: "Give it another name in quorum:logicalDecoding.slots, run pulumi up, and let its reader begin again with a copy of the data",
         });
     }
     for (const [role, key] of seen.role === "primary" ? Object.entries(LOGINS) : []) {

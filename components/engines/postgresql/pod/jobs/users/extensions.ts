@@ -61,7 +61,8 @@ export async function createExtensions(job: Job, session: Session, database: Dat
         if (unsafe && !extension.trusted) {
             throw new Refused(
                 `extension ${name} needs the schema ${named(unsafe.name)} of database ${database.name}, where its owner could have put code that ` +
-                    `would run as the superuser. If you trust the owner, create the extension with quorum sql --admin, and run pulumi up again.`,
+                    `would run as the superuser. If you trust the owner, run this with quorum sql --admin in that database, and then pulumi up again: ` +
+                    `CREATE EXTENSION ${named(name)} CASCADE`,
             );
         }
         await job.step(`create extension ${name} in database ${database.name}`);
