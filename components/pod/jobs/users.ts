@@ -67,7 +67,9 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     }
     accounts.remarks.push(...((await verbs.finish?.()) ?? []));
     const results = [
-        `these users have their rights: ${listOf(names)}`,
+        names.length > 0
+            ? `these users have their rights: ${listOf(names)}`
+            : "quorum:users names no user",
         ...(removed.length > 0 ? [`These are locked: ${listOf(removed)}`] : []),
         ...new Set(accounts.remarks),
     ];
