@@ -71,7 +71,7 @@ export async function waitForNodes(
             const names = missing.map((node) => node.name).join(", ");
             throw new SandboxError(
                 `Nodes ${names} are not Ready after ${NODES_READY_PATIENCE_MILLISECONDS / 1000} s; ` +
-                    `see ${join(missing[0]!.directory, "log")}.`,
+                    `see the logs in ${join(missing[0]!.directory, "log")}. On a busy machine, run the command again.`,
             );
         }
         await sleep(300);

@@ -93,7 +93,9 @@ describe("MongoDB", unless(mongodb.lack), () => {
         const rows = await copy.rows();
         expect(rows.length).toBeGreaterThan(10);
         expect(writers.wrongAt(began, rows).lost).toEqual([]);
-        expect(await asAdmin(copy, "db.numbered.getIndexes()[1].unique")).toBe("true");
+        expect(await asAdmin(copy, "db.numbered.getIndexes().some(({ unique }) => unique)")).toBe(
+            "true",
+        );
         expect(await asAdmin(copy, 'db.auth("report", "its-own").ok')).toBe("1");
         const own = "app.kubernetes.io/instance=copy";
         expect(await original.namespace.names("rolebindings", own)).toEqual([]);
