@@ -47,7 +47,13 @@ const ALLOWED: Readonly<Record<string, string>> = {
     // The ways of backups.
     "postgresql/pod/backup/clients.ts": "psql",
     "mysql/pod/backup/servers.ts": "mysql",
-    "mongodb/pod/backup/dumper.ts": "mongodb mongorestore mongodump",
+    "mongodb/pod/backup/members.ts": "mongodb",
+    "mongodb/pod/backup/private-server.ts": "mongodb",
+    // The user's query, on a verification's copy.
+    "mongodb/pod/backup/recover.ts": "mongosh",
+    // These take only BSON from the driver.
+    "mongodb/pod/backup/bson.ts": "mongodb",
+    "mongodb/pod/backup/oplog.ts": "mongodb",
     "yugabytedb/pod/backup/dumper.ts": "ysql_dump ysql_dumpall",
     "cockroachdb/pod/backup/dumper.ts": "sql",
     // It sets its own search_path, and runs index expressions as the table's owner.
