@@ -2,7 +2,6 @@
 
 import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
 import type { ClusterSpec } from "../specification/spec";
-import type { Database } from "../pod/plans";
 
 /** An entry of `users`, with its name. */
 export type User = NonNullable<ClusterSpec["users"]>[string] & { readonly name: string };
@@ -34,7 +33,7 @@ export const databaseNames = ({ database, databases }: ClusterSpec): string[] =>
     Object.keys({ [database]: {}, ...databases });
 
 /** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stays as it is. */
-export const databasesOf = ({ database, databases, users }: ClusterSpec): Database[] =>
+export const databasesOf = ({ database, databases, users }: ClusterSpec) =>
     (databases ?? users) ? listed({ [database]: { extensions: [] }, ...databases }) : [];
 
 /** The database in a user's binding: the first one with its highest access. `undefined` if it has no access. */

@@ -211,7 +211,7 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
     transactions: async (client, _, n) => {
         await writeLarge(client);
         await inTransaction(client, async (app, options) => {
-            await app.collection(`made${n}`).createIndex({ n: 1 }, options);
+            await app.collection(`made${n}`).createIndex({ n: 1 }, {}, options);
             await app.collection(`made${n}`).insertOne({ n }, options);
             await app.collection("people").deleteMany({ pad: { $exists: true } }, options);
         });
@@ -221,19 +221,22 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
         // The second time, this is an index of the base backup.
         await mails.dropIndex("mail_1").catch(() => undefined);
         await mails.insertMany([{ mail: "a" }, { mail: "a" }]);
-        await expect(mails.createIndex({ mail: 1 }, { unique: true })).rejects.toThrow("E11000");
+        await expect(mails.createIndex({ mail: 1 }, { unique: true }, {})).rejects.toThrow(
+            "E11000",
+        );
         await mails.deleteMany({ mail: "a" });
         await mails.insertOne({ mail: "a" });
         await mails.createIndex(
             { mail: 1 },
             { unique: n === 1, partialFilterExpression: { mail: "a" } },
+            {},
         );
         await mails.createIndexes([
             { key: { [`p${n}`]: "2dsphere" } },
             { key: { [`w${n}.$**`]: 1 } },
         ]);
         await app.command({ collMod: "mails", index: { name: `p${n}_2dsphere`, hidden: true } });
-        await app.collection(`texts${n}`).createIndex({ a: "text" }, { weights: { a: 3 } });
+        await app.collection(`texts${n}`).createIndex({ a: "text" }, { weights: { a: 3 } }, {});
     },
     "an index that becomes unique": async (_, app, n) => {
         await app.collection(`codes${n}`).insertOne({ code: 1 });
@@ -317,7 +320,7 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
         const collation = { locale: "en", strength: 2 };
         const cased = await create("cased", { collation });
         await cased.insertMany([{ k: "a" }, { k: "A" }]);
-        await cased.createIndex({ k: 1 }, { unique: true, collation: { locale: "simple" } });
+        await cased.createIndex({ k: 1 }, { unique: true, collation: { locale: "simple" } }, {});
         const grown = await create("grown", { capped: true, size: 4096 });
         await grown.insertMany(Array.from({ length: 20 }, () => ({})));
         await grown.updateMany({}, { $set: { pad: "x".repeat(1000) } });
@@ -473,7 +476,7 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             const { app, takeBase, restore } = await openServer(release, {
                 "setParameter.ttlMonitorEnabled": "false",
             });
-            await app.collection("sessions").createIndex({ at: 1 }, { expireAfterSeconds: 1 });
+            await app.collection("sessions").createIndex({ at: 1 }, { expireAfterSeconds: 1 }, {});
             await app.collection("sessions").insertOne({ at: new Date(0) });
             await takeBase();
             const opened = await restore();
@@ -498,7 +501,7 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             const before = await stateOf(client);
             await hold("alwaysOn");
             const builds = [
-                people.createIndex({ mail: 1 }, { unique: true }).catch(String),
+                people.createIndex({ mail: 1 }, { unique: true }, {}).catch(String),
                 people.createIndex({ name: 1 }),
             ];
             await eventually("the builds to start", 60, () =>

@@ -1,6 +1,6 @@
 // Receives the oplog: each cut is one query of the primary. It reads only what a majority has, so no rollback reaches the archive.
 
-import { rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import type { MongoClient } from "mongodb";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import { type Cut, Gap, type LogStream, type Position } from "../../../../pod/backup/database";
@@ -58,7 +58,7 @@ async function cutAfter(client: MongoClient, from: Position, folder: string): Pr
     return {
         parts: length === 0 ? [] : [{ name, at: 0, content: [{ path, start: 0, length }] }],
         to: to ?? from,
-        release: () => Promise.resolve(rmSync(path, { force: true })),
+        release: () => rm(path, { force: true }),
     };
 }
 
