@@ -54,6 +54,15 @@ export const allowedBy = (rule: Override, allowed: readonly string[]): readonly 
         .filter((entry) => entry.startsWith(`${rule}:`))
         .flatMap((entry) => entry.slice(rule.length + 1).split(","));
 
+/** Why a server setting that Quorum does not know is refused; `undefined` if an entry allows it. `near` is a known one with a similar name. */
+export function unknownSetting(name: string, near: string | undefined, allowed: readonly string[]) {
+    const entry = allowance("setting", name);
+    return allowed.includes(entry)
+        ? undefined
+        : `is not known to be harmless for the data and for Quorum${near === undefined ? "" : `; did you mean ${near}?`}. ` +
+              `To use it at your own risk, keep this entry for as long as the setting: quorum:allowChanges ["${entry}"]`;
+}
+
 /** @internal The schema of an entry. */
 export const allowanceSchema = z.string().superRefine((entry, context) => {
     const [written = "", change = ""] = entry.split(/:(.*)/s);

@@ -2,7 +2,7 @@
 // (https://www.mongodb.com/docs/manual/reference/configuration-options/). A setting is accepted when it is known to be harmless. Others need
 // an entry in `allowChanges`, and those that Quorum depends on are always refused.
 
-import { allowance } from "../../specification/allowances";
+import { unknownSetting } from "../../specification/allowances";
 import { nearest } from "../../specification/nearest";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import type { CompleteSpec } from "../../specification/spec";
@@ -108,12 +108,8 @@ export function settingRefusal(spec: CompleteSpec, name: string, value: string) 
         (other) => other !== name && related(other),
     );
     if (clash !== undefined) return `cannot stand beside ${clash}: write a setting's whole name`;
-    const entry = allowance("setting", name);
     const near = known.find((each) => each.endsWith(`.${name}`)) ?? nearest(known, name);
-    return spec.allowChanges.includes(entry)
-        ? undefined
-        : `is not known to be harmless for the data and for Quorum${near === undefined ? "" : `; did you mean ${near}?`}. ` +
-              `To use it at your own risk, keep this entry for as long as the setting: quorum:allowChanges ["${entry}"]`;
+    return unknownSetting(name, near, spec.allowChanges);
 }
 
 type Section = Record<string, unknown>;

@@ -1,7 +1,7 @@
 // The settings of MySQL's server that quorum:settings accepts. The server has more than 700, and some of them can lose acknowledged rows.
 // So a setting is accepted when it is known to be harmless. Others need an entry in `allowChanges`, and some are always refused.
 
-import { allowance } from "../../specification/allowances";
+import { unknownSetting } from "../../specification/allowances";
 import { nearest } from "../../specification/nearest";
 
 const words = (text: string): string[] => text.split(/\s+/).filter((word) => word !== "");
@@ -168,10 +168,6 @@ export function settingRefusal(
     if ([...own, ...OWN, ...Object.keys(BOUND)].some(isGiven)) {
         return QUORUMS;
     }
-    const entry = allowance("setting", written);
     const near = nearest([...harmless, ...Object.keys(BOUND)], name);
-    return allowChanges.includes(entry)
-        ? undefined
-        : `is not known to be harmless for the data and for Quorum${near === undefined ? "" : `; did you mean ${near}?`}. ` +
-              `To use it at your own risk, keep this entry for as long as the setting: quorum:allowChanges ["${entry}"]`;
+    return unknownSetting(written, near, allowChanges);
 }
