@@ -33,6 +33,7 @@ import {
     configuredPlatform,
     hasStack,
     openStack,
+    refuseOtherEngine,
     openToolbox,
     PLATFORMS,
     refuseWhileInUse,
@@ -200,6 +201,7 @@ program
             }),
         );
         const tools = await openToolbox();
+        await refuseOtherEngine(tools, engine);
         await openStack(tools, wishes);
         for (const line of describePlugins(tools)) console.log(line);
         if (addons.includes("monitoring")) await installPrometheus();

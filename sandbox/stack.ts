@@ -422,15 +422,12 @@ async function adoptWhatWasKept(tools: Toolbox): Promise<void> {
     const file = readConfigFile(configFile());
     const config = file.config ?? {};
     if (config["quorum:adopt"] !== undefined) return;
-    const name = config["quorum:name"];
-    if (typeof name !== "string") return;
-    const kept =
-        config["quorum:platform"] === "gke"
-            ? passwordsInCloud(name)
-            : await passwordsInKubernetes(name, config["quorum:namespace"], tools);
+    const kept = await passwordsOf(config, tools);
     const { resources = [] } = await deploymentOf(tools);
     if (kept === undefined || resources.some(({ id }) => id === kept)) return;
-    console.log(`Adopting the disks and passwords of ${name}, which an earlier stack has kept.`);
+    console.log(
+        `Adopting the disks and passwords of ${String(config["quorum:name"])}, which an earlier stack has kept.`,
+    );
     writeFileSync(
         configFile(),
         stringify({ ...file, config: { ...config, "quorum:adopt": true } }),
@@ -460,6 +457,25 @@ async function passwordsInKubernetes(
 function passwordsInCloud(name: string): string | undefined {
     const id = `projects/${CLOUD_PROJECT}/secrets/quorum-${name}-credentials`;
     return existsSync(join(cloudDirectory(), `${id}.json`)) ? id : undefined;
+}
+
+/** ID of the object with the passwords of the stack's database, if it exists. It stays as long as the data. */
+async function passwordsOf(config: Config, tools: Toolbox): Promise<string | undefined> {
+    const name = config["quorum:name"];
+    if (typeof name !== "string") return undefined;
+    return config["quorum:platform"] === "gke"
+        ? passwordsInCloud(name)
+        : passwordsInKubernetes(name, config["quorum:namespace"], tools);
+}
+
+/** @throws SandboxError if the sandbox has the data of another engine. The stack's configuration stays as it is. */
+export async function refuseOtherEngine(tools: Toolbox, engine: string): Promise<void> {
+    const present = configuredEngine();
+    if (engine === present) return;
+    if ((await passwordsOf(readConfigFile(configFile()).config ?? {}, tools)) === undefined) return;
+    throw new SandboxError(
+        `The sandbox has the data of a database of ${present}. To delete it and start with ${engine}: make stop && make up ENGINE=${engine}`,
+    );
 }
 
 /** Runs `pulumi up`, also after an interrupted update and after `make down`. */

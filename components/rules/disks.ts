@@ -22,16 +22,19 @@ const SHRINKS = "a disk cannot shrink.";
 const GROWS =
     "every member's disk grows in place; nothing is restarted, and it cannot shrink again.";
 
+/** The command that removes `storage.maxSize`. */
+export const NO_LIMIT = "pulumi config rm --path quorum:storage.maxSize";
+
 /** Why `storage.maxSize` cannot work with a specification. room.ts has the reasons that depend on the Kubernetes cluster. */
 export function maxSizeProblems({ storage, layout }: ClusterSpec): Problem[] {
     const { driver, size, maxSize } = storage;
     if (maxSize === undefined) return [];
     const refuse = (reason: string) => [{ path: "storage.maxSize", value: maxSize, reason }];
     const { cannotGrow } = STORAGE_DRIVERS[driver];
-    if (cannotGrow !== undefined) return refuse(`${cannotGrow} Remove the key`);
+    if (cannotGrow !== undefined) return refuse(`${cannotGrow} Remove the key (${NO_LIMIT})`);
     if (layout === "cluster-per-zone") {
         return refuse(
-            "needs the admission policy, and layout cluster-per-zone has it in only one Kubernetes cluster: remove the key, and raise quorum:storage.size when a disk fills",
+            `needs the admission policy, and layout cluster-per-zone has it in only one Kubernetes cluster: remove the key (${NO_LIMIT}), and raise quorum:storage.size when a disk fills`,
         );
     }
     return parseQuantity(maxSize) < parseQuantity(size)

@@ -12,6 +12,7 @@ import { requestsOf, SMALL } from "../engines/requests";
 import type { Inventory, InventoryNode } from "../running/inventory";
 import { hasPolicy, type Running } from "../running/running";
 import { missingDefinitions } from "./addons/monitoring";
+import { NO_LIMIT } from "./disks";
 import { quotaShortages } from "./quotas";
 import type { Finding, Rule, Side } from "./rule";
 
@@ -399,7 +400,7 @@ function classShortages({ classes, nodes }: Inventory, running: Running, wanted:
         return [refuse(path, className, reason, `class-${used.name}`)];
     }
     if (maxSize !== undefined && !used.canGrow) {
-        const reason = `disks of StorageClass ${used.name} do not grow (allowVolumeExpansion). Remove the key, or use a class whose disks grow.`;
+        const reason = `disks of StorageClass ${used.name} do not grow (allowVolumeExpansion). Remove the key (${NO_LIMIT}), or use a class whose disks grow.`;
         return [refuse("storage.maxSize", maxSize, reason, `class-${used.name}`)];
     }
     const small = claims.filter(
