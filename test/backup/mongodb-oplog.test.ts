@@ -418,6 +418,7 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             await takeBase();
             const opened = await restore();
             await opened.check();
+            expect((await opened.notes()).join()).toContain('not UTF-8: "app.caf\uFFFD"');
             expect(await opened.query("db.people.stats().wiredTiger.creationString")).toContain(
                 "block_compressor=zstd",
             );

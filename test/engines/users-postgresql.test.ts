@@ -75,6 +75,11 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         await scene.run("shop", "billing", temporary);
         const blocker = await logIn(await scene.login("reports"), "billing");
         await blocker.run("BEGIN; ALTER ROLE reports PASSWORD 'kept'");
+        // A prepared statement takes its locks before its rights are checked.
+        for (const table of ["pg_authid", "pg_db_role_setting"]) {
+            const preparer = await logIn(await scene.login("reports"), "billing");
+            await preparer.run(`BEGIN; PREPARE held AS DELETE FROM ${table}`);
+        }
         // This one commits again and again.
         const restless = await logIn(await scene.login("shop"), "billing");
         const loop = `DO $$ BEGIN LOOP ALTER ROLE shop PASSWORD NULL; PERFORM pg_sleep(1); COMMIT; END LOOP; END $$`;

@@ -36,7 +36,7 @@ interface Start {
     readonly keyfile?: string | undefined;
 }
 
-interface Collection {
+export interface Collection {
     readonly database: Db;
     readonly name: string;
     readonly options: Document;

@@ -9,7 +9,7 @@ import { sleep } from "../../../../pod/wait";
 import { CODES } from "../answers";
 import { RESTORED } from "../plans";
 import { lastEntry } from "./oplog";
-import type { PrivateServer } from "./private-server";
+import type { Collection, PrivateServer } from "./private-server";
 import { replayed } from "./replay";
 
 /** How long a restore waits until the clock has passed the data. */
@@ -68,10 +68,15 @@ async function awaitClock({ client }: PrivateServer): Promise<void> {
     await sleep(Math.max(0, end - now()) / SECOND);
 }
 
+/** No command reaches a collection by a name that is not UTF-8. */
+const hasBadName = ({ name }: Collection): boolean => name.includes("\uFFFD");
+
+const expires = ({ options, indexes }: Collection): boolean =>
+    [options, ...indexes].some((each) => "expireAfterSeconds" in each);
+
 async function check(server: PrivateServer): Promise<void> {
-    // No command reaches a collection by a name that is not UTF-8.
     for (const { database, name } of (await server.collections()).filter(
-        ({ name }) => !name.includes("\uFFFD"),
+        (each) => !hasBadName(each),
     )) {
         const { valid, errors } = await database.command({ validate: name });
         if (valid === true) continue;
@@ -82,18 +87,30 @@ async function check(server: PrivateServer): Promise<void> {
 }
 
 async function notesOf(server: PrivateServer): Promise<string[]> {
-    const expiring = (await server.collections())
-        .filter(({ options, indexes }) =>
-            [options, ...indexes].some((each) => "expireAfterSeconds" in each),
-        )
-        .map(({ database, name }) =>
-            JSON.stringify(`${database.databaseName}.${name.replace(/^system\.buckets\./, "")}`),
-        );
-    if (expiring.length === 0) return [];
-    const more = expiring.length > LISTED ? ` and ${expiring.length - LISTED} more` : "";
+    const all = await server.collections();
+    const about = (some: readonly Collection[], note: (names: string) => string) => {
+        const names = some
+            .slice(0, LISTED)
+            .map(({ database, name }) =>
+                JSON.stringify(
+                    `${database.databaseName}.${name.replace(/^system\.buckets\./, "")}`,
+                ),
+            );
+        const more = some.length > LISTED ? ` and ${some.length - LISTED} more` : "";
+        return some.length === 0 ? [] : [note(names.join(", ") + more)];
+    };
     return [
-        `a restored cluster deletes the expired documents of these collections within a minute: ${expiring.slice(0, LISTED).join(", ")}${more}. ` +
-            "The setting setParameter.ttlMonitorEnabled false (quorum:settings) stops that",
+        ...about(
+            all.filter(expires),
+            (names) =>
+                `a restored cluster deletes the expired documents of these collections within a minute: ${names}. ` +
+                "The setting setParameter.ttlMonitorEnabled false (quorum:settings) stops that",
+        ),
+        ...about(
+            all.filter(hasBadName),
+            (names) =>
+                `a verification cannot check these collections, because their names are not UTF-8: ${names}`,
+        ),
     ];
 }
 

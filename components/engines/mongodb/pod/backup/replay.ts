@@ -25,8 +25,7 @@ const RECOVERY = [`--replSet=${ALONE._id}`, "--setParameter=takeUnstableCheckpoi
 
 /** Applies what the copy's own oplog has after its checkpoint, and then the log. Resolves to a standalone server on the result. */
 export async function replayed(context: BackupContext, data: string, log?: Replay) {
-    const end = log && (await endOf(log));
-    if (log) await PrivateServer.during(context, data, {}, (server) => append(server, log, end!));
+    const end = log && (await PrivateServer.during(context, data, {}, (to) => append(to, log)));
     await PrivateServer.during(context, data, { options: RECOVERY }, () => Promise.resolve());
     const server = await PrivateServer.start(context, data);
     const reached = positionOf((await lastEntry(server.client)).ts);
@@ -48,17 +47,19 @@ async function* entriesOf({ folder, files, from }: Replay): AsyncGenerator<Entry
 }
 
 /** A write gets its place in the oplog before its time. So an entry of a later time may come before one that was acknowledged in time. */
-async function endOf(log: Replay): Promise<Position> {
+async function endOf(log: Replay, until: number): Promise<Position> {
     let last = log.from;
-    for await (const entry of entriesOf(log))
-        if (entry.time <= (log.until ?? Infinity)) last = entry.position;
+    for await (const entry of entriesOf(log)) if (entry.time <= until) last = entry.position;
     return last;
 }
 
-async function append(server: PrivateServer, log: Replay, end: Position): Promise<void> {
+/** Resolves to the position of the last entry. */
+async function append(server: PrivateServer, log: Replay): Promise<Position> {
     const { ts } = await lastEntry(server.client);
     if (positionOf(ts) !== log.from)
         throw new Error("the base backup ends at another position than its manifest says");
+    const end = log.until === undefined ? undefined : await endOf(log, log.until);
+    let last = log.from;
     const start = [
         ["op", encoded("i")],
         ["ns", encoded("local.oplog.rs")],
@@ -71,7 +72,8 @@ async function append(server: PrivateServer, log: Replay, end: Position): Promis
         [batch, bytes] = [[], 0];
     };
     for await (const { position, fields } of entriesOf(log)) {
-        if (!includes(end, position)) break;
+        if (end !== undefined && !includes(end, position)) break;
+        last = position;
         const operation = documentOf([...start, ["o", documentOf([["_id", id], ...fields])]]);
         if (bytes + operation.bytes.length > BATCH_BYTES) await flush();
         batch.push(operation);
@@ -80,4 +82,5 @@ async function append(server: PrivateServer, log: Replay, end: Position): Promis
     await flush();
     // Recovery needs their room.
     for (const file of log.files) rmSync(`${log.folder}/${file}`);
+    return last;
 }
