@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { Binary, BSON, type Db, Decimal128, Double, Long, MongoClient } from "mongodb";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { mongodb as engine } from "../../components/engines/mongodb/mongodb.js";
+import { arrayOf, documentOf, encoded } from "../../components/engines/mongodb/pod/backup/bson.js";
 import { configurationFor, sync } from "../../components/engines/mongodb/pod/backup/copy.js";
 import { Entry, oplogOf, positionOf } from "../../components/engines/mongodb/pod/backup/oplog.js";
 import { PrivateServer } from "../../components/engines/mongodb/pod/backup/private-server.js";
@@ -24,6 +25,17 @@ import { unless } from "../cluster/skipped.js";
 import { NO_MICROMAMBA } from "../lacks.js";
 import { IS_LONG } from "../long.js";
 import { given } from "../unit/given.js";
+
+const awaitWrite = (client: MongoClient) =>
+    eventually("a primary", 60, () =>
+        client.db("app").collection("people").insertOne({}).then(Boolean),
+    );
+
+async function initiate(client: MongoClient, _id: string, port: number): Promise<void> {
+    const members = [{ _id: 0, host: `0x7f000001:${port}` }];
+    await client.db("admin").command({ replSetInitiate: { _id, members } });
+    await awaitWrite(client);
+}
 
 /** Starts a replica set of one member, with one document in `people`. */
 async function openServer(release: string, settings: Record<string, string> = {}) {
@@ -63,10 +75,7 @@ async function openServer(release: string, settings: Record<string, string> = {}
         runner.file("mongod.conf", JSON.stringify(withSettings(own, settings))),
     ]);
     const [admin, app] = [client.db("admin"), client.db()];
-    await admin.command({
-        replSetInitiate: { _id: "old", members: [{ _id: 0, host: `0x7f000001:${port}` }] },
-    });
-    await eventually("a primary", 60, () => app.collection("people").insertOne({}).then(Boolean));
+    await initiate(client, "old", port);
     const context = {
         runner,
         folder,
@@ -94,14 +103,21 @@ async function openServer(release: string, settings: Record<string, string> = {}
         const { position } = new Entry(all.at(-1)!);
         return open(context, data, { folder, files: ["1.bson", "2.bson"], from, position, until });
     };
-    /** The state of the restored data, after a restart. */
+    /** The state of the restored data, after a restart. A new replica set must then work on it. */
     const restoredState = async (...how: Parameters<typeof restore>) => {
         const opened = await restore(...how);
         await opened.check();
         await opened.stop();
-        return PrivateServer.during(context, `${folder}/restored`, {}, (server) =>
-            stateOf(server.client),
+        const [data, port] = [`${folder}/restored`, await freePort()];
+        const state = await PrivateServer.during(context, data, {}, ({ client }) =>
+            stateOf(client),
         );
+        const options = ["--replSet=new", `--port=${port}`];
+        await PrivateServer.during(context, data, { options }, ({ client }) =>
+            initiate(client, "new", port),
+        );
+        await PrivateServer.during(context, data, { options }, ({ client }) => awaitWrite(client));
+        return state;
     };
     const holding = (configureFailPoint: string) => (mode: "alwaysOn" | "off") =>
         admin.command({ configureFailPoint, mode });
@@ -408,13 +424,19 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             expect((await admin.command({ hello: 1 }))["setVersion"]).toBe(config.version + 1);
         });
 
-        test("a collection whose name is not UTF-8 is restored, and the copy has the members' compression", async () => {
+        test("names that are not UTF-8 are restored, and the copy has the members' compression", async () => {
             const { port, takeBase, restore } = await openServer(release, {
                 [COMPRESSOR.name]: "zstd",
             });
             const name = { type: 2, bytes: Buffer.from("\x05\0\0\0caf\xe9\0", "latin1") };
             // The test's server has a port in place of the socket.
-            await PrivateServer.prototype.run.call({ socket: port }, "app", { create: name });
+            const run = PrivateServer.prototype.run.bind({ socket: port }, "app");
+            await run({ create: name });
+            const filter = documentOf([["city", name]]);
+            const index = documentOf(
+                Object.entries({ name, key: encoded({ a: 1 }), partialFilterExpression: filter }),
+            );
+            await run({ createIndexes: encoded("people"), indexes: arrayOf([index]) });
             await takeBase();
             const opened = await restore();
             await opened.check();

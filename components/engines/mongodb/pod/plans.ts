@@ -8,6 +8,9 @@ export const DATA = "db";
 /** This file is in a data directory that the origin job has made, until a replica set is formed on it. */
 export const RESTORED = "quorum-restored";
 
+/** The roles of a database's owner. With `dbOwner` it could create users, and lock every other user out by a role with restrictions. */
+export const OWNER_ROLES = ["readWrite", "dbAdmin"] as const;
+
 /** The setting by which new collections are compressed, and its default. */
 export const COMPRESSOR = {
     name: "storage.wiredTiger.collectionConfig.blockCompressor",

@@ -13,6 +13,9 @@ import { ServerLog } from "./server-log";
 /** The start of an OP_MSG with one document: length, two ids, the operation's code, flags, and the kind of its section. */
 const HEADER = { length: 21, codeAt: 12, code: 2013 };
 
+/** People's validators and indexes have regular expressions and texts that JavaScript does not accept. */
+const TOLERANT = { bsonRegExp: true, enableUtf8Validation: false };
+
 const optionsOf = ({ version, settings }: BackupContext["kind"]) => [
     // The copy must not be larger than a member's data.
     `--wiredTigerCollectionBlockCompressor=${settings[COMPRESSOR.name] ?? COMPRESSOR.standard}`,
@@ -56,9 +59,8 @@ export class PrivateServer {
         password: string | undefined,
     ) {
         this.uri = `mongodb://${encodeURIComponent(socket)}`;
-        // People's validators have regular expressions and texts that JavaScript does not accept.
         this.client = new MongoClient(this.uri, {
-            ...{ directConnection: true, bsonRegExp: true, enableUtf8Validation: false },
+            ...{ directConnection: true, ...TOLERANT },
             ...(password && { auth: { username: "__system", password }, authSource: "local" }),
         });
     }
@@ -137,7 +139,7 @@ export class PrivateServer {
                 if (!info?.uuid) continue;
                 // The UUID also finds a collection whose name is not UTF-8.
                 const all = (await database
-                    .runCursorCommand({ listIndexes: info.uuid, includeBuildUUIDs: true })
+                    .runCursorCommand({ listIndexes: info.uuid, includeBuildUUIDs: true }, TOLERANT)
                     .toArray()) as Document[];
                 const indexes = all.filter((index) => !("buildUUID" in index));
                 const unbuilt = all

@@ -7,7 +7,7 @@ import { writeShared } from "../../../../pod/shared-files";
 import { formatTime, MINUTE, now, SECOND } from "../../../../pod/backup/time";
 import { sleep } from "../../../../pod/wait";
 import { CODES } from "../answers";
-import { RESTORED } from "../plans";
+import { OWNER_ROLES, RESTORED } from "../plans";
 import { lastEntry } from "./oplog";
 import type { Collection, PrivateServer } from "./private-server";
 import { replayed } from "./replay";
@@ -16,6 +16,8 @@ import { replayed } from "./replay";
 const MOST_AHEAD = 10 * MINUTE;
 /** The number of collections that a note names. */
 const LISTED = 10;
+/** The one collection of the database `config` that has an administrator's choices. */
+const CLUSTER_PARAMETERS = "clusterParameters";
 /** What mongosh prints -> the same value in SQL, which the verification takes for false. */
 const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 
@@ -34,8 +36,8 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
             return FALSE[answer] ?? answer;
         },
         renew: async (passwordOf) => {
-            await renew(server, "admin", "quorum", passwordOf("admin"), "root");
-            await renew(server, kind.database, kind.database, passwordOf("app"), "dbOwner");
+            await renew(server, "admin", "quorum", passwordOf("admin"), ["root"]);
+            await renew(server, kind.database, kind.database, passwordOf("app"), OWNER_ROLES);
             // With these keys, the new cluster's administrator could sign a cluster time for the original.
             await server.client.db("admin").collection("system.keys").deleteMany({});
             writeShared(`${data}/${RESTORED}`, "");
@@ -44,12 +46,15 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
     };
 }
 
-/** Removes the replica set's state, and the work that had not ended: transactions and index builds. */
+/**
+ * Removes the replica set's state, and the work that had not ended: transactions and index builds. The database `config` refers to the
+ * oplog. With its pre-images and without their oplog, a server crashes at every start [measured: 8.0.23].
+ */
 async function leaveReplicaSet(server: PrivateServer): Promise<void> {
     for (const { database, name, unbuilt } of await server.collections())
         for (const index of unbuilt) await database.command({ dropIndexes: name, index });
-    for (const name of ["transactions", "image_collection", "system.indexBuilds"])
-        await server.client.db("config").collection(name).deleteMany({});
+    for (const collection of await server.client.db("config").collections())
+        if (collection.collectionName !== CLUSTER_PARAMETERS) await collection.deleteMany({});
     await server.client.db("local").dropDatabase();
 }
 
@@ -120,14 +125,10 @@ async function renew(
     database: string,
     user: string,
     pwd: string,
-    role: string,
+    roles: readonly string[],
 ): Promise<void> {
     const home = client.db(database);
     await home
         .command({ updateUser: user, pwd })
-        .catch(
-            onCode(CODES.UserNotFound, () =>
-                home.command({ createUser: user, pwd, roles: [role] }),
-            ),
-        );
+        .catch(onCode(CODES.UserNotFound, () => home.command({ createUser: user, pwd, roles })));
 }
