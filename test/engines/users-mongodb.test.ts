@@ -37,8 +37,16 @@ const MONGODB: Dialect = {
 describe.skipIf(mongodb.lack)("MongoDB", () => {
     testUsers(mongodb, MONGODB, (scene) => {
         test("neither the application's user nor the one for statistics gains a right", async () => {
-            const change = { $db: "admin", updateUser: "shop", pwd: "known" };
-            expect(await isAllowed(scene.run("app", "app", change))).toBe(false);
+            for (const change of [
+                { $db: "admin", updateUser: "shop", pwd: "known" },
+                { $db: "admin", grantRolesToUser: "quorum", roles: [{ role: "read", db: "app" }] },
+                { createRole: "restricted", privileges: [], roles: [] },
+            ])
+                expect(await isAllowed(scene.run("app", "app", change))).toBe(false);
+            // It would show the passwords that a rotation sets.
+            expect(await isAllowed(scene.run("stat_reader", "admin", { currentOp: 1 }))).toBe(
+                false,
+            );
             for (const [$db, find] of [
                 ["local", "oplog.rs"],
                 ["app", "system.profile"],

@@ -1,5 +1,6 @@
+import { connect } from "node:net";
 import { expect, test } from "vitest";
-import { isAllowed } from "../cluster/logins.js";
+import { isAllowed, logIn, runAs } from "../cluster/logins.js";
 import { succeeded } from "../cluster/stack.js";
 import { mysqlGroup } from "../cluster/subjects.js";
 import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
@@ -45,6 +46,36 @@ const MYSQL: Dialect = {
 };
 
 testUsers(mysqlGroup, MYSQL, (scene) => {
+    test("empty passwords do not hold up a rotation", async () => {
+        for (const user of ["app", "reports"])
+            await scene.run(user, "app", "ALTER USER USER() IDENTIFIED BY ''");
+        succeeded(await scene.database.up({ credentials: { rotate: 2 } }));
+        await scene.checkAccess();
+    });
+
+    test("a removed user loses a session that waits in a trigger, and a login that it has begun", async () => {
+        const { database } = scene;
+        succeeded(await database.up({ users: { ...USERS, late: { access: { app: "write" } } } }));
+        const [owner, late] = [
+            await logIn(await scene.login("shop"), "app"),
+            await scene.login("late"),
+        ];
+        await owner.run("CREATE TABLE watched (id SERIAL PRIMARY KEY)");
+        await owner.run(
+            "CREATE TRIGGER waits AFTER INSERT ON watched FOR EACH ROW SET @waited = GET_LOCK('held', 600)",
+        );
+        await owner.run("DO GET_LOCK('held', 0)");
+        const waiting = runAs(late, "app", "INSERT INTO watched VALUES ()").catch(String);
+        // The server waits for its first packet.
+        await scene.admin("--execute", "SET GLOBAL connect_timeout = 600");
+        const begun = connect(3306, await database.namespace.serviceIp(database.name)).resume();
+        begun.on("error", () => undefined);
+        succeeded(await database.up({ users: USERS }));
+        await owner.close();
+        expect(await waiting).toContain("Connection lost");
+        expect(begun.destroyed).toBe(true);
+    });
+
     test("a user with the right `replication` reads the binary log", async () => {
         const users = { ...USERS, changes: { rights: ["replication"] } };
         const before = await scene.login("shop");

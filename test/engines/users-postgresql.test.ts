@@ -40,7 +40,12 @@ const POSTGRESQL: Dialect = {
     ],
     client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
     keepsPrevious: false,
-    config: { settings: { shared_preload_libraries: "pg_stat_statements" } },
+    config: {
+        settings: {
+            shared_preload_libraries: "pg_stat_statements",
+            max_prepared_transactions: "2",
+        },
+    },
 };
 
 const SCHEMAS = `SELECT string_agg(extname || ' in ' || extnamespace::regnamespace, ', ' ORDER BY extname) AS found
@@ -97,6 +102,15 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         );
         await expect(blocker.run("COMMIT")).rejects.toThrow();
         await scene.run("reports", "billing", "SELECT 1");
+    });
+
+    test("a prepared transaction that locks the roles is named with its remedy", async () => {
+        const { stack, config } = scene.database;
+        const held = "BEGIN; ALTER ROLE reports PASSWORD 'kept'; PREPARE TRANSACTION 'held'";
+        await scene.run("reports", "billing", held);
+        const { output } = await stack.up({ ...config, users: { ...USERS, reports: undefined } });
+        expect(output).toContain("ROLLBACK PREPARED 'held' in database billing");
+        await scene.admin("--dbname=billing", "--command", "ROLLBACK PREPARED 'held'");
     });
 
     test("an owner that has tables or types of its own cannot become a reader before they are handed over", async () => {

@@ -65,7 +65,7 @@ export function accountsOf(cluster: LocalCluster): string {
     const of = (account: string) => `'${cluster.password(account)}'`;
     if (cluster.engine.name === "mongodb") {
         return `db.createUser({ user: "quorum", pwd: ${of("admin")}, roles: ["root"] });
-            db.getSiblingDB("app").createUser({ user: "app", pwd: ${of("app")}, roles: ["dbOwner"] })`;
+            db.getSiblingDB("app").createUser({ user: "app", pwd: ${of("app")}, roles: ["readWrite", "dbAdmin"] })`;
     }
     return cluster.engine.name === "postgresql"
         ? `CREATE ROLE quorum LOGIN PASSWORD ${of("admin")} IN ROLE pg_monitor;

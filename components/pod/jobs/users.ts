@@ -147,9 +147,15 @@ class Accounts {
         return [...this.words.keys()].sort();
     }
 
-    /** Whether the account was created by somebody else, who may still know its password. */
+    /** Whether the account has a password from somebody else: an administrator, or the stack of a restore's original. */
     public isForeign(name: string): boolean {
-        return this.wordsOf(name).includes(UNKNOWN);
+        return this.wordsOf(name).some(
+            (word) => word === UNKNOWN || (word.startsWith(PASSWORD) && word !== this.ownPassword),
+        );
+    }
+
+    private get ownPassword(): string {
+        return `${PASSWORD}${this.job.record.uid}`;
     }
 
     public async lock(names: readonly string[]): Promise<void> {
@@ -183,8 +189,7 @@ class Accounts {
     }
 
     public async setPasswords(passwords: Readonly<Record<string, string>>): Promise<void> {
-        // In the data of a restore or of an earlier stack, the previous password is that of another stack.
-        const own = `${PASSWORD}${this.job.record.uid}`;
+        const own = this.ownPassword;
         const logins = Object.entries(passwords).map(([user, password]) => ({
             user,
             password,

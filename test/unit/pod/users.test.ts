@@ -159,6 +159,17 @@ test("the previous password stays in a rotation, but not in another cluster's da
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
 });
 
+test("a session with the password of another stack ends before the user gets more rights", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app"] });
+    const before = [...server.sessions];
+    await run(server, { bi: ["app", "shop"] }, { password: "second", uid: "restored" });
+    expect(before.map((session) => server.sessions.includes(session))).toEqual(
+        before.map(() => false),
+    );
+    expect(before).not.toEqual([]);
+});
+
 test("a user is locked while a member is silent, which the last line names, and the next job ends the sessions there", async () => {
     const server = new Server();
     await run(server, { bi: ["app"] });

@@ -1,5 +1,6 @@
 // Quorum's own accounts. Each server creates them outside of its binary log, so a new member has executed no transaction of its own.
 
+import { onCode } from "../../../pod/log";
 import type { Tools } from "../../../pod/pod";
 import { literal } from "./connection";
 
@@ -49,3 +50,7 @@ export const startStatements = (application: string): string => `SET sql_log_bin
 ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%' WITH MAX_USER_CONNECTIONS 100000 ${FOR_MACHINES};
 ALTER USER IF EXISTS '${application}'@'%' ${FOR_MACHINES};
 `;
+
+/** Handles the error of RETAIN CURRENT PASSWORD for an empty password. Every user can give itself one. */
+export const ifPasswordIsEmpty = (instead: () => Promise<unknown>) =>
+    onCode("ER_SECOND_PASSWORD_CANNOT_BE_EMPTY", instead);

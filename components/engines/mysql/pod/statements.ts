@@ -55,10 +55,15 @@ export async function catchUp(sql: Sql, to: Transactions, seconds: number): Prom
     if (row?.isLate !== 0) throw new Error("is still behind the primary");
 }
 
+/** The ids of the connections that meet a condition. The list of information_schema gives one in a trigger the name of the definer. */
+export async function connections(sql: Sql, condition: string): Promise<number[]> {
+    const query = `SELECT id AS id FROM performance_schema.processlist WHERE ${condition}`;
+    return (await sql<{ id: number }>(query)).map(({ id }) => id);
+}
+
 /** Ends the connections that meet a condition. One may have ended by itself since the query. */
 export async function disconnect(sql: Sql, condition: string): Promise<void> {
-    const query = `SELECT id AS id FROM information_schema.processlist WHERE ${condition}`;
-    for (const { id } of await sql<{ id: number }>(query)) {
+    for (const id of await connections(sql, condition)) {
         await sql(`KILL ${id}`).catch(() => undefined);
     }
 }

@@ -93,7 +93,7 @@ test("the application's user is made once, and its password is in no message", a
     await scene.membership();
     await scene.membership();
     expect(scene.set.users).toEqual([
-        { createUser: "app", pwd: "the-password-of-app", roles: [{ role: "dbOwner", db: "app" }] },
+        { createUser: "app", pwd: "the-password-of-app", roles: ["readWrite", "dbAdmin"] },
     ]);
 });
 

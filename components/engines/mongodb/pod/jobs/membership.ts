@@ -7,7 +7,7 @@ import { Refused } from "../../../../pod/log";
 import { entryOf, healthyIn } from "../answers";
 import { arranging, joining, nameOf, naming, votersIn } from "../configuration";
 import { handOver } from "../handover";
-import type { PlannedSet } from "../plans";
+import { OWNER_ROLES, type PlannedSet } from "../plans";
 import { CATCH_UP_SECONDS, type ReplicaSet } from "../replica-set";
 import { isTooStale, remedyOfStale, TOO_STALE } from "../stale";
 import { Primary } from "./primary";
@@ -130,11 +130,10 @@ async function makeApplicationUser({ pod }: SetJob, primary: Primary): Promise<v
             usersInfo: database,
         });
         if (users.length > 0) return true;
-        const roles = [{ role: "dbOwner", db: database }];
         await primary.set.run(target, {
             createUser: database,
             pwd: pod.password("app-password"),
-            roles,
+            roles: OWNER_ROLES,
         });
         pod.log(`user ${database} of database ${database} is made`);
         return true;

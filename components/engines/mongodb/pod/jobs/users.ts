@@ -5,24 +5,26 @@ import { type AccessLevel, OWN_PREFIX } from "../../../../specification/rights";
 import type { UsersJob, UsersVerbs } from "../../../../pod/jobs/verbs";
 import { onCode } from "../../../../pod/log";
 import { CODES } from "../answers";
-import { USERS_DATABASE } from "../plans";
+import { OWNER_ROLES, USERS_DATABASE } from "../plans";
 import type { ReplicaSet } from "../replica-set";
 
-/** `dbOwner` would also let an owner create users, which stay when the owner is locked. */
 const ROLES: Readonly<Record<AccessLevel, readonly string[]>> = {
     read: ["read"],
     write: ["readWrite"],
-    owner: ["readWrite", "dbAdmin"],
+    owner: OWNER_ROLES,
 };
 
-/** MongoDB's own role `clusterMonitor` can also read documents: those of the profiler, and those in the databases `local` and `config`. */
+/**
+ * MongoDB's own role `clusterMonitor` can also read documents: those of the profiler, and those in the databases `local` and `config`. And
+ * its action `inprog` shows the passwords of running `updateUser` commands [measured: 7.0 to 8.3].
+ */
 const MONITOR = {
     role: `${OWN_PREFIX}monitor`,
     privileges: [
         {
             resource: { cluster: true },
             actions: [
-                ...["serverStatus", "replSetGetStatus", "replSetGetConfig", "top", "inprog"],
+                ...["serverStatus", "replSetGetStatus", "replSetGetConfig", "top"],
                 ...["connPoolStats", "getCmdLineOpts", "getParameter", "hostInfo", "listDatabases"],
             ],
         },
@@ -88,7 +90,14 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
             if (roles.length > 0) await change({ grantRolesToUser: name, roles });
         },
         disconnect: async (user, member) => {
-            await set.run(member, { killAllSessions: [{ user, db: USERS_DATABASE }] });
+            const account = { user, db: USERS_DATABASE };
+            await set.run(member, { killAllSessions: [account] });
+            // An operation needs no session.
+            const { inprog } = await set.run<{ inprog: { opid: unknown }[] }>(member, {
+                currentOp: 1,
+                effectiveUsers: { $elemMatch: account },
+            });
+            for (const { opid } of inprog) await set.run(member, { killOp: 1, op: opid });
         },
         setPasswords: async (passwords) => {
             for (const { user, password } of passwords)

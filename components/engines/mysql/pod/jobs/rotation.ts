@@ -3,6 +3,7 @@
 
 import type { Passwords, PasswordSet } from "../../../../pod/jobs/passwords";
 import type { RotationJob } from "../../../../pod/jobs/verbs";
+import { ifPasswordIsEmpty } from "../accounts";
 import { literal } from "../connection";
 import { textsOf } from "../queries";
 import { type Servers, WRITE_SERVICE } from "../servers";
@@ -10,6 +11,8 @@ import { type Servers, WRITE_SERVICE } from "../servers";
 /** The primary of asynchronous replication stores none. */
 const STORED_PASSWORDS = `SELECT user_password AS text FROM mysql.slave_master_info
 WHERE channel_name IN ('', 'group_replication_recovery') AND user_password <> ''`;
+
+const RETAIN = "RETAIN CURRENT PASSWORD";
 
 export async function rotate(
     job: RotationJob,
@@ -46,7 +49,10 @@ export async function rotate(
         ))
     ) {
         await job.step("give the accounts new passwords, beside the current ones");
-        await by(current).run(WRITE_SERVICE, alteration(job.pod.cluster.database, current, next));
+        const own = ownAlteration(current, next);
+        const all = `${own}, '${job.pod.cluster.database}'@'%' IDENTIFIED BY ${literal(next["app-password"]!)}`;
+        const run = (statement: string) => by(current).run(WRITE_SERVICE, statement);
+        await run(`${all} ${RETAIN}`).catch(ifPasswordIsEmpty(() => run(all)));
     }
     // A replica may get the change later than the primary.
     for (const member of job.record.members) {
@@ -62,14 +68,13 @@ export async function rotate(
  * One statement changes all accounts or none. If two jobs run it, REPLACE lets only one succeed. A second change would end the passwords
  * that pods still use.
  */
-function alteration(application: string, current: PasswordSet, next: PasswordSet): string {
+function ownAlteration(current: PasswordSet, next: PasswordSet): string {
     const by = (account: string) => `IDENTIFIED BY ${literal(next[`${account}-password`]!)}`;
     const changes = [
         `quorum@'%' ${by("admin")} REPLACE ${literal(current["admin-password"]!)}`,
         `root@localhost ${by("root")}`,
         `replication@'%' ${by("replication")}`,
         `clone@'%' ${by("clone")}`,
-        `'${application}'@'%' ${by("app")}`,
     ];
-    return `ALTER USER ${changes.map((change) => `${change} RETAIN CURRENT PASSWORD`).join(", ")}`;
+    return `ALTER USER ${changes.map((change) => `${change} ${RETAIN}`).join(", ")}`;
 }

@@ -4,10 +4,10 @@ import { randomUUID } from "node:crypto";
 import type { AccessLevel, Right } from "../../../../specification/rights";
 import { ENDING } from "../../../../pod/jobs/passwords";
 import type { NewPassword, UsersVerbs } from "../../../../pod/jobs/verbs";
-import { exactly, FOR_MACHINES } from "../accounts";
-import { literal } from "../connection";
+import { exactly, FOR_MACHINES, ifPasswordIsEmpty } from "../accounts";
+import { literal, type Sql } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
-import { disconnect } from "../statements";
+import { connections, disconnect } from "../statements";
 
 /** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
 const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
@@ -28,6 +28,15 @@ const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.use
 
 const accountOf = (user: string): string => `${literal(user)}@'%'`;
 
+/** A login that began before its account was locked succeeds afterwards, and has no name until then. Other logins get a second to end. */
+async function endSlowLogins(sql: Sql): Promise<void> {
+    const isLogin = "user = 'unauthenticated user'";
+    const begun = await connections(sql, isLogin);
+    if (begun.length === 0) return;
+    await sql("DO SLEEP(1)");
+    await disconnect(sql, `${isLogin} AND id IN (${begun.join()})`);
+}
+
 export function usersVerbs(servers: Servers): UsersVerbs {
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
     const accepts = (user: string, password: string) =>
@@ -44,7 +53,8 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         await run(unlocking);
         // MySQL keeps one previous password, so the same password must not be set twice.
         if (await accepts(user, password)) return;
-        await run(`${account} IDENTIFIED ${by} RETAIN CURRENT PASSWORD`);
+        const change = `${account} IDENTIFIED ${by}`;
+        await run(`${change} RETAIN CURRENT PASSWORD`).catch(ifPasswordIsEmpty(() => run(change)));
     };
     return {
         isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
@@ -82,7 +92,10 @@ export function usersVerbs(servers: Servers): UsersVerbs {
                 ].map((privileges) => `GRANT ${privileges} TO ${accountOf(name)}`),
             ),
         disconnect: (user, member) =>
-            servers.ask(member, (sql) => disconnect(sql, `user = ${literal(user)}`)),
+            servers.ask(member, async (sql) => {
+                await endSlowLogins(sql);
+                await disconnect(sql, `user = ${literal(user)}`);
+            }),
         createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),
         setPasswords: async (passwords) => {
             for (const each of passwords) await setPassword(each);

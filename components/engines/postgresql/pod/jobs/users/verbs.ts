@@ -30,6 +30,21 @@ const LOCK_ROLES = "LOCK pg_authid, pg_db_role_setting IN SHARE ROW EXCLUSIVE MO
 const END_BLOCKERS = `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_roles r ON r.oid = usesysid
     WHERE relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass) AND mode = 'RowExclusiveLock' AND NOT rolsuper`;
 
+/** A prepared transaction holds its locks without a session. It may have rows, so only a person can decide about it. */
+const PREPARED_BLOCKERS = `SELECT DISTINCT gid, x.database FROM pg_prepared_xacts x JOIN pg_locks own ON own.transactionid = x.transaction AND own.granted
+    JOIN pg_locks held USING (virtualtransaction)
+    WHERE held.relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass) AND held.mode = 'RowExclusiveLock'`;
+
+async function refusePrepared(session: Session): Promise<void> {
+    const remedies = (
+        await session.rows<Record<"gid" | "database", string>>(PREPARED_BLOCKERS)
+    ).map(({ gid, database }) => `ROLLBACK PREPARED ${literal(gid)} in database ${database}`);
+    if (remedies.length === 0) return;
+    throw new Error(
+        `prepared transactions lock the roles. Commit them, or run with quorum sql --admin: ${remedies.join("; ")}`,
+    );
+}
+
 const disconnection = (user: string): string =>
     `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(user)}`;
 
@@ -65,7 +80,10 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
     const change = (statements: readonly string[]) =>
         inSession(async (session) => {
             const text = [LOCK_ROLES, ...statements].join(";");
-            const insist = () => endingBlockers(session.rows(text));
+            const insist = async () => {
+                await refusePrepared(session);
+                await endingBlockers(session.rows(text));
+            };
             await session.rows(HIDE_ALL_STATEMENTS);
             await session
                 .rows(text)
