@@ -139,11 +139,16 @@ describe.each(BACKED_UP)("$title", (subject) => {
             });
         } else if (isMongodb) {
             // The smallest oplog has 990 MB. Entries without an effect fill it.
-            const fill = `const oldest = () => db.getSiblingDB("local").oplog.rs.findOne({}, { ts: 1 }).ts.t;
-                const [start, data] = [Date.now() / 1000, { pad: "x".repeat(10e6) }];
+            const start = Date.now() / 1000;
+            const fill = `const data = { pad: "x".repeat(10e6) };
                 db.adminCommand({ replSetResizeOplog: 1, size: 990 });
-                while (oldest() < start) { db.adminCommand({ appendOplogNote: 1, data }); sleep(500) }`;
-            await database.asSuperuser(leader, fill);
+                for (let n = 0; n < 20; n++) db.adminCommand({ appendOplogNote: 1, data, writeConcern: { w: 3 } });
+                db.getSiblingDB("local").oplog.rs.findOne({}, { ts: 1 }).ts.t`;
+            await eventually(
+                "entries that are not archived to be removed",
+                600,
+                async () => Number(await database.asSuperuser(leader, fill)) > start,
+            );
         } else {
             const needed = await database.asSuperuser(
                 leader,
