@@ -99,11 +99,11 @@ describe.each(SUBJECTS)("$title", (subject) => {
         [...(await namespace.members()).values()].map(({ metadata }) => metadata.uid);
     const shell = (member: string, script: string) =>
         namespace.inside(member, container, "bash", "-c", `cd ${disk} && ${script}`);
-    /** Fills a disk to 85 %, unless it is fuller. */
+    /** Fills a disk to 88 % by one file, unless its data takes more. */
     const fill = (member: string) =>
         shell(
             member,
-            "read -r used free < <(df --block-size=1 --output=used,avail . | tail -n 1); more=$(((used + free) * 85 / 100 - used)); " +
+            "rm -f filler; read -r used free < <(df --block-size=1 --output=used,avail . | tail -n 1); more=$(((used + free) * 88 / 100 - used)); " +
                 "((more <= 0)) || fallocate --length $more filler",
         );
     async function connect(of: Namespace, host: string): Promise<Client> {
@@ -160,7 +160,6 @@ describe.each(SUBJECTS)("$title", (subject) => {
         const members = [...(await namespace.members()).keys()];
         for (const member of members) await fill(member);
         await expect.poll(claims, patience).toEqual(all(3, "5Gi"));
-        for (const member of members) await shell(member, "rm -f filler");
         for (const member of members) await fill(member);
         await expect
             .poll(() => status(namespace), patience)
@@ -187,6 +186,8 @@ describe.each(SUBJECTS)("$title", (subject) => {
 
     test("the remedy of the status lets the disks grow again, and restarts no member", async () => {
         const before = await pods();
+        // Checkpoints have removed logs since the disks were filled.
+        for (const member of (await namespace.members()).keys()) await fill(member);
         await up({ storage: { size: "1Gi", maxSize: "8Gi" } });
         await expect.poll(claims, patience).toEqual(all(3, "7Gi"));
         await expect.poll(() => status(namespace), patience).not.toContain("The disk of");
