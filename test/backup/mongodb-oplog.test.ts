@@ -436,7 +436,14 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             const index = documentOf(
                 Object.entries({ name, key: encoded({ a: 1 }), partialFilterExpression: filter }),
             );
-            await run({ createIndexes: encoded("people"), indexes: arrayOf([index]) });
+            const second = documentOf(
+                Object.entries({
+                    name: encoded("b"),
+                    key: encoded({ b: 1 }),
+                    partialFilterExpression: filter,
+                }),
+            );
+            await run({ createIndexes: encoded("people"), indexes: arrayOf([index, second]) });
             await takeBase();
             const opened = await restore();
             await opened.check();
@@ -464,6 +471,27 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             });
             expect(await restoredState(time)).toEqual(state);
             await expect(restore()).rejects.toThrow("because a member's clock was ahead");
+        });
+
+        test("the default concerns are restored, and a single member can satisfy them", async () => {
+            const { admin, takeBase, restore } = await openServer(release);
+            const defaultReadConcern = { level: "majority" };
+            const defaultWriteConcern = { w: 3, wtimeout: 5000 };
+            const writeConcern = { w: 1 };
+            await admin.command({
+                setDefaultRWConcern: 1,
+                defaultReadConcern,
+                defaultWriteConcern,
+                writeConcern,
+            });
+            await takeBase();
+            const opened = await restore();
+            const stored = await opened.query('db.getSiblingDB("config").settings.findOne()');
+            expect(JSON.parse(stored)).toMatchObject({
+                defaultReadConcern,
+                defaultWriteConcern: { w: "majority", wtimeout: 5000 },
+            });
+            await opened.stop();
         });
 
         test("a transaction is restored whole or not at all", async () => {

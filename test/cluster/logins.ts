@@ -61,7 +61,7 @@ export async function logIn(login: Login, database: string, host = login.host): 
     };
 }
 
-async function logInToMongodb(login: Login, database: string, host: string): Promise<Session> {
+export function connectToMongodb(login: Login, host = login.host): Promise<MongoClient> {
     const url = new URL(login.connection);
     url.password = login.password;
     url.searchParams.delete("tlsCAFile");
@@ -70,7 +70,11 @@ async function logInToMongodb(login: Login, database: string, host: string): Pro
         url.searchParams.set("directConnection", "true");
     }
     const options = { ca: login["ca.crt"], lookup: lookupAt(DNS_ADDRESS), maxPoolSize: 1 };
-    const client = await new MongoClient(url.href, options).connect();
+    return new MongoClient(url.href, options).connect();
+}
+
+async function logInToMongodb(login: Login, database: string, host: string): Promise<Session> {
+    const client = await connectToMongodb(login, host);
     return {
         run: async (statement) => {
             const { $db = database, ...command } = statement as { $db?: string };

@@ -1,9 +1,11 @@
+import { BSONRegExp } from "mongodb";
 import { describe, expect, test } from "vitest";
 import { healthOf } from "../cluster/command.js";
 import { eventually } from "../cluster/kubernetes.js";
-import { isAllowed } from "../cluster/logins.js";
+import { connectToMongodb, isAllowed } from "../cluster/logins.js";
+import { succeeded } from "../cluster/stack.js";
 import { mongodb } from "../cluster/subjects.js";
-import { BY_HAND, type Dialect, testUsers } from "./users.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
 
 const MONGODB: Dialect = {
     create: (table) => [{ insert: table, documents: [{ word: "first row" }] }],
@@ -55,6 +57,25 @@ describe.skipIf(mongodb.lack)("MongoDB", () => {
                     false,
                 );
             }
+        });
+
+        test("a removed user loses an operation that has no session, whatever its comment is", async () => {
+            const { database } = scene;
+            const late = { access: { app: "write" } };
+            succeeded(await database.up({ users: { ...USERS, late } }));
+            const client = await connectToMongodb(await scene.login("late"));
+            // A write that nobody waits for has no session. JavaScript does not accept this regular expression.
+            const options = { writeConcern: { w: 0 }, comment: new BSONRegExp("(?i)a++") };
+            await client
+                .db("app")
+                .collection("later")
+                .deleteMany({ $where: "sleep(600000) && false" }, options);
+            const list = `db.aggregate([{ $currentOp: { allUsers: true } }, { $match: { op: "remove", ns: "app.later", lsid: null } }, { $project: { opid: 1 } }]).toArray().length`;
+            const running = async () => (await scene.admin("--eval", list)).trim();
+            expect(await running()).toBe("1");
+            succeeded(await database.up({ users: USERS }));
+            expect(await running()).toBe("0");
+            await client.close();
         });
 
         test("the agents log in with their new password", async () => {

@@ -53,9 +53,9 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
         await scene.checkAccess();
     });
 
-    test("a removed user loses a session that waits in a trigger, and a login that it has begun", async () => {
+    test("a removed user loses a session that waits in a trigger, a running event, and a login that it has begun", async () => {
         const { database } = scene;
-        succeeded(await database.up({ users: { ...USERS, late: { access: { app: "write" } } } }));
+        succeeded(await database.up({ users: { ...USERS, late: { access: { app: "owner" } } } }));
         const [owner, late] = [
             await logIn(await scene.login("shop"), "app"),
             await scene.login("late"),
@@ -66,11 +66,17 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
         );
         await owner.run("DO GET_LOCK('held', 0)");
         const waiting = runAs(late, "app", "INSERT INTO watched VALUES ()").catch(String);
+        const event =
+            "CREATE EVENT endless ON SCHEDULE AT NOW() DO DO GET_LOCK('event', 0), SLEEP(600)";
+        await runAs(late, "app", event);
+        const eventRuns = () => owner.run("SELECT 1 FROM DUAL WHERE IS_USED_LOCK('event')");
+        await expect.poll(eventRuns, { timeout: 30_000 }).toHaveLength(1);
         // The server waits for its first packet.
         await scene.admin("--execute", "SET GLOBAL connect_timeout = 600");
         const begun = connect(3306, await database.namespace.serviceIp(database.name)).resume();
         begun.on("error", () => undefined);
         succeeded(await database.up({ users: USERS }));
+        expect(await eventRuns()).toEqual([]);
         await owner.close();
         expect(await waiting).toContain("Connection lost");
         expect(begun.destroyed).toBe(true);

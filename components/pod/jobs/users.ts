@@ -162,7 +162,8 @@ class Accounts {
         for (const name of names) {
             await this.job.step(`lock user ${name}`);
             await this.attempt(`user ${name} cannot be locked`, () => this.verbs.lock(name));
-            await this.store(name, withoutAny(this.wordsOf(name), PASSWORD));
+            const words = withoutAny(this.wordsOf(name), PASSWORD);
+            await this.store(name, union(words, [DISCONNECT]));
         }
         await this.disconnect(names);
     }

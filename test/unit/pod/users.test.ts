@@ -159,15 +159,22 @@ test("the previous password stays in a rotation, but not in another cluster's da
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
 });
 
-test("a session with the password of another stack ends before the user gets more rights", async () => {
-    const server = new Server();
-    await run(server, { bi: ["app"] });
-    const before = [...server.sessions];
-    await run(server, { bi: ["app", "shop"] }, { password: "second", uid: "restored" });
-    expect(before.map((session) => server.sessions.includes(session))).toEqual(
-        before.map(() => false),
-    );
-    expect(before).not.toEqual([]);
+test("no session with the password of another stack stays, whenever the job is killed", async () => {
+    const restored = [
+        { bi: ["app", "shop"], old: ["app"] },
+        { password: "second", uid: "restored" },
+    ] as const;
+    for (let changes = 0, hasSucceeded = false; !hasSucceeded; changes++) {
+        const server = new Server();
+        await run(server, { bi: ["app"], old: ["app"] });
+        const [first] = server.sessions;
+        server.changesLeft = changes;
+        ({ hasSucceeded } = await run(server, ...restored));
+        server.changesLeft = Infinity;
+        await run(server, ...restored);
+        expect(first?.user).toBe("bi");
+        expect(server.sessions.includes(first!), `after ${changes} changes`).toBe(false);
+    }
 });
 
 test("a user is locked while a member is silent, which the last line names, and the next job ends the sessions there", async () => {

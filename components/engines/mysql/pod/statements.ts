@@ -55,17 +55,24 @@ export async function catchUp(sql: Sql, to: Transactions, seconds: number): Prom
     if (row?.isLate !== 0) throw new Error("is still behind the primary");
 }
 
-/** The ids of the connections that meet a condition. The list of information_schema gives one in a trigger the name of the definer. */
-export async function connections(sql: Sql, condition: string): Promise<number[]> {
-    const query = `SELECT id AS id FROM performance_schema.processlist WHERE ${condition}`;
+/** The ids of the connections that meet a condition. */
+export async function connections(sql: Sql, condition: string, schema = "performance_schema") {
+    const query = `SELECT id AS id FROM ${schema}.processlist WHERE ${condition}`;
     return (await sql<{ id: number }>(query)).map(({ id }) => id);
 }
 
-/** Ends the connections that meet a condition. One may have ended by itself since the query. */
+/**
+ * Ends the connections and the running events that meet a condition. One may have ended by itself since the query. Only performance_schema
+ * knows the user of a connection inside a trigger, and only information_schema knows that of an event [measured: 9.7.4].
+ */
 export async function disconnect(sql: Sql, condition: string): Promise<void> {
-    for (const id of await connections(sql, condition)) {
-        await sql(`KILL ${id}`).catch(() => undefined);
-    }
+    const kill = async (ids: readonly number[]) => {
+        for (const id of ids) await sql(`KILL ${id}`).catch(() => undefined);
+    };
+    await kill(await connections(sql, condition));
+    await kill(
+        await connections(sql, `command = 'Connect' AND ${condition}`, "information_schema"),
+    );
 }
 
 /** Adds the scheduled events that are really disabled to their list (agent/events.ts). It writes nothing if the list has all of them. */

@@ -14,7 +14,7 @@ import { ServerLog } from "./server-log";
 const HEADER = { length: 21, codeAt: 12, code: 2013 };
 
 /** People's validators and indexes have regular expressions and texts that JavaScript does not accept. */
-const TOLERANT = { bsonRegExp: true, enableUtf8Validation: false };
+export const TOLERANT = { bsonRegExp: true, enableUtf8Validation: false };
 
 const optionsOf = ({ version, settings }: BackupContext["kind"]) => [
     // The copy must not be larger than a member's data.

@@ -9,15 +9,15 @@ import { sleep } from "../../../../pod/wait";
 import { CODES } from "../answers";
 import { OWNER_ROLES, RESTORED } from "../plans";
 import { lastEntry } from "./oplog";
-import type { Collection, PrivateServer } from "./private-server";
+import { type Collection, type PrivateServer, TOLERANT } from "./private-server";
 import { replayed } from "./replay";
 
 /** How long a restore waits until the clock has passed the data. */
 const MOST_AHEAD = 10 * MINUTE;
 /** The number of collections that a note names. */
 const LISTED = 10;
-/** The one collection of the database `config` that has an administrator's choices. */
-const CLUSTER_PARAMETERS = "clusterParameters";
+/** The collections of the database `config` that have an administrator's choices. */
+const CHOICES = ["clusterParameters", "settings"];
 /** What mongosh prints -> the same value in SQL, which the verification takes for false. */
 const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 
@@ -53,8 +53,14 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
 async function leaveReplicaSet(server: PrivateServer): Promise<void> {
     for (const { database, name, unbuilt } of await server.collections())
         for (const index of unbuilt) await database.command({ dropIndexes: name, index });
-    for (const collection of await server.client.db("config").collections())
-        if (collection.collectionName !== CLUSTER_PARAMETERS) await collection.deleteMany({});
+    const config = server.client.db("config");
+    for (const collection of await config.collections())
+        if (!CHOICES.includes(collection.collectionName)) await collection.deleteMany({});
+    // The new set begins with one member, which cannot satisfy a number or a tag.
+    const w = "defaultWriteConcern.w";
+    await config
+        .collection("settings")
+        .updateMany({ [w]: { $exists: true } }, { $set: { [w]: "majority" } });
     await server.client.db("local").dropDatabase();
 }
 
@@ -83,7 +89,7 @@ async function check(server: PrivateServer): Promise<void> {
     for (const { database, name } of (await server.collections()).filter(
         (each) => !hasBadName(each),
     )) {
-        const { valid, errors } = await database.command({ validate: name });
+        const { valid, errors } = await database.command({ validate: name }, TOLERANT);
         if (valid === true) continue;
         throw new Error(
             `collection ${database.databaseName}.${name} is damaged: ${String(errors)}`,

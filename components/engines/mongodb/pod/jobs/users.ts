@@ -42,6 +42,10 @@ interface UserInfo {
     readonly customData?: { readonly note?: unknown };
 }
 
+interface Operations {
+    readonly cursor: { readonly firstBatch: readonly { readonly opid: unknown }[] };
+}
+
 export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
     const primary = () => set.primary(job.record.members);
     const change = async (command: Readonly<Record<string, unknown>>) => {
@@ -92,12 +96,18 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
         disconnect: async (user, member) => {
             const account = { user, db: USERS_DATABASE };
             await set.run(member, { killAllSessions: [account] });
-            // An operation needs no session.
-            const { inprog } = await set.run<{ inprog: { opid: unknown }[] }>(member, {
-                currentOp: 1,
-                effectiveUsers: { $elemMatch: account },
+            // An operation needs no session. Its command could have a text that the driver does not accept, so only its id is read.
+            const { cursor } = await set.run<Operations>(member, {
+                aggregate: 1,
+                pipeline: [
+                    { $currentOp: { allUsers: true } },
+                    { $match: { effectiveUsers: { $elemMatch: account } } },
+                    { $project: { opid: 1 } },
+                ],
+                cursor: { batchSize: 100_000 },
             });
-            for (const { opid } of inprog) await set.run(member, { killOp: 1, op: opid });
+            for (const { opid } of cursor.firstBatch)
+                await set.run(member, { killOp: 1, op: opid });
         },
         setPasswords: async (passwords) => {
             for (const { user, password } of passwords)

@@ -28,9 +28,9 @@ const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.use
 
 const accountOf = (user: string): string => `${literal(user)}@'%'`;
 
-/** A login that began before its account was locked succeeds afterwards, and has no name until then. Other logins get a second to end. */
+/** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
 async function endSlowLogins(sql: Sql): Promise<void> {
-    const isLogin = "user = 'unauthenticated user'";
+    const isLogin = "(user = 'unauthenticated user' OR command = 'Change user')";
     const begun = await connections(sql, isLogin);
     if (begun.length === 0) return;
     await sql("DO SLEEP(1)");
