@@ -165,7 +165,8 @@ class Accounts {
             const words = withoutAny(this.wordsOf(name), PASSWORD);
             await this.store(name, union(words, [DISCONNECT]));
         }
-        await this.disconnect(names);
+        // The sessions that an earlier job has left must end before their users get more rights.
+        await this.disconnect(union(names, this.due(this.managed)));
     }
 
     public async giveRights(users: readonly Account[]): Promise<void> {
@@ -184,9 +185,7 @@ class Accounts {
             if (lost.length === 0) continue;
             await this.store(name, union(without(before, ...lost), wanted, [DISCONNECT]));
         }
-        const isDue = (name: string) =>
-            this.wordsOf(name).some((word) => word.startsWith(DISCONNECT));
-        await this.disconnect(users.map(({ name }) => name).filter(isDue));
+        await this.disconnect(this.due(users.map(({ name }) => name)));
     }
 
     public async setPasswords(passwords: Readonly<Record<string, string>>): Promise<void> {
@@ -250,10 +249,17 @@ class Accounts {
         // A member that is down must not keep a user from being locked. The word stays, so the next job tries again.
         for (const member of missed) {
             this.remarks.push(
-                `${member} does not answer or lags, so it may still serve ${listOf(names)} as before: restart it if it runs`,
+                `${member} is down, lags or cannot list its sessions, so it may still serve ${listOf(names)} as before: restart it if it runs`,
             );
         }
         if (missed.length === 0) for (const name of names) await this.store(name, others(name));
+    }
+
+    /** Those whose sessions must still be ended. */
+    private due(names: readonly string[]): string[] {
+        return names.filter((name) =>
+            this.wordsOf(name).some((word) => word.startsWith(DISCONNECT)),
+        );
     }
 
     private wordsOf(name: string): readonly string[] {

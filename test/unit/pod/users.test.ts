@@ -159,7 +159,7 @@ test("the previous password stays in a rotation, but not in another cluster's da
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
 });
 
-test("no session with the password of another stack stays, whenever the job is killed", async () => {
+test("a session with the password of another stack ends before any grant, whenever the job is killed", async () => {
     const restored = [
         { bi: ["app", "shop"], old: ["app"] },
         { password: "second", uid: "restored" },
@@ -168,10 +168,19 @@ test("no session with the password of another stack stays, whenever the job is k
         const server = new Server();
         await run(server, { bi: ["app"], old: ["app"] });
         const [first] = server.sessions;
+        let isLate = false;
         server.changesLeft = changes;
         ({ hasSucceeded } = await run(server, ...restored));
         server.changesLeft = Infinity;
+        const { grant } = server.verbs;
+        Object.assign(server.verbs, {
+            grant: (user: Account) => {
+                isLate ||= server.sessions.includes(first!);
+                return grant(user);
+            },
+        });
         await run(server, ...restored);
+        expect(isLate, `after ${changes} changes`).toBe(false);
         expect(first?.user).toBe("bi");
         expect(server.sessions.includes(first!), `after ${changes} changes`).toBe(false);
     }
@@ -183,7 +192,7 @@ test("a user is locked while a member is silent, which the last line names, and 
     server.silent.add(B);
     const { output } = await run(server, {});
     expect(output.split("\n").at(-1)).toBe(
-        `done: quorum:users names no user. These are locked: bi. ${B} does not answer or lags, so it may still serve bi as before: restart it if it runs.`,
+        `done: quorum:users names no user. These are locked: bi. ${B} is down, lags or cannot list its sessions, so it may still serve bi as before: restart it if it runs.`,
     );
     expect(new Set(server.sessions.map(({ member }) => member))).toEqual(new Set([B]));
     server.silent.clear();

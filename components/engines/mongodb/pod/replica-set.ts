@@ -62,9 +62,10 @@ export class ReplicaSet {
 
     /** Whether a member is under `fsyncLock`, as for a snapshot of its disk. It can neither apply writes nor lead then. */
     public async isLocked(member: string): Promise<boolean> {
-        // The filter matches no operation.
+        // The filter matches no operation. One of another user can be too large to be listed, which fails the command.
         const { fsyncLock } = await this.run<{ fsyncLock?: boolean }>(member, {
             currentOp: 1,
+            $ownOps: true,
             op: "",
         });
         return fsyncLock === true;

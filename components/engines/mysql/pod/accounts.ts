@@ -11,6 +11,9 @@ import { literal } from "./connection";
 export const FOR_MACHINES =
     "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY";
 
+/** The account that applies the changes of a migration (backup/migration/applier.ts). */
+export const APPLIER_USER = "quorum_origin";
+
 /** The name of a database in a GRANT, where an unescaped underscore matches any character. */
 export const exactly = (database: string): string => database.replaceAll("_", "\\_");
 

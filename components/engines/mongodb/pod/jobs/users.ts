@@ -51,6 +51,21 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
     const change = async (command: Readonly<Record<string, unknown>>) => {
         await set.run(await primary(), { ...command, writeConcern: { w: "majority" } });
     };
+    const disconnect = async (user: string, member: string) => {
+        const account = { user, db: USERS_DATABASE };
+        await set.run(member, { killAllSessions: [account] });
+        // An operation needs no session. Its command could have a text that the driver does not accept, so only its id is read.
+        const { cursor } = await set.run<Operations>(member, {
+            aggregate: 1,
+            pipeline: [
+                { $currentOp: { allUsers: true } },
+                { $match: { effectiveUsers: { $elemMatch: account } } },
+                { $project: { opid: 1 } },
+            ],
+            cursor: { batchSize: 100_000 },
+        });
+        for (const { opid } of cursor.firstBatch) await set.run(member, { killOp: 1, op: opid });
+    };
     return {
         isWritable: () => job.lookAtRecord().then(primary).then(Boolean),
         accounts: async (member) => {
@@ -76,7 +91,12 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
                 ),
             ),
         // MongoDB cannot lock an account, and a new password ends no login. The next note creates the account again, as another one.
-        lock: (user) => change({ dropUser: user }).catch(onCode(CODES.UserNotFound)),
+        lock: async (user) => {
+            // The note goes with the account. If the job ends then, the next one does not know the user, so its writes must end first.
+            await change({ updateUser: user, roles: [] }).catch(onCode(CODES.UserNotFound));
+            await disconnect(user, await primary()).catch(() => undefined);
+            await change({ dropUser: user }).catch(onCode(CODES.UserNotFound));
+        },
         revoke: (user) => change({ updateUser: user, roles: [] }),
         grant: async ({ name, access, rights }) => {
             const roles = Object.entries(access).flatMap(([db, level]) =>
@@ -93,22 +113,7 @@ export function usersVerbs(job: UsersJob, set: ReplicaSet): UsersVerbs {
             }
             if (roles.length > 0) await change({ grantRolesToUser: name, roles });
         },
-        disconnect: async (user, member) => {
-            const account = { user, db: USERS_DATABASE };
-            await set.run(member, { killAllSessions: [account] });
-            // An operation needs no session. Its command could have a text that the driver does not accept, so only its id is read.
-            const { cursor } = await set.run<Operations>(member, {
-                aggregate: 1,
-                pipeline: [
-                    { $currentOp: { allUsers: true } },
-                    { $match: { effectiveUsers: { $elemMatch: account } } },
-                    { $project: { opid: 1 } },
-                ],
-                cursor: { batchSize: 100_000 },
-            });
-            for (const { opid } of cursor.firstBatch)
-                await set.run(member, { killOp: 1, op: opid });
-        },
+        disconnect,
         setPasswords: async (passwords) => {
             for (const { user, password } of passwords)
                 await change({ updateUser: user, pwd: password });

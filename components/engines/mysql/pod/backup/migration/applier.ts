@@ -2,11 +2,11 @@
 // has rights on the application's database only.
 
 import { randomBytes } from "node:crypto";
+import { APPLIER_USER } from "../../accounts";
 import { named } from "../servers";
 import { onlyDatabase } from "./accounts";
 import type { Login, Session } from "./session";
 
-export const APPLIER_USER = "quorum_origin";
 export const APPLIER = `${APPLIER_USER}@'%'`;
 
 /** Without SYSTEM_USER it cannot name root or Quorum's administrator as a definer. */

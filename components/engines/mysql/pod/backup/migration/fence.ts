@@ -3,7 +3,7 @@
 
 import { sleep } from "../../../../../pod/wait";
 import { named, quoted } from "../servers";
-import { APPLIER_USER } from "./applier";
+import { APPLIER_USER } from "../../accounts";
 import { onlyTable } from "./rows";
 import { numberOf, type Session, tolerating } from "./session";
 import { within } from "./snapshot";
