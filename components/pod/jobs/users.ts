@@ -15,6 +15,8 @@ import type { UsersJob, UsersVerbs } from "./verbs";
 const MANAGED = "Managed by Quorum:";
 /** The account existed before, and may have any right. */
 const UNKNOWN = "unknown";
+/** A job has locked the account. Later jobs end no session of it, because its routines run under its name for other users. */
+const LOCKED = "locked";
 /** Begins a word that says that the account's sessions must still be ended. */
 const DISCONNECT = "disconnect:";
 /** Begins a word with the UID of the cluster record for which a job has set the account's password. */
@@ -163,17 +165,20 @@ class Accounts {
             await this.job.step(`lock user ${name}`);
             await this.attempt(`user ${name} cannot be locked`, () => this.verbs.lock(name));
             const words = withoutAny(this.wordsOf(name), PASSWORD);
-            await this.store(name, union(words, [DISCONNECT]));
+            await this.store(
+                name,
+                words.includes(LOCKED) ? words : union(words, [LOCKED, DISCONNECT]),
+            );
         }
-        // The sessions that an earlier job has left must end before their users get more rights.
-        await this.disconnect(union(names, this.due(this.managed)));
+        // These include the sessions that an earlier job has left. They must end before their users get more rights.
+        await this.disconnect(this.due(this.managed));
     }
 
     public async giveRights(users: readonly Account[]): Promise<void> {
         const { job, verbs } = this;
         for (const user of users) {
             const { name } = user;
-            const [before, wanted] = [this.wordsOf(name), rightsOf(user)];
+            const [before, wanted] = [without(this.wordsOf(name), LOCKED), rightsOf(user)];
             const lost = without(withoutAny(withoutAny(before, PASSWORD), DISCONNECT), ...wanted);
             await job.step(`give user ${name} its rights`);
             // The note has each right before the account has it, and until the account has lost it.

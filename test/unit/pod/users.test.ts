@@ -142,6 +142,19 @@ test("whenever a job is killed, the next one leaves no right and no session that
     expect(histories).toBeGreaterThan(100);
 });
 
+test("a later job ends nothing that runs under the name of a removed user, until it is removed again", async () => {
+    const server = new Server();
+    const routine = { user: "bi", member: A, rights: [] };
+    for (let round = 0; round < 2; round++) {
+        await run(server, { bi: ["app"] });
+        await run(server, {});
+        expect(server.sessions).toEqual([]);
+        server.sessions.push(routine);
+        await run(server, {});
+        expect(server.sessions).toEqual([routine]);
+    }
+});
+
 test("more access ends no session", async () => {
     const server = new Server();
     await run(server, { bi: ["app"] });
