@@ -12,4 +12,5 @@ fi
 if (($# == 0)); then set -- --shell; fi
 password="encodeURIComponent(require('fs').readFileSync('/quorum/credentials/$account-password', 'utf8').trim())"
 place="$host:27017/$database?$topology&authSource=$database&tls=true&tlsCAFile=/quorum/certificates/ca.crt"
-exec mongosh --norc --nodb --eval "void (db = connect('mongodb://$user:' + $password + '@$place'))" "$@"
+# The log of mongosh has every command, and would fill the pod's /tmp.
+exec mongosh --norc --nodb --eval "void config.set('disableLogging', true)" --eval "void (db = connect('mongodb://$user:' + $password + '@$place'))" "$@"
