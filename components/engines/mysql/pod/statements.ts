@@ -1,6 +1,7 @@
 // Statements that both agents and jobs send.
 
 import type { Pod } from "../../../pod/pod";
+import { APPLIER_USER } from "./accounts";
 import { literal, runAll, type Sql } from "./connection";
 import { SQL_PORT } from "./plans";
 import { formatTransactions, type Transactions } from "./transactions";
@@ -54,6 +55,9 @@ export async function catchUp(sql: Sql, to: Transactions, seconds: number): Prom
     const [row] = await sql<{ isLate: number }>(`SELECT ${wait} AS isLate`, 2 * seconds);
     if (row?.isLate !== 0) throw new Error("is still behind the primary");
 }
+
+/** The condition for the connections of all applications. */
+export const CLIENTS = `user NOT IN ('root', 'quorum', 'replication', 'clone', '${APPLIER_USER}', 'system user', 'event_scheduler') AND user NOT LIKE 'mysql.%'`;
 
 /** The ids of the connections that meet a condition. */
 export async function connections(sql: Sql, condition: string, schema = "performance_schema") {

@@ -234,7 +234,7 @@ test.each([
     async (args, QUORUM_MEMBER, place) => {
         const programs = new Scene().folder("programs");
         // An imitation of mongosh: it prints the code that it is given.
-        writeFileSync(path.join(programs, "mongosh"), '#!/bin/sh\necho "$4"', { mode: 0o755 });
+        writeFileSync(path.join(programs, "mongosh"), '#!/bin/sh\necho "$6"', { mode: 0o755 });
         const { stdout } = await execa(
             "bash",
             [path.join(mongodb.folder, "scripts/client.sh"), ...args],

@@ -64,11 +64,11 @@ describe("a member that leaves", () => {
 describe("a switchover", () => {
     const ledByB = (record = {}) => new MysqlScene("async", { ...FORMED, primary: B, ...record });
 
-    test("closes the old primary after the agents have seen it, opens the next, and disconnects the application", async () => {
+    test("closes the old primary after the agents have seen it, opens the next, and disconnects all applications", async () => {
         const scene = ledByB();
         let atClosing: unknown;
         scene.imitation
-            .on(B, /user = 'app'/, [{ id: 7 }])
+            .on(B, /processlist WHERE user NOT IN/, [{ id: 7 }])
             .on(
                 B,
                 /super_read_only=ON/,

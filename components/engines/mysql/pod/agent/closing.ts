@@ -3,13 +3,12 @@
 
 import { type Log, messageOf, RoundLog } from "../../../../pod/log";
 import { type ClusterRecord, union, without } from "../../../../pod/record";
-import { APPLIER_USER } from "../accounts";
 import { markClosed } from "../marks";
 import { SETTLING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import type { Servers } from "../servers";
 import { leadsGroup } from "../state";
-import { closeForWrites, disconnect } from "../statements";
+import { CLIENTS, closeForWrites, disconnect } from "../statements";
 import { isClosed } from "../transactions";
 import type { OwnServer } from "./own-server";
 
@@ -21,8 +20,6 @@ const CLOSING_SECONDS = 60;
 const NO_PRIMARY_SECONDS = 10;
 /** How long the primary waits for open transactions, in seconds. Their clients are disconnected then: they were never acknowledged. */
 const OPEN_SECONDS = 5;
-
-const CLIENTS = `user NOT IN ('root', 'quorum', 'replication', 'clone', '${APPLIER_USER}', 'system user', 'event_scheduler') AND user NOT LIKE 'mysql.%'`;
 
 interface Replication {
     /** `undefined` if no primary answers. */

@@ -10,7 +10,7 @@ import { runAll } from "../connection";
 import { blockersOf, endSessions } from "../locks";
 import { CAUGHT_UP_SECONDS, SETTLING_SECONDS } from "../plans";
 import { serverOf } from "../queries";
-import { catchUp, closeForWrites, disconnect } from "../statements";
+import { CLIENTS, catchUp, closeForWrites, disconnect } from "../statements";
 import { includes } from "../transactions";
 import {
     awaitNoLocks,
@@ -178,7 +178,7 @@ async function switchOver(context: Context, old: string): Promise<void> {
     await openForWrites(context, primary);
     await job.changeRecord({ switchover: "", ...(await servers.ledBy(primary)) });
     // Clients that stay connected to the old primary would get read-only errors for ever.
-    await tryToDisconnect(context, old, `user = '${job.pod.cluster.database}'`);
+    await tryToDisconnect(context, old, CLIENTS);
     job.log(`${primary} leads, with every transaction of ${old}`);
 }
 
