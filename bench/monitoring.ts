@@ -51,7 +51,7 @@ async function compareWrites(run: Run, database: Database): Promise<void> {
             succeeded(
                 await database.up({ addons: isOn ? ["monitoring"] : [], monitoring: settings }),
             );
-            await monitor.scrapes(isOn ? 6 : 0);
+            await (isOn ? monitor.scrapes(6) : monitor.scrapesNothing());
             rates[side].push(await writesPerSecond(run, database));
         }
     }

@@ -69,6 +69,15 @@ export class Monitor {
         });
     }
 
+    /** Waits until Prometheus has no target in the cluster. The series `up` of a removed monitor stay for five minutes. */
+    public async scrapesNothing(): Promise<void> {
+        const url = `${this.urls.prometheus}/api/v1/targets?state=active`;
+        await eventually("no target", 180, async () => {
+            const { data } = await get<{ data: { activeTargets: { labels: Labels }[] } }>(url);
+            return data.activeTargets.every(({ labels }) => labels["namespace"] !== this.cluster);
+        });
+    }
+
     /** The alerts that Alertmanager has: `NAME`, or `NAME MEMBER`. */
     public async alerts(kind: "hurried" | "original" = "hurried"): Promise<string[]> {
         const all = await get<{ labels: Labels }[]>(`${this.urls.alertmanager}/api/v2/alerts`);

@@ -185,7 +185,7 @@ test("a session with the password of another stack ends before any grant, whenev
         server.changesLeft = changes;
         ({ hasSucceeded } = await run(server, ...restored));
         server.changesLeft = Infinity;
-        const { grant } = server.verbs;
+        const grant = server.verbs.grant.bind(server.verbs);
         Object.assign(server.verbs, {
             grant: (user: Account) => {
                 isLate ||= server.sessions.includes(first!);
