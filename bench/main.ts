@@ -20,6 +20,7 @@ import { monitoring } from "./monitoring.js";
 import { preview } from "./preview.js";
 import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
+import { upgrade } from "./upgrade.js";
 
 /** All sections, in the order in which they run. */
 const SECTIONS: readonly Section[] = [
@@ -32,6 +33,7 @@ const SECTIONS: readonly Section[] = [
     backup,
     migration,
     monitoring,
+    upgrade,
 ];
 
 const DEFAULT_ROUNDS = 3;

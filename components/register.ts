@@ -19,6 +19,7 @@ import { type Cluster, clusterOf } from "./objects/cluster";
 import { registerBase } from "./objects/base";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
+import { registerMajorUpgrade } from "./objects/major-upgrade";
 import { type MemberArgs, MemberResource } from "./objects/member";
 import {
     checkStoredPods,
@@ -143,9 +144,13 @@ function registerResources(
         request,
     );
 
+    const started = [membership, ...members.values()];
+    const dataJobs = [
+        ...(origin?.registerLoad(started) ?? []),
+        ...registerMajorUpgrade(afterBase.after(started), running),
+    ];
+    const formed = [...started, ...dataJobs];
     // Everything that uses a password is registered after the job that changes passwords.
-    const loaded = origin?.registerLoad([membership, ...members.values()]) ?? [];
-    const formed = [membership, ...members.values(), ...loaded];
     const users = registerUsers(afterBase.after(formed), { ...addOnArgs, running });
     const prepared = [...formed, ...(users ? [users.job] : [])];
     const rotation = registerRotation(afterBase.after(prepared), running?.hasPasswords === false);
@@ -177,7 +182,7 @@ function registerResources(
     );
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
-    const parts = [membership.job, ...loaded, ...listed.map(({ statefulSet }) => statefulSet)];
+    const parts = [membership.job, ...dataJobs, ...listed.map(({ statefulSet }) => statefulSet)];
     const ready = pulumi.all(parts.map(({ id }) => id));
     const memberDetails = ready.apply(() => memberOutputs(listed, places));
     const addresses = () => endpointsOf(cluster, base.access);

@@ -45,6 +45,7 @@ export const BENCHMARKS = [
     "backup",
     "migration",
     "monitoring",
+    "upgrade",
 ];
 
 /** What a whole list sets: every engine and every case. It repeats no case; CONTRIBUTING.md says how to get more rounds. */

@@ -105,7 +105,13 @@ export function memberContainers(engine: Engine, facts: PodFacts, self: Member):
 
 /** The jobs of an engine, by the commands of pod/jobs/main.ts. */
 export type JobName =
-    "membership" | "upgrade-check" | "rotation" | "users" | "user-passwords" | "kine";
+    | "membership"
+    | "upgrade-check"
+    | "major-upgrade"
+    | "rotation"
+    | "users"
+    | "user-passwords"
+    | "kine";
 
 /** The program first, and then the vendor's tools if the job needs any. `plan` is left out where only the resources matter. */
 export function jobContainers(

@@ -417,6 +417,11 @@ export interface Engine {
     readonly clusterPerZoneRefusal: (spec: CompleteSpec) => string | undefined;
     /** Why a running cluster cannot change from one version to another; `undefined` when it can. */
     readonly upgradeRefusal: (from: string, to: string) => string | undefined;
+    /**
+     * What a change of the major version does, as sentences for the preview. Only for an engine whose members are upgraded together, by
+     * the jobs' verb `upgradeMajor`. The members' pods must not depend on the version then, and the record has that of the data.
+     */
+    readonly majorUpgrade?: (to: string) => string;
     readonly certificates: CertificatesPart;
     /** The job that checks the cluster before members are restarted. Scaling must not change it. */
     readonly upgradeCheck: (facts: JobFacts) => JobPart;

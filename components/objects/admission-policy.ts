@@ -89,7 +89,7 @@ function policyOf(
 const accounts = ({ spec }: JobFacts, ...names: string[]): string =>
     `request.userInfo.username.matches("^system:serviceaccount:${spec.namespace}:(${names.join("|")})$")`;
 
-const jobs = ({ spec }: JobFacts): string => `${objectNames(spec).membership}(-upgrade)?`;
+const jobs = ({ spec }: JobFacts): string => `${objectNames(spec).membership}(-upgrade|-major)?`;
 
 /** Matches the accounts of members and jobs, and the accounts that members in other Kubernetes clusters use here. */
 const isOurs = (facts: JobFacts): string =>
@@ -112,12 +112,19 @@ const before = (name: FieldName) => `oldObject.metadata.?annotations[?"${annotat
 
 /** The policy cannot check who owns an address, so the leading member may write any address. */
 function recordConditions({ engine, facts }: Cluster): Condition[] {
+    const same = (name: FieldName) => `${now(name)} == ${before(name)}`;
+    // The primary commits a major upgrade, which changes the id. It can do that once, and only if an update asks for it.
+    const keepsMajor = `(${same("major")} || !${before("major")}.hasValue())`;
+    const upgrades = engine.majorUpgrade ? ` || !${keepsMajor}` : "";
     const ofMember = [
         `${JSON.stringify(JOBS_OWN)}.all(name, object.metadata.?annotations[?name] == oldObject.metadata.?annotations[?name])`,
         // Members add themselves to the list, and may not remove others: a removed member would empty its disk.
         `${before("members")}.orValue("").split(",").all(member, member == "" || member in ${now("members")}.orValue("").split(","))`,
         // In MongoDB, the member that forms the cluster writes the cluster's id itself.
-        `(${now("clusterId")} == ${before("clusterId")} || !${before("clusterId")}.hasValue() || ${before("forming")}.hasValue())`,
+        `(${same("clusterId")} || !${before("clusterId")}.hasValue() || ${before("forming")}.hasValue()${upgrades})`,
+        ...(engine.majorUpgrade
+            ? [same("wantedMajor"), `(${keepsMajor} || ${now("major")} == ${now("wantedMajor")})`]
+            : []),
     ];
     return [
         {

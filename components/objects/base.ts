@@ -1,6 +1,7 @@
 // The base objects of a database cluster: everything that its members and jobs need before they start.
 
 import type * as pulumi from "@pulumi/pulumi";
+import { majorOf } from "../specification/series";
 import { certifiedOutside } from "../plan/outside";
 import type { Running } from "../running/running";
 import type { AcceptedSpec } from "../rules/accept";
@@ -66,10 +67,11 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
 }
 
 function newestOf(cluster: Cluster, { input, hasAdmissionPolicy, running }: BaseArgs): Newest {
-    const { facts, files, spec, surroundings } = cluster;
+    const { engine, facts, files, spec, surroundings } = cluster;
     return {
         plan: membershipHash(cluster),
         pods: files.roles,
+        ...(engine.majorUpgrade && { wantedMajor: `${majorOf(spec.version)}` }),
         first: facts.first.name,
         hasPolicy: hasAdmissionPolicy,
         // Until the first update has completed, only the record stores which zones were chosen.

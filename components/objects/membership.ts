@@ -24,7 +24,7 @@ import { registerUpgradeCheck } from "./upgrade-check";
 import { uidOf } from "./identity";
 
 /** Time limit of a whole job while data moves, as a multiple of `membershipTimeout`. */
-const LONGEST = 10;
+export const LONGEST = 10;
 
 export interface MembershipArgs {
     /** The object with the cluster record. If it was deleted and is created again, the job runs again. */

@@ -18,7 +18,7 @@ export interface Newest
             ClusterRecord,
             "plan" | "pods" | "first" | "hasPolicy" | "rotate" | "users" | "userPasswords"
         >,
-        Partial<Pick<ClusterRecord, "zones" | "spread">> {
+        Partial<Pick<ClusterRecord, "zones" | "spread" | "wantedMajor">> {
     /** `undefined` if the certificates contain no name or address outside of Kubernetes. */
     readonly outside: pulumi.Output<string | undefined>;
 }

@@ -26,6 +26,12 @@ export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
     const name = `${objectNames(spec).membership}-upgrade`;
     const component = "upgrade-check";
     const plan: Omit<UpgradeCheckPlan, "own"> = { timeout: SECONDS, mayBeAway: mayBeAway(spec) };
+    // The reports say whether the disks have room for a major upgrade.
+    const reports = { apiGroup: "", resource: "configmaps", names: [objectNames(spec).reports] };
+    const access = [
+        recordAccess(facts),
+        ...(engine.majorUpgrade ? [{ ...reports, verbs: ["get"] }] : []),
+    ];
     return registerJob(cluster, {
         name,
         component,
@@ -33,6 +39,6 @@ export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
         env: ofUpdate("pods", files.roles),
         seconds: SECONDS,
         retries: 0,
-        account: registerAccount(cluster, cluster.metadata(name, component), [recordAccess(facts)]),
+        account: registerAccount(cluster, cluster.metadata(name, component), access),
     });
 }

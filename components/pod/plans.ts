@@ -65,6 +65,11 @@ export interface UpgradeCheckPlan<Own = unknown> extends JobPlan<Own> {
     readonly mayBeAway: Allowed;
 }
 
+export interface MajorUpgradePlan extends JobPlan {
+    /** The major version that the data must have. */
+    readonly major: string;
+}
+
 export interface RotationPlan<Own = unknown> extends JobPlan<Own> {
     /** The value of `credentials.rotate`. */
     readonly number: string;
@@ -139,6 +144,7 @@ export interface CertificatesPlan {
  * value in the record, the job is out of date.
  */
 export interface Update {
-    readonly field: "plan" | "pods" | "rotate" | "users" | "userPasswords" | "outside";
+    readonly field:
+        "plan" | "pods" | "wantedMajor" | "rotate" | "users" | "userPasswords" | "outside";
     readonly value: string;
 }

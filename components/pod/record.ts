@@ -44,6 +44,39 @@ const entries = (annotation: string): Field<Entries> => ({
             .join(","),
 });
 
+/** Stored as JSON. Other text counts as no value. */
+const json = <T>(annotation: string): Field<T | undefined> => ({
+    annotation,
+    read: (stored) => {
+        try {
+            return (JSON.parse(stored) as T | null) ?? undefined;
+        } catch {
+            return undefined;
+        }
+    },
+    write: (value) => (value === undefined ? "" : JSON.stringify(value)),
+});
+
+/** The last attempt to upgrade all members together (engines/postgresql/pod/upgrade/steps.ts). */
+export interface MajorUpgrade {
+    /** No other attempt has this value. */
+    readonly attempt: string;
+    /** The cluster's identity before the upgrade. */
+    readonly from: string;
+    /** The new major version. */
+    readonly major: string;
+    readonly primary: string;
+    readonly step: "check" | "stop" | "convert" | "link" | "committed" | "done" | "failed";
+    /** The replicas that have done their part of this step. */
+    readonly ready: readonly string[];
+    /** The primary raises this number while it works. */
+    readonly beat: number;
+    /** Where the old version's log ends. */
+    readonly checkpoint?: string;
+    /** Why it has failed, or what is left to do when it is done. */
+    readonly notes: readonly string[];
+}
+
 /** The fields that Pulumi writes. Pods only read them. */
 const PLANNED = {
     /** When this record was created. */
@@ -60,6 +93,8 @@ const PLANNED = {
     userPasswords: text("user-passwords"),
     /** The names outside of Kubernetes that the newest update wants in the members' certificate. */
     outside: text("outside"),
+    /** The major version that the newest update asks for, where members' pods do not depend on it. */
+    wantedMajor: text("wanted-major"),
     /** The hash of the pods that the newest update wants. */
     pods: text("pods"),
     /** The member that the newest update restarts first. */
@@ -75,7 +110,7 @@ const PLANNED = {
 
 /** The fields that jobs and agents write. */
 const KEPT = {
-    /** The identity of the cluster. It is written once, when the cluster is formed. */
+    /** The identity of the cluster. It is written when the cluster is formed, and changes only in a major upgrade. */
     clusterId: text("cluster-id"),
     /** The member on which the cluster is being formed, until that is done. */
     forming: text("forming"),
@@ -127,6 +162,9 @@ const OF_ENGINES = {
     draining: list("draining"),
     /** PostgreSQL: the member that could not follow the leader and is copied again. */
     copying: text("copying"),
+    /** PostgreSQL: the major version of the data. */
+    major: text("major"),
+    upgrade: json<MajorUpgrade>("upgrade"),
     /** CockroachDB, KaiwuDB: the member on which `init` has succeeded, until the cluster is formed. */
     initialized: text("initialized"),
     /** CockroachDB, KaiwuDB: node id -> its member. */

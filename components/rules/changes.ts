@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "util";
 import { allowance, type Override } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
-import { compareSeries } from "../specification/series";
+import { compareSeries, majorOf } from "../specification/series";
 import { durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
 import { ANY_ZONE, homeOf, MAIN_ROLE, planOf, type Role } from "../plan/topology";
 import { engineOf } from "../engines";
@@ -318,6 +318,12 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         ? ` The tag of ${moving} can move to another version, which is not checked: this may be an upgrade without a way back, or a ` +
           "downgrade."
         : "";
+    if (engine.majorUpgrade && majorOf(from) !== majorOf(to)) {
+        const restarts = image.old !== image.new;
+        const first = restarts ? `${restartText(wanted)}, with the new image. Then ` : "";
+        const reason = `${first}${engine.majorUpgrade(to)}${oneWay}${unchecked}`;
+        return [{ ...version, severity: "announced", reason, restarts }];
+    }
     return [
         {
             ...(from === to ? image : version),
@@ -640,7 +646,7 @@ export const RULES: RulesOf<Key> = {
         ),
     ],
     replication: ["refused", replicationRule],
-    version: ["upgrade, member by member; going back is refused", versionRule],
+    version: ["upgrade, member by member or by pg_upgrade; going back is refused", versionRule],
     image: ["restarts members; another vendor's is refused", versionRule],
     finalizeUpgrade: ["finalizes an upgrade; cannot be taken back", finalizeRule],
     agentImage: [RESTARTS, restarting("agentImage")],
@@ -752,6 +758,14 @@ const combinationRule: Rule = (old, wanted) => {
         {
             key: "credentials.rotate",
             changed: old.credentials?.rotate !== wanted.credentials?.rotate,
+        },
+        {
+            // The members would get them before the upgrade.
+            key: "settings",
+            changed:
+                wanted.definition.majorUpgrade !== undefined &&
+                majorOf(old.version) !== majorOf(wanted.version) &&
+                !same(old.settings, wanted.settings),
         },
         { key: "maxUnavailable", changed: old.maxUnavailable < wanted.maxUnavailable },
         {

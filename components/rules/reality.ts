@@ -3,6 +3,7 @@
 
 import { allowance, allowedBy } from "../specification/allowances";
 import { parseQuantity } from "../specification/quantity";
+import { majorOf } from "../specification/series";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
@@ -40,7 +41,7 @@ export function startOf(
         const { image, version } = attempted;
         const releases = running ? releasesOf(running, attempted, attempted) : [];
         const old = { ...attempted, ...newestOf([{ image, version }, ...releases]) };
-        return { old, isReached: completed, isFormed };
+        return { old: withVersionOfData(old, running), isReached: completed, isFormed };
     }
     const reached = reviveSpec(running.reached.specification);
     const known = memberNames(reached);
@@ -66,7 +67,13 @@ export function startOf(
         ...(finalizeUpgrade !== undefined && { finalizeUpgrade }),
         ...(pods.length > 0 && { pods: Object.fromEntries(pods) as Record<string, string> }),
     };
-    return { old, isReached: true, isFormed: true };
+    return { old: withVersionOfData(old, running), isReached: true, isFormed: true };
+}
+
+/** Where a job upgrades the data, the members' image says nothing about its major version. The cluster record does. */
+function withVersionOfData(spec: Compared, running: Running | undefined): Compared {
+    const major = running?.record?.major;
+    return major && Number(major) !== majorOf(spec.version) ? { ...spec, version: major } : spec;
 }
 
 const memberNames = (spec: CompleteSpec): string[] =>

@@ -1,4 +1,4 @@
-// Entries of `allowChanges`, as a refusal prints them: `version:17->18`. An entry allows that one change and no other.
+// Entries of `allowChanges`, as a refusal prints them: `version:9.7.4->9.7.1`. An entry allows that one change and no other.
 
 import { z } from "zod";
 import { nearest } from "./nearest";
@@ -42,7 +42,7 @@ export type Override = (typeof OVERRIDES)[number];
 /** An entry of `allowChanges`. */
 export type Allowance = `${Override}:${string}`;
 
-const EXAMPLE = "version:17->18";
+const EXAMPLE = "version:9.7.4->9.7.1";
 
 /** The entry that allows one change. It contains no spaces, so that users can copy it into a shell. */
 export const allowance = (rule: Override, change: string): Allowance =>

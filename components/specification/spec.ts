@@ -430,7 +430,7 @@ export const specSchema = z.strictObject({
     /**
      * Refusals to override, each copied from the message of the refusal. An entry allows that one change and no other.
      *
-     * @example ["version:17->18"]
+     * @example ["version:9.7.4->9.7.1"]
      */
     allowChanges: z.array(allowanceSchema).default([]),
 });

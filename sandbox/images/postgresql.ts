@@ -1,5 +1,5 @@
 // The image of PostgreSQL 18 from Debian, with Spilo's release of Patroni from PyPI. Like Spilo, it also has PostgreSQL 17, where
-// micromamba can install that.
+// micromamba can install that. Only 17 has the extension vector, so that a test can see an upgrade refused.
 
 import { hasMicromamba, installCommand } from "../conda.js";
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
@@ -10,7 +10,7 @@ const VENDOR = vendorFacts("postgresql");
 const PYTHON = '"$1"/usr/lib/python3/dist-packages';
 const OLDER = "/usr/lib/postgresql/17";
 const WITH_OLDER = [
-    `${installCommand(`"$1"${OLDER}`, ["postgresql=17.10"]).join(" ")} --relocate-prefix ${OLDER}`,
+    `${installCommand(`"$1"${OLDER}`, ["postgresql=17.10", "pgvector=0.8.0"]).join(" ")} --relocate-prefix ${OLDER}`,
     `rm -rf "$1"${OLDER}/{include,man,share/{doc,man,terminfo},lib/*.a,lib/lib*san.*,bin/openssl}`,
 ];
 

@@ -95,7 +95,7 @@ async function byBothWays(...statements: string[]): Promise<string[]> {
 /** What the agent reports. */
 function status() {
     const scene = new Scene();
-    const own = { major: 18, home: scene.folder("home"), sockets: server.sockets };
+    const own = { home: scene.folder("home"), sockets: server.sockets };
     return agentVerbs(scene.member(MEMBER, own), networkOf(scene.pod)).observe();
 }
 

@@ -73,7 +73,7 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
           "failurePolicy": "Fail",
           "matchConditions": [
             {
-              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-(.+-)?[0-9]+|orders-membership(-upgrade)?|orders-origin|orders-record-access-.+)$")",
+              "expression": "request.userInfo.username.matches("^system:serviceaccount:shop:(orders-(.+-)?[0-9]+|orders-membership(-upgrade|-major)?|orders-origin|orders-record-access-.+)$")",
               "name": "members-and-jobs",
             },
           ],
@@ -175,7 +175,7 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
               "message": "no Service uses this cluster record, so it takes no address",
             },
             {
-              "expression": "request.resource.resource != "endpointslices" || request.operation != "UPDATE" || (request.userInfo.username.matches("^system:serviceaccount:shop:(orders-membership(-upgrade)?)$") || (["quorum.dev/forming","quorum.dev/leaving","quorum.dev/plan","quorum.dev/planned","quorum.dev/pods","quorum.dev/repairs","quorum.dev/retired"].all(name, object.metadata.?annotations[?name] == oldObject.metadata.?annotations[?name]) && oldObject.metadata.?annotations[?"quorum.dev/members"].orValue("").split(",").all(member, member == "" || member in object.metadata.?annotations[?"quorum.dev/members"].orValue("").split(",")) && (object.metadata.?annotations[?"quorum.dev/cluster-id"] == oldObject.metadata.?annotations[?"quorum.dev/cluster-id"] || !oldObject.metadata.?annotations[?"quorum.dev/cluster-id"].hasValue() || oldObject.metadata.?annotations[?"quorum.dev/forming"].hasValue())))",
+              "expression": "request.resource.resource != "endpointslices" || request.operation != "UPDATE" || (request.userInfo.username.matches("^system:serviceaccount:shop:(orders-membership(-upgrade|-major)?)$") || (["quorum.dev/forming","quorum.dev/leaving","quorum.dev/plan","quorum.dev/planned","quorum.dev/pods","quorum.dev/repairs","quorum.dev/retired"].all(name, object.metadata.?annotations[?name] == oldObject.metadata.?annotations[?name]) && oldObject.metadata.?annotations[?"quorum.dev/members"].orValue("").split(",").all(member, member == "" || member in object.metadata.?annotations[?"quorum.dev/members"].orValue("").split(",")) && (object.metadata.?annotations[?"quorum.dev/cluster-id"] == oldObject.metadata.?annotations[?"quorum.dev/cluster-id"] || !oldObject.metadata.?annotations[?"quorum.dev/cluster-id"].hasValue() || oldObject.metadata.?annotations[?"quorum.dev/forming"].hasValue())))",
               "message": "only jobs, and not members, may change which members belong to the cluster",
             },
             {

@@ -33,7 +33,7 @@ keys](configuration.md).
 
 ## To allow a refused change
 
-\`allowChanges\` takes what the refusal prints, for example \`version:17->18\`. It allows that one change and no other. Remove it after the
+\`allowChanges\` takes what the refusal prints, for example \`version:9.7.4->9.7.1\`. It allows that one change and no other. Remove it after the
 update.
 
 | Entry | What it allows |

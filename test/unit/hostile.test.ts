@@ -315,7 +315,7 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     [
         "allowChanges",
         [["version"], ["version:"]],
-        "must name the one change that it allows: write what the refusal prints, such as version:17->18",
+        "must name the one change that it allows: write what the refusal prints, such as version:9.7.4->9.7.1",
     ],
     ["allowChanges", [["version:17->18", "version:17->18"]], "names a change twice"],
     ["engine", ["postgres"], 'did you mean "postgresql"?'],

@@ -118,11 +118,8 @@ describe("versions", () => {
         ]);
     });
 
-    test("a major upgrade in place is refused with the reason", () => {
-        expect(postgresql.upgradeRefusal("17.6", "18.1")).toBe(
-            "PostgreSQL 18 cannot read the data directory of PostgreSQL 17, and replicas cannot follow a primary of " +
-                "another major version: make a second cluster of version 18.1 and move the data there",
-        );
+    test("a new major version is accepted, whatever its minor one is", () => {
+        expect(postgresql.upgradeRefusal("17.6", "18.1")).toBeUndefined();
     });
 
     test("going back is refused, by a major version and by a minor one", () => {

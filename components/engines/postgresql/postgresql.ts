@@ -127,8 +127,8 @@ const MAX_WAL_SENDERS = 64;
  * operator has the same (pod_terminate_grace_period: 5m).
  */
 const GRACE_SECONDS = 300;
-/** Time for a member to start. It may have to recover from a crash, or to wait until the database cluster is formed. */
-const STARTUP_SECONDS = 600;
+/** Time for a member to start. It may have to wait until the database cluster is formed, or for pg_upgrade with a million objects. */
+const STARTUP_SECONDS = 6 * 3600;
 /** How long the readiness probe may fail: longer than a failover takes, so that replicas stay in the read Service meanwhile. */
 const READINESS_SECONDS = TTL_SECONDS + 10;
 
@@ -337,16 +337,18 @@ function configuration({ spec }: PodFacts): Record<string, string> {
 }
 
 /** What PostgreSQL's programs need in every container. */
-const programs = ({ spec }: PodFacts, home = "/tmp") =>
+const NEEDS = {
+    files: { "/etc/passwd": "passwd" },
+    // Independent of the image's locales: C.UTF-8 is part of the C library of all these images.
+    env: { LC_ALL: "C.UTF-8", HOME: "/tmp" },
+    scratch: { tmp: "/tmp" },
+} satisfies Needs;
+
+/** The same with the programs of the planned version. A member takes those of its data, so a major upgrade does not change its pod. */
+const programs = ({ spec }: PodFacts) =>
     ({
-        files: { "/etc/passwd": "passwd" },
-        env: {
-            QUORUM_PROGRAMS: programsOf(majorOf(spec.version)),
-            // Independent of the image's locales: C.UTF-8 is part of the C library of all these images.
-            LC_ALL: "C.UTF-8",
-            HOME: home,
-        },
-        scratch: { tmp: "/tmp" },
+        ...NEEDS,
+        env: { QUORUM_PROGRAMS: programsOf(majorOf(spec.version)), ...NEEDS.env },
     }) satisfies Needs;
 
 const https = (request: string): Probe["http"] => ({
@@ -355,11 +357,10 @@ const https = (request: string): Probe["http"] => ({
     scheme: "HTTPS",
 });
 
-function member(facts: PodFacts): MemberPlan {
-    const { spec } = facts;
+function member({ spec }: PodFacts): MemberPlan {
     const limit = parseQuantity(spec.resources.memory);
-    const needs = programs(facts, PRIVATE);
-    const agent: AgentPart = { major: majorOf(spec.version), home: PRIVATE, sockets: SOCKETS };
+    const needs = { ...NEEDS, env: { ...NEEDS.env, HOME: PRIVATE } };
+    const agent: AgentPart = { home: PRIVATE, sockets: SOCKETS };
     return {
         graceSeconds: GRACE_SECONDS,
         labels: { "cluster-name": spec.name },
@@ -517,15 +518,10 @@ function validate(spec: CompleteSpec): Problem[] {
 /** https://www.postgresql.org/docs/18/upgrading.html: a major version cannot read the data directory of another one. */
 function upgradeRefusal(from: string, to: string): string | undefined {
     const [old, wanted] = [majorOf(from), majorOf(to)];
-    if (wanted > old) {
-        return (
-            `PostgreSQL ${wanted} cannot read the data directory of PostgreSQL ${old}, and replicas cannot follow a ` +
-            `primary of another major version: make a second cluster of version ${to} and move the data there`
-        );
-    }
     if (wanted < old) {
         return `PostgreSQL cannot go back from ${from} to ${to}: an older major version cannot read a newer data directory`;
     }
+    if (wanted > old) return undefined;
     const [minor, wantedMinor] = [from, to].map((version) => Number(version.split(".")[1]));
     return wantedMinor !== undefined && minor !== undefined && wantedMinor < minor
         ? `PostgreSQL goes back from ${from} to ${to}, and faults that ${from} has fixed come back: read the release notes of both first`
@@ -632,6 +628,9 @@ export const postgresql: Engine = {
     clusterPerZoneRefusal: () =>
         "Patroni elects the leader by a lock in one Kubernetes cluster, which members in others cannot reach: use layout multi-zone",
     upgradeRefusal,
+    majorUpgrade: (to) =>
+        `pg_upgrade makes the data that of PostgreSQL ${majorOf(to)}, in place. ALL READS AND WRITES STOP meanwhile, for about half a minute ` +
+        "with some hundred tables, whatever their size. A check comes first, and a failure returns to the old version (docs/upgrades.md).",
     upgradeCheck,
     configuration,
     folder: path.join(__dirname, "pod"),

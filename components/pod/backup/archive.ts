@@ -1,8 +1,6 @@
 // One archive in the store: reads and writes its objects, and checks each one that it reads. catalogue.ts has the layout.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, createReadStream, existsSync, mkdirSync, rmSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync, rmSync } from "node:fs";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished, pipeline } from "node:stream/promises";
@@ -20,7 +18,8 @@ import {
 } from "./catalogue";
 import { Damaged, Digest, sealed, unsealed, WRONG_CHECKSUM } from "./checksums";
 import type { Cut, Position } from "./database";
-import { openFolder, pathOf, sizeOfPlainFolder } from "../shared-files";
+import { sizeOfPlainFolder } from "../shared-files";
+import { succeeded, tarIn } from "../tar";
 import { messageOf } from "../log";
 import { FAST, readPiece, writePiece } from "./pieces";
 import type { Store } from "./store";
@@ -278,20 +277,4 @@ function batchesOf(pieces: readonly Piece[]): Piece[][] {
         batches.at(-1)!.push(piece);
     }
     return batches;
-}
-
-/** Starts tar in a folder. It gets the open folder, because the other container could replace its name by a link. */
-function tarIn(folder: string, ...words: readonly string[]) {
-    const descriptor = openFolder(folder);
-    try {
-        const stdio = ["pipe", "pipe", "pipe", descriptor] as const;
-        return spawn("tar", [`--directory=${pathOf(3)}`, ...words], { stdio: [...stdio] });
-    } finally {
-        closeSync(descriptor);
-    }
-}
-
-async function succeeded(tar: ReturnType<typeof spawn>): Promise<void> {
-    const [errors, ending] = await Promise.all([text(tar.stderr!), once(tar, "close")]);
-    if (ending[0] !== 0) throw new Error(errors.split("\n")[0] || "tar was killed");
 }

@@ -69,6 +69,8 @@ export interface Database {
     readonly storedSettings: Readonly<Record<string, string>>;
     /** Why this release cannot open data of that version, as a clause; `undefined` if it can. */
     readonly cannotOpen: (version: string) => string | undefined;
+    /** Whether {@link open} upgrades data of that version, although this release cannot open it as it is. Default: no. */
+    readonly upgrades?: (version: string) => boolean;
     /** Whether a server at the position `all` has everything up to `part`. */
     readonly includes: (all: Position, part: Position) => boolean;
     readonly mark: (cluster: Cluster, host: string) => Promise<Mark>;

@@ -98,7 +98,10 @@ const meaningOf = (value: string): string =>
 
 /** Refuses data that this cluster's members could not serve, with all reasons. */
 export function refuseOtherKind(
-    { task, database }: { task: Task; database: Pick<Database, "cannotOpen" | "storedSettings"> },
+    {
+        task,
+        database,
+    }: { task: Task; database: Pick<Database, "cannotOpen" | "upgrades" | "storedSettings"> },
     what: string,
     found: DataKind,
 ): void {
@@ -106,7 +109,9 @@ export function refuseOtherKind(
     if (found.engine !== own.engine) {
         throw new Refused(`${what} has data of ${found.engine}: set quorum:engine to that`);
     }
-    const version = database.cannotOpen(found.version);
+    const version = database.upgrades?.(found.version)
+        ? undefined
+        : database.cannotOpen(found.version);
     const reasons = [
         ...(version === undefined ? [] : [`${version}: set quorum:version ${found.version}`]),
         ...(found.database === own.database

@@ -2,6 +2,7 @@
 //
 //   node jobs.js membership      forms the cluster, lets members join, and retires them
 //   node jobs.js upgrade-check   refuses if a restart of the members would do harm
+//   node jobs.js major-upgrade   upgrades all members together
 //   node jobs.js rotation        gives all accounts new passwords
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
@@ -18,7 +19,8 @@ import { runUpgradeCheck } from "./upgrade-check";
 import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
-export function runJobs({ membership, upgradeCheck, rotate, users, prepareKine }: Jobs): void {
+export function runJobs(jobs: Jobs): void {
+    const { membership, upgradeCheck, upgradeMajor, rotate, users, prepareKine } = jobs;
     runCommand({
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
@@ -28,6 +30,9 @@ export function runJobs({ membership, upgradeCheck, rotate, users, prepareKine }
             const job = await startJob<UpgradeCheckPlan<never>>(pod);
             await runUpgradeCheck(job, upgradeCheck(job));
         },
+        ...(upgradeMajor && {
+            "major-upgrade": async (pod: Pod) => upgradeMajor(await startJob(pod)),
+        }),
         ...(rotate && {
             rotation: async (pod: Pod) => {
                 const job = await startJob<RotationPlan<never>>(pod);

@@ -4,6 +4,7 @@ import type {
     Account,
     Database,
     KinePlan,
+    MajorUpgradePlan,
     MembershipPlan,
     RotationPlan,
     UpgradeCheckPlan,
@@ -15,6 +16,7 @@ import type { Passwords } from "./passwords";
 
 export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
 export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;
+export type MajorUpgradeJob = Job<MajorUpgradePlan>;
 export type RotationJob<Own = unknown> = Job<RotationPlan<Own>>;
 export type UsersJob<Own = unknown> = Job<UsersPlan<Own>>;
 export type KineJob<Own = unknown> = Job<KinePlan<Own>>;
@@ -122,6 +124,8 @@ export interface UsersVerbs {
 export interface Jobs {
     readonly membership: (job: MembershipJob<never>) => MembershipVerbs;
     readonly upgradeCheck: (job: UpgradeCheckJob<never>) => UpgradeCheckVerbs;
+    /** Upgrades the data of all members to another major version. It may run again at any point, and also when it is done. */
+    readonly upgradeMajor?: (job: MajorUpgradeJob) => Promise<void>;
     /** Gives new passwords to the servers and to the Secret. It may run again at any point, and also when it is done. */
     readonly rotate?: (job: RotationJob<never>, passwords: Passwords) => Promise<void>;
     readonly users?: (job: UsersJob<never>) => UsersVerbs;

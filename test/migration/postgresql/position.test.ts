@@ -22,7 +22,7 @@ function historyOf(server: Server): History {
                 throw new CommandError(message, 1, message, message);
             });
     const { pod } = new Scene({}, { tools: () => Promise.resolve({ run } as Tools) });
-    return new History(new DataDirectory(pod, `${server.disk}/pgdata`, 18));
+    return new History(new DataDirectory(pod, `${server.disk}/pgdata`, () => "18"));
 }
 
 test.each([

@@ -111,7 +111,7 @@ describe("MySQL", () => {
 });
 
 describe("PostgreSQL", () => {
-    const newMember = () => new Scene().member(A, { major: 18, home: "/home", sockets: "/run" });
+    const newMember = () => new Scene().member(A, { home: "/home", sockets: "/run" });
     const FREE: postgresql.Findings = {
         readOnlyBy: null,
         free: 1,

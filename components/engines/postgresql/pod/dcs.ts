@@ -11,8 +11,8 @@ import { memberOf } from "./view";
 interface Annotations {
     /** `initialize` is the identity of the database, once initdb is complete. The others are JSON. */
     readonly config: "initialize" | "config" | "history";
-    /** `leader` is the pod that holds the lock, and `optime` its position. `failsafe` is JSON, with the pods that the leader knows. */
-    readonly leader: "leader" | "renewTime" | "optime" | "failsafe";
+    /** `leader` is the pod that holds the lock, and `optime` its position. The others are JSON; `failsafe` has the pods that the leader knows. */
+    readonly leader: "leader" | "renewTime" | "optime" | "failsafe" | "slots" | "retain_slots";
     /** With quorum commit: the last leader, and its voters. Any group of more than `quorum` voters has every acknowledged write. */
     readonly sync: "leader" | "sync_standby" | "quorum";
 }

@@ -27,6 +27,17 @@ export const verifiedLogin = (
 export const adminLogin = (pod: Pod, host: string, database = "postgres") =>
     verifiedLogin(pod, { host, database, user: ADMIN, password: pod.password("admin-password") });
 
+/** The superuser also needs the members' certificate. */
+export const superuserLogin = (pod: Pod, host: string, database = "postgres") => ({
+    ...verifiedLogin(pod, {
+        host,
+        database,
+        user: "postgres",
+        password: pod.password("superuser-password"),
+    }),
+    identity: { cert: pod.certificate("node.crt"), key: pod.certificate("node.key") },
+});
+
 export class Members {
     /** @param self the member of this pod, which is asked without DNS. */
     public constructor(

@@ -36,8 +36,6 @@ export interface PatroniSettings {
 }
 
 export interface AgentPart {
-    /** The major version for an empty disk. */
-    readonly major: number;
     /** The folder in memory for Patroni's configuration and password files. */
     readonly home: string;
     /** The folder with the server's socket. */

@@ -41,7 +41,7 @@ export class Agents extends ImitatedCluster {
     public constructor(record: RecordValues = FORMED) {
         const commands: string[] = [];
         super(
-            record,
+            { wantedMajor: "18", ...record },
             toolsThat((command) => run(command, commands)),
         );
         this.commands = commands;
@@ -53,7 +53,7 @@ export class Agents extends ImitatedCluster {
         const { scene } = this;
         const [disk, home] = [scene.folder(`disk/${name}`), scene.folder(`home/${name}`)];
         if (data) this.write(name, filesOf(data));
-        const member = scene.member(name, { major: 18, home, sockets: home }, { disk });
+        const member = scene.member(name, { home, sockets: home }, { disk });
         const verbs = agentVerbs(member, this.network(name));
         return { member, verbs, disk, home, hooks: verbs.hooks! };
     }

@@ -46,7 +46,7 @@ describe("the check before members are restarted", () => {
             if (text.includes("pg_database")) return [{ name: "postgres" }, { name: "app" }];
             if (login.database !== "app") return [];
             if (!libraries) throw new Error("permission denied for database");
-            return libraries.map((library) => ({ library }));
+            return libraries.map((library) => ({ name: library }));
         };
         const { mayBeAway = [], mayLack = [] } = given;
         const job = cluster.scene.job({ timeout: 300, mayBeAway, own: { major: 18, mayLack } });

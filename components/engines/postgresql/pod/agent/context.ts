@@ -12,7 +12,11 @@ import { OwnServer } from "./own-server";
 
 export function contextOf(member: Member<AgentPart>, network: Network) {
     const { pod, plan } = member;
-    const data = new DataDirectory(pod, dataDirectoryOn(plan.disk), plan.own.major);
+    const data = new DataDirectory(
+        pod,
+        dataDirectoryOn(plan.disk),
+        () => member.record.major || member.record.wantedMajor,
+    );
     return {
         member,
         clock: pod.clock,

@@ -1,6 +1,7 @@
 // The member's data directory, and PostgreSQL's programs that work on it. They run in the server's container.
 
-import { closeSync, existsSync, fchmodSync, fstatSync, readdirSync, rmSync } from "node:fs";
+import { closeSync, existsSync, fchmodSync, fstatSync, fsyncSync } from "node:fs";
+import { readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Pod } from "../../../../pod/pod";
 import { CommandError } from "../../../../pod/runner";
@@ -38,11 +39,17 @@ export class DataDirectory {
     public constructor(
         private readonly pod: Pod,
         public readonly path: string,
-        private readonly plannedMajor: number,
+        /** The major version for an empty disk. */
+        private readonly plannedMajor: () => string,
     ) {}
 
     public get isComplete(): boolean {
         return existsSync(`${this.path}/${CONTROL_FILE}`);
+    }
+
+    /** The major version of the data; empty without data. */
+    public get major(): string {
+        return this.read("PG_VERSION").trim();
     }
 
     /** The names in a folder; none if it is missing. */
@@ -70,14 +77,32 @@ export class DataDirectory {
         await this.run(["rm", "-rf", `${this.path}/${CONTROL_FILE}`, this.path], REMOVAL_SECONDS);
     }
 
+    /** Removes another folder of the disk. */
+    public async removeFolder(folder: string): Promise<void> {
+        await this.run(["rm", "-rf", folder], REMOVAL_SECONDS);
+    }
+
+    /** Undoes the only change by which pg_upgrade keeps a server from using the old data. */
+    public restoreControlFile(): void {
+        const file = `${this.path}/${CONTROL_FILE}`;
+        if (existsSync(`${file}.old`) && !this.isComplete) renameSync(`${file}.old`, file);
+    }
+
+    /** Writes the directory's name to the disk. */
+    public syncParent(): void {
+        const folder = openFolder(dirname(this.path));
+        fsyncSync(folder);
+        closeSync(folder);
+    }
+
     /** The programs of the data's major version, or of the planned one without data. */
     public async programs(): Promise<Programs> {
-        const stored = this.read("PG_VERSION").trim();
+        const stored = this.major;
         // Such a member could win each election, and its server would never start.
         if (stored === "" && this.isComplete) {
             throw new Error("its data is damaged: PG_VERSION is empty or missing");
         }
-        const major = stored || `${this.plannedMajor}`;
+        const major = stored || this.plannedMajor();
         const known = this.found.get(major);
         if (known) return known;
         const search = "PATH=$0:$PATH; command -v postgres && postgres --version || true";

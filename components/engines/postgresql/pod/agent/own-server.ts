@@ -6,6 +6,7 @@ import type { Login, Session } from "../session";
 import { DEFAULT_ACCESS_OPTIONS } from "../session-options";
 
 const QUERY_SECONDS = 5;
+const CATALOGUE_SECONDS = 120;
 
 export class OwnServer {
     private session: Session | undefined;
@@ -43,6 +44,13 @@ export class OwnServer {
     /** Runs statements in a session of their own, each with a time limit. */
     public run(seconds: number, statements: readonly string[]): Promise<void> {
         return withSession(this.network, this.login(seconds), (own) => runEach(own, statements));
+    }
+
+    /** Resolves to the column `name` of a statement in any database. */
+    public async names(database: string, statement: string): Promise<string[]> {
+        const login = { ...this.login(CATALOGUE_SECONDS), database };
+        const ask = (own: Session) => own.rows<{ name: string }>(statement);
+        return (await withSession(this.network, login, ask)).map(({ name }) => name);
     }
 
     /** Opens a session that is read-only if the server's default says so. */

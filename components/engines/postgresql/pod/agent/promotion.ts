@@ -7,6 +7,7 @@ import { unlessMissing } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { EMPTY_RECORD, union } from "../../../../pod/record";
 import { waitFor } from "../../../../pod/wait";
+import { stopsWrites } from "../upgrade/steps";
 import { type Status, View } from "../view";
 import type { Context } from "./context";
 import { hasVotes, votesNeeded } from "./votes";
@@ -22,20 +23,25 @@ const IS_AT_END = `SELECT pg_last_wal_receive_lsn() IS NOT NULL OR EXISTS (
 export async function mayPromote(context: Context): Promise<boolean> {
     const { member, clock } = context;
     let cause = "";
-    const hasWon = await waitFor({ seconds: VOTE_SECONDS, every: 0.5, clock }, () =>
+    const outcome = await waitFor({ seconds: VOTE_SECONDS, every: 0.5, clock }, () =>
         winsVote(context).catch((error: unknown) => void (cause = ` (${messageOf(error)})`)),
     );
-    if (hasWon) return true;
+    if (outcome === true) return true;
+    if (outcome === "upgrade") {
+        member.log(`${member.name} is not promoted: the primary has stopped for a major upgrade`);
+        return false;
+    }
     member.log(
         `${member.name} is not promoted: members that are away or ahead of it may have acknowledged writes that it lacks${cause}`,
     );
     return false;
 }
 
-async function winsVote(context: Context): Promise<boolean> {
+async function winsVote(context: Context): Promise<boolean | "upgrade"> {
     const { member, dcs } = context;
     // Without a record no member is known. The job that restores it needs a leader.
     const record = (await unlessMissing(member.readRecord())) ?? EMPTY_RECORD;
+    if (stopsWrites(record)) return "upgrade";
     const sync = await dcs.read("sync");
     if (votesNeeded(sync, record.members, member.name) === 0) return true;
     const answers: Status[] = [];

@@ -15,16 +15,18 @@ import { writeConfiguration } from "./configuration";
 import type { Context } from "./context";
 import { MissingPrograms, type Programs } from "./data-directory";
 import { awaitElection } from "./election";
+import type { Upgrades } from "./upgrade";
 
 const STATEMENT_SECONDS = 60;
 
-export async function start(context: Context): Promise<string[]> {
+export async function start(context: Context, upgrades: Upgrades): Promise<string[]> {
     const { member, data } = context;
+    const isUpgraded = await upgrades.beforeStart();
     await checkOwner(member);
-    await awaitPrograms(context);
+    if (data.isComplete) await awaitPrograms(context);
     const { forms, record } = await awaitAdmission(member, diskVerbs(context));
     if (!forms) await leaveOtherHistory(context, record);
-    if (!forms && data.isComplete) await awaitElection(context);
+    if (!forms && !isUpgraded && data.isComplete) await awaitElection(context);
     // Again, because the disk may have been emptied.
     const { folder, version } = await awaitPrograms(context);
     const configuration = await writeConfiguration(context, folder, forms);
@@ -43,7 +45,8 @@ export async function completeForming({ member, server }: Context): Promise<true
 }
 
 async function awaitPrograms({ member, data }: Context): Promise<Programs> {
-    for (;;) {
+    // The version for an empty disk is in the record, and may be corrected meanwhile.
+    for (; ; await member.readRecord()) {
         try {
             return await data.programs();
         } catch (error) {

@@ -15,7 +15,7 @@ import type { Context } from "./context";
 /**
  * The time limit of the checkpoint, which is part of the grace period. If a checkpoint takes longer, the stop of the server completes it.
  */
-const CHECKPOINT_SECONDS = 120;
+export const CHECKPOINT_SECONDS = 120;
 /** The time limit of a second checkpoint, after the member has waited for others. After a shorter wait, there is none. */
 const NEXT_CHECKPOINT_SECONDS = 30;
 /** Kubernetes takes a pod that stops out of the Services. After so many seconds kube-proxy sends new reads to other members. */
@@ -53,7 +53,7 @@ export function stopVerbs(context: Context): Pick<AgentVerbs, "prepareStop" | "s
 }
 
 /** Lets the pooler's transactions on this server end. Writes then wait for the next leader, which resumes them. */
-async function drainPooler({ pooler, server, clock }: Context): Promise<void> {
+export async function drainPooler({ pooler, server, clock }: Context): Promise<void> {
     if (!(await pooler.exists())) return;
     await clock.sleep(ROUTING_SECONDS);
     await pooler.pause("reads");

@@ -18,6 +18,7 @@ import { obstacles } from "./obstacles";
 import { mayPromote } from "./promotion";
 import { completeForming, start } from "./start";
 import { stopVerbs } from "./stop";
+import { Upgrades } from "./upgrade";
 import { type Term, WriteAddress } from "./write-address";
 
 /** The seconds between two looks at the record. A planned handover waits until all members have read which one is preferred. */
@@ -36,11 +37,12 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
     const context = contextOf(member, network);
     const { clock, members } = context;
     const address = new WriteAddress(context);
+    const upgrades = new Upgrades(context);
     let refusedAt = -Infinity;
     return {
         start: () => {
             address.roleChanged(undefined);
-            return start(context);
+            return start(context, upgrades);
         },
         observe: () => observe(context, clock.now() < refusedAt + REFUSAL_SECONDS),
         obstacles: (seen) => obstacles(context, seen),
@@ -51,6 +53,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
             void address.run();
             runAsMember(context, address);
             runAsLeader(context, address);
+            every(member.pod, 1, () => upgrades.round(address.term !== undefined));
         },
         hooks: {
             bootstrap: () => completeForming(context),

@@ -104,7 +104,7 @@ export class WriteAddress {
             return false;
         }
         const changes: Changes = {
-            ...{ address: member.ip, elected: "", positions: {} },
+            ...{ address: member.ip, major: data.major, elected: "", positions: {} },
             ...(Object.keys(births).length > 0 && { timelines: births }),
             ...(record.copying === member.name && { copying: "" }),
         };

@@ -28,11 +28,11 @@ export interface Server {
     /** Runs statements as that account, or as the account `quorum`, which sees all connections. */
     readonly ask: (account: "replication" | "quorum", statements: string) => Promise<string>;
     /** Resolves to the history file of a timeline. */
-    readonly historyOf: (timeline: number) => Promise<string>;
+    readonly historyOf: (system: string, timeline: number) => Promise<string>;
 }
 
-/** Timeline -> its history file. A pod talks to one cluster, in which a timeline's history never changes. */
-const histories = new Map([[1, ""]]);
+/** System identifier and timeline -> its history file, which never changes. */
+const histories = new Map<string, string>();
 
 export async function serverAt(
     runner: Runner,
@@ -50,13 +50,14 @@ export async function serverAt(
     return {
         replication: as("replication"),
         ask: (account, statements) => send(as(account), statements),
-        historyOf: async (timeline) => {
-            if (!histories.has(timeline)) {
+        historyOf: async (system, timeline) => {
+            const key = `${system} ${timeline}`;
+            if (timeline > 1 && !histories.has(key)) {
                 const command = `TIMELINE_HISTORY ${timeline}`;
                 const row = await send(`${as("replication")} replication=true`, command);
-                histories.set(timeline, `${row.slice(row.indexOf("|") + 1)}\n`);
+                histories.set(key, `${row.slice(row.indexOf("|") + 1)}\n`);
             }
-            return histories.get(timeline)!;
+            return histories.get(key) ?? "";
         },
     };
 }
@@ -68,18 +69,24 @@ export async function serverAt(
 const CONFIRMED = `CASE WHEN current_setting('synchronous_standby_names') = '' THEN pg_current_wal_flush_lsn() ELSE (
     SELECT flush_lsn FROM pg_stat_replication WHERE sync_state IN ('quorum', 'sync') AND flush_lsn IS NOT NULL ORDER BY flush_lsn DESC
     OFFSET coalesce(substring(current_setting('synchronous_standby_names') FROM '^(?:ANY )?(\\d+) *\\(')::int, 1) - 1 LIMIT 1) END`;
+export const SYSTEM = "(SELECT system_identifier FROM pg_control_system())";
 export const CURRENT_TIMELINE =
     "('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::int";
 
 const MARK = `SELECT (extract(epoch FROM statement_timestamp()) * 1e6)::bigint, pg_is_in_recovery(),
     CASE WHEN pg_is_in_recovery() THEN (SELECT received_tli FROM pg_stat_wal_receiver) ELSE ${CURRENT_TIMELINE} END,
-    CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE ${CONFIRMED} END`;
+    CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE ${CONFIRMED} END, ${SYSTEM}`;
 
 export async function markOf(server: Server): Promise<Mark> {
-    const [time, isStandby, timeline, lsn] = (await server.ask("quorum", MARK)).split("|");
+    const [time, isStandby, timeline, lsn, system = ""] = (await server.ask("quorum", MARK)).split(
+        "|",
+    );
     if (!timeline) throw new Error("the member follows no primary");
     if (!lsn) throw new Error("too few replicas confirm the primary's writes");
-    const history = parseHistory(Number(timeline), await server.historyOf(Number(timeline)));
-    const position = positionOf({ history, byte: parseLsn(lsn) });
+    const history = parseHistory(
+        Number(timeline),
+        await server.historyOf(system, Number(timeline)),
+    );
+    const position = positionOf({ system, history, byte: parseLsn(lsn) });
     return { time: Number(time), position, isPrimary: isStandby === "f" };
 }

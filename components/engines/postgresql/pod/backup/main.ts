@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { majorOf } from "../../../../specification/series";
 import { readText } from "../../../../pod/shared-files";
 import { main } from "../../../../pod/backup/main";
-import { markOf, serverAt } from "./clients";
+import { markOf, serverAt, SYSTEM } from "./clients";
 import { migrationOf } from "./migration";
 import { receive } from "./receive";
 import { open } from "./recover";
@@ -22,6 +22,7 @@ main((runner, kind, folder) => ({
         majorOf(version) === majorOf(kind.version)
             ? undefined
             : `PostgreSQL ${majorOf(kind.version)} cannot read the data of PostgreSQL ${majorOf(version)}`,
+    upgrades: (version) => majorOf(version) < majorOf(kind.version),
     includes: (all, part) => includes(pointOf(all), pointOf(part)),
     mark: async (cluster, host) => markOf(await serverAt(runner, cluster, host)),
     receive: (cluster, from, folder) => receive(runner, cluster, from, folder),
@@ -42,8 +43,9 @@ main((runner, kind, folder) => ({
         }
         const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
         const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
-        const history = parseHistory(end.Timeline, await server.historyOf(end.Timeline));
-        return positionOf({ history, byte: parseLsn(end["End-LSN"]) });
+        const system = await server.ask("quorum", `SELECT ${SYSTEM}`);
+        const history = parseHistory(end.Timeline, await server.historyOf(system, end.Timeline));
+        return positionOf({ system, history, byte: parseLsn(end["End-LSN"]) });
     },
     open: (data, replay) => open(runner, kind, data, replay),
     migration: migrationOf({ runner, kind, folder }),

@@ -12,7 +12,7 @@ import { truncateShared, writeShared } from "../../../../pod/shared-files";
 import { emptied } from "../../../../pod/backup/pod";
 import type { Runner } from "../../../../pod/runner";
 import { sleep, waitFor } from "../../../../pod/wait";
-import { CURRENT_TIMELINE, type Server, serverAt } from "./clients";
+import { CURRENT_TIMELINE, type Server, serverAt, SYSTEM } from "./clients";
 import { ARCHIVE_SLOT } from "./slot";
 import * as wal from "./wal";
 
@@ -66,7 +66,11 @@ export async function receive(
                 end = await written(current);
                 return end >= confirmed;
             });
-            const to = { history, byte: Math.max(from.byte, Math.min(end, confirmed)) };
+            const to = {
+                system: from.system,
+                history,
+                byte: Math.max(from.byte, Math.min(end, confirmed)),
+            };
             const hasNews = to.byte > from.byte;
             const parts = hasNews ? partsOf(from, to, folder, file) : [];
             from = wal.pointOf(wal.positionOf(to));
@@ -83,13 +87,14 @@ export async function receive(
 
 /** The primary's history, if it leads through the point. */
 async function continuing(server: Server, from: wal.Point) {
-    const query = `SELECT ${CURRENT_TIMELINE}, pg_current_wal_flush_lsn()`;
-    const [number, lsn] = (await server.ask("quorum", query)).split("|");
+    const query = `SELECT ${CURRENT_TIMELINE}, pg_current_wal_flush_lsn(), ${SYSTEM}`;
+    const [number, lsn, system = ""] = (await server.ask("quorum", query)).split("|");
+    if (system !== from.system) throw new Gap("a major upgrade has begun a new WAL");
     const timeline = Number(number);
     if (timeline < from.history.at(-1)![0]) throw new Error("a former primary still answers");
-    const file = await server.historyOf(timeline);
+    const file = await server.historyOf(system, timeline);
     const history = wal.parseHistory(timeline, file);
-    if (!wal.includes({ history, byte: wal.parseLsn(lsn!) }, from)) {
+    if (!wal.includes({ system, history, byte: wal.parseLsn(lsn!) }, from)) {
         throw new Gap("a failover has lost writes that the archive has. They stay in the archive");
     }
     return { timeline, history, file };

@@ -1,6 +1,7 @@
 // Opens a copy of the data with a private server, which replays the WAL.
 
 import * as fs from "node:fs";
+import { majorOf } from "../../../../specification/series";
 import type { Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
 import {
@@ -18,6 +19,9 @@ import { waitFor } from "../../../../pod/wait";
 import { SESSION_OPTIONS } from "../session-options";
 import { PATHS } from "../../../../pod/paths";
 import { verifierOf } from "../accounts";
+import { programsOf } from "../plans";
+import { type AskNames, finishUpgrade } from "../upgrade/afterwards";
+import { createTarget, type Directory, pgUpgrade } from "../upgrade/pg-upgrade";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
@@ -53,8 +57,8 @@ const PRIVATE: Settings = {
     log_checkpoints: "off",
 };
 
-/** Starts a private server, and waits until it accepts writes or has ended. */
-export async function startServer(runner: Runner, data: string, more: Settings): Promise<Process> {
+/** Writes the configuration of a private server, and returns its path. */
+function configure(runner: Runner, more: Settings): string {
     const settings = {
         ...PRIVATE,
         // The application's user has the name of its database.
@@ -66,8 +70,18 @@ export async function startServer(runner: Runner, data: string, more: Settings):
         ...more,
     };
     const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
-    const file = runner.file("postgresql.conf", lines.join(""));
-    const server = runner.start(["postgres", "-D", data, `--config_file=${file}`]);
+    return runner.file("postgresql.conf", lines.join(""));
+}
+
+/** Starts a private server, and waits until it accepts writes or has ended. `programs` is the beginning of its program's path. */
+export async function startServer(
+    runner: Runner,
+    data: string,
+    more: Settings,
+    programs = "",
+): Promise<Process> {
+    const file = configure(runner, more);
+    const server = runner.start([`${programs}postgres`, "-D", data, `--config_file=${file}`]);
     const lock = `${data}/postmaster.pid`;
     const isReady = () => /^ready/m.test(readTextIfAny(lock));
     await waitFor({ seconds: Infinity, every: 0.2 }, () => server.hasEnded() || isReady());
@@ -75,13 +89,17 @@ export async function startServer(runner: Runner, data: string, more: Settings):
 }
 
 export async function open(runner: Runner, kind: DataKind, data: string, replay?: Replay) {
+    const major = majorOf(readText(`${data}/PG_VERSION`));
+    const isOlder = major < majorOf(kind.version);
+    const programs = isOlder ? await olderPrograms(runner, major) : "";
+    const needs = await needsOf(runner, data, programs);
     // ALTER SYSTEM of the original may name its archive, or its primary.
     writeShared(`${data}/postgresql.auto.conf`, "");
     fs.rmSync(`${data}/standby.signal`, { force: true });
     writeShared(`${data}/recovery.signal`, "");
     if (replay) completeSegments(data, replay);
     const recovery = {
-        ...(await needsOf(runner, data)),
+        ...needs,
         restore_command: replay ? `cp ${replay.folder}/%f %p 2>/dev/null` : "false",
         recovery_target_timeline: replay
             ? wal.pointOf(replay.position).history.at(-1)![0]
@@ -90,17 +108,67 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
     };
     const stop = replay?.until === undefined ? undefined : stopFor(walOf(replay), replay.until);
     const target = replay?.until !== undefined && targetOf(replay.until, stop);
-    let server = await startServer(runner, data, { ...recovery, ...target });
+    let server = await startServer(runner, data, { ...recovery, ...target }, programs);
     if (/recovery ended before configured recovery target/.test(server.errors())) {
         // The WAL has no record after the target, so all of it is wanted.
-        server = await startServer(runner, data, recovery);
+        server = await startServer(runner, data, recovery, programs);
     }
     if (server.hasEnded()) throw server.failure();
     if (replay && !/recovery stopping (before|after)/.test(server.errors()))
         refuseShortReplay(data, replay);
     await settleDrops(runner, kind, stop);
+    if (isOlder) {
+        await server.stop("INT");
+        server = await upgrade(runner, { path: data, major: `${major}` }, kind, needs);
+    }
     return opened(runner, kind, data, server);
 }
+
+async function olderPrograms(runner: Runner, major: number): Promise<string> {
+    await runner.run([`${programsOf(major)}/postgres`, "--version"]).catch(() => {
+        throw new Refused(
+            `the data is that of PostgreSQL ${major}, which the image lacks: name an image with both versions (quorum:image)`,
+        );
+    });
+    return `${programsOf(major)}/`;
+}
+
+/** Replaces the data of an older major version by its upgrade, and starts a private server on that. */
+async function upgrade(runner: Runner, old: Directory, { version }: DataKind, needs: Settings) {
+    const next = { path: `${old.path}-upgraded`, major: `${majorOf(version)}` };
+    const sockets = FOLDERS.run;
+    log(`upgrade the data from PostgreSQL ${old.major} to ${next.major}`);
+    await createTarget(runner, old, next);
+    const settings = { config_file: configure(runner, needs) };
+    await pgUpgrade(runner, { old, next, sockets, settings }).catch((error: unknown) => {
+        if (!(error instanceof Refused)) throw error;
+        throw new Refused(
+            `${error.message}. Start with quorum:version ${old.major}, fix that, and upgrade afterwards`,
+        );
+    });
+    fs.rmSync(old.path, { recursive: true });
+    fs.renameSync(next.path, old.path);
+    const server = await startServer(runner, old.path, needs);
+    if (server.hasEnded()) throw server.failure();
+    const notes = await finishUpgrade(runner, askNames(runner), { major: next.major, sockets });
+    for (const note of notes) log(`NOTE: ${note}`);
+    return server;
+}
+
+/** A name may have a line break, so the rows of a query come as JSON. */
+const askNames =
+    (runner: Runner): AskNames =>
+    async (database, statement) => {
+        const input = statement.startsWith("SELECT")
+            ? `SELECT json_agg(name) FROM (${statement}) AS found`
+            : statement;
+        return JSON.parse(
+            (await psql(runner, socketOf(quoted(database)), input)) || "[]",
+        ) as string[];
+    };
+
+/** A value in a connection string. */
+const quoted = (value: string): string => `'${value.replaceAll(/['\\]/g, "\\$&")}'`;
 
 function walOf({ folder, from, position }: Replay): Wal {
     const { history, byte } = wal.pointOf(position);
@@ -174,8 +242,8 @@ function completeSegments(data: string, { folder, files }: Replay): void {
 }
 
 /** The settings without which the data cannot be recovered or read. */
-async function needsOf(runner: Runner, data: string): Promise<Settings> {
-    const control = await runner.run(["pg_controldata", data]);
+async function needsOf(runner: Runner, data: string, programs: string): Promise<Settings> {
+    const control = await runner.run([`${programs}pg_controldata`, data]);
     const configuration = readText(`${data}/postgresql.conf`);
     return {
         max_prepared_transactions: Math.max(
@@ -232,7 +300,7 @@ async function rollBackPrepared(runner: Runner): Promise<void> {
     for (const name of names) {
         await psql(
             runner,
-            socketOf(`'${name.replaceAll(/['\\]/g, "\\$&")}'`),
+            socketOf(quoted(name)),
             "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \\gexec",
         );
     }

@@ -10,6 +10,8 @@ export type Timeline = readonly [number: number, begin: number];
 
 /** A byte of the WAL, with the timelines that lead to it. */
 export interface Point {
+    /** The system identifier. A major upgrade changes it, and the timelines begin again. */
+    readonly system?: string | undefined;
     readonly history: readonly Timeline[];
     readonly byte: number;
 }
@@ -28,11 +30,12 @@ export function parseHistory(timeline: number, file: string): Timeline[] {
 }
 
 /** Timelines that have no byte before the point are left out, so that each point has one text. */
-export const positionOf = ({ history, byte }: Point): Position =>
-    JSON.stringify({ history: history.filter(([, begin]) => begin < byte), byte });
+export const positionOf = ({ system, history, byte }: Point): Position =>
+    JSON.stringify({ system, history: history.filter(([, begin]) => begin < byte), byte });
 export const pointOf = (position: Position): Point => JSON.parse(position) as Point;
 
 export function includes(all: Point, part: Point): boolean {
+    if (all.system !== part.system) return false;
     const [number, begin] = part.history.at(-1)!;
     const at = all.history.findIndex((timeline) => timeline[0] === number && timeline[1] === begin);
     return at !== -1 && part.byte <= Math.min(all.byte, all.history[at + 1]?.[1] ?? Infinity);

@@ -7,6 +7,7 @@ import type { Tools } from "../../../../pod/pod";
 import { CommandError } from "../../../../pod/runner";
 import { type Network, withSession } from "../network";
 import { dataDirectoryOn, DISK, type ServerSettings, type UserSettings } from "../plans";
+import { optionsOf } from "../upgrade/pg-upgrade";
 
 /** It has the path of a member's data directory, because a setting may name files beside that. */
 const DATA = dataDirectoryOn(DISK);
@@ -23,9 +24,6 @@ const PRIVATE = {
 };
 
 type Run = (...command: string[]) => Promise<string>;
-
-const optionsOf = (settings: ServerSettings): string[] =>
-    Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
 
 /** The server's own error message, or the last line of the program. A program that has not run is no objection, and fails the job. */
 function complaintIn(error: unknown): string {

@@ -1,5 +1,5 @@
 // The check before members are restarted. Every member must lead or follow closely, so that one at a time can be away. And the next image
-// must have Patroni 4.1, and every library that the databases use.
+// must have Patroni 4.1, and every library that the databases use. Before a major upgrade, nothing may stand in its way.
 
 import { allowance, isAllowed } from "../../../../pod/jobs/job";
 import { awaitMembers } from "../../../../pod/jobs/upgrade-check";
@@ -10,18 +10,13 @@ import { CommandError } from "../../../../pod/runner";
 import { Members } from "../members";
 import type { Network } from "../network";
 import type { UpgradeCheckPart } from "../plans";
+import type { Session } from "../session";
+import { DATABASES } from "../upgrade/afterwards";
+import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "../upgrade/libraries";
+import { refuseObstacles } from "../upgrade/obstacles";
 import type { View } from "../view";
 
 type Check = UpgradeCheckJob<UpgradeCheckPart>;
-
-const PROGRAM_SECONDS = 60;
-
-const DATABASES = "SELECT datname AS name FROM pg_database WHERE datallowconn";
-const LIBRARIES = `SELECT DISTINCT library FROM (
-    SELECT probin FROM pg_proc WHERE oid >= 16384
-    UNION ALL SELECT CASE name WHEN 'local_preload_libraries' THEN 'plugins/' ELSE '' END || trim(unnest(string_to_array(setting, ',')), ' "')
-        FROM pg_settings WHERE name LIKE '%\\_preload\\_libraries' AND setting <> ''
-) AS used (library) WHERE library <> ''`;
 
 export function upgradeCheckVerbs(job: Check, network: Network): UpgradeCheckVerbs {
     const members = new Members(job.pod, network);
@@ -39,9 +34,13 @@ export function upgradeCheckVerbs(job: Check, network: Network): UpgradeCheckVer
             );
             const { leader } = await view();
             // The check of the members has passed, so the leader was allowed to be away. The restart may be its repair.
-            if (leader === undefined)
+            if (leader === undefined) {
                 job.log("no member leads, so the libraries of the image are not checked");
-            else await refuseMissingLibraries(job, await librariesInUse(job, members, leader));
+                return;
+            }
+            const used = await librariesInUse(job, members, leader);
+            await checkMajorUpgrade(job, members, leader);
+            await refuseMissingLibraries(job, used);
         },
     };
 }
@@ -67,7 +66,7 @@ async function refuseOldPatroni(tools: Tools): Promise<void> {
     }
 }
 
-/** pg_upgrade asks each database the same (src/bin/pg_upgrade/function.c). Refuses if a database does not answer. */
+/** Refuses if a database does not answer. */
 async function librariesInUse(job: Check, members: Members, leader: string): Promise<string[]> {
     const unread: string[] = [];
     const ask = <Row extends object>(database: string, query: string) =>
@@ -81,8 +80,7 @@ async function librariesInUse(job: Check, members: Members, leader: string): Pro
             });
     const used = new Set<string>();
     for (const { name } of await ask<{ name: string }>("postgres", DATABASES)) {
-        for (const { library } of await ask<{ library: string }>(name, LIBRARIES))
-            used.add(library);
+        for (const library of await ask<{ name: string }>(name, LIBRARIES)) used.add(library.name);
     }
     if (unread.length === 0 || isAllowed(job.plan.own.mayLack, "unchecked"))
         return [...used].sort();
@@ -92,19 +90,32 @@ async function librariesInUse(job: Check, members: Members, leader: string): Pro
     );
 }
 
-/** Prints each library that the image lacks. In an image that does not say where its libraries are, none is found. */
-const FIND_MISSING = `[[ -d $0 ]] && own=$0 || own=$(pg_config --pkglibdir) || own=/nowhere
-    for library; do
-        file=\${library/#\\$libdir/$own}
-        [[ $file == /* ]] || file=$own/$file
-        [[ -e $file || -e $file.so ]] || echo "\${library##*/}"
-    done`;
+/** The primary checks this again, and more, before writes stop. Here it spares the members a restart with an image that is of no use. */
+async function checkMajorUpgrade(job: Check, members: Members, leader: string): Promise<void> {
+    const { pod, record, plan } = job;
+    if (record.major === "" || Number(record.major) >= plan.own.major) return;
+    const [from, to] = [record.major, `${plan.own.major}`];
+    const ask = async (database: string, query: string) => {
+        const work = (session: Session) => session.rows<{ name: string }>(query);
+        return (await members.withSession(leader, work, { database })).map(({ name }) => name);
+    };
+    await refuseObstacles({ pod, ask, members: record.members, from, to }).catch(
+        (error: unknown) => {
+            // The primary asks as the superuser, whom no database refuses.
+            if (!(error instanceof Refused))
+                return job.log(`not all is checked yet: ${messageOf(error)}`);
+            throw new Refused(
+                `the upgrade to PostgreSQL ${to} would fail: ${error.message}. No member was touched.`,
+            );
+        },
+    );
+}
 
 async function refuseMissingLibraries(job: Check, used: readonly string[]): Promise<void> {
     const { major, mayLack } = job.plan.own;
-    const command = ["bash", "-c", FIND_MISSING, `/usr/lib/postgresql/${major}/lib`, ...used];
-    const said = await (await job.pod.tools()).run(command, { seconds: PROGRAM_SECONDS });
-    const missing = said.split("\n").filter(Boolean);
+    // The members start with the version of their data.
+    const tools = await job.pod.tools();
+    const missing = await missingLibraries(tools, job.record.major || `${major}`, used);
     if (missing.length === 0 || isAllowed(mayLack, ...missing)) return;
     throw new Refused(
         `the image has no library ${missing.join(", ")}, which the databases use: a server would not start without one that it preloads, ` +

@@ -3,7 +3,8 @@
 # connects as postgres, which needs a member's own socket: the client pod has none.
 set -euo pipefail
 # Debian's psql is a wrapper that needs Perl, which not every image has.
-PATH=$QUORUM_PROGRAMS:$PATH
+# A member has the version of its data.
+PATH=${QUORUM_PROGRAMS:-/usr/lib/postgresql/$(cat /quorum/data/pgdata/PG_VERSION || :)/bin}:$PATH
 
 if [[ ${1:-} == --admin ]]; then
   if [[ ! -S /run/postgresql/.s.PGSQL.5432 ]]; then

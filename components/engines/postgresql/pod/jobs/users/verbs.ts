@@ -4,7 +4,7 @@ import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
 import { onCode } from "../../../../../pod/log";
 import { sleep } from "../../../../../pod/wait";
 import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
-import { Members, verifiedLogin } from "../../members";
+import { Members, superuserLogin, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
 import { literal, named, type Session } from "../../session";
@@ -55,10 +55,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         { member, database = "postgres" }: { member?: string | undefined; database?: string } = {},
     ) => {
         const host = member === undefined ? pod.serviceHost() : pod.hostOf(member);
-        const password = pod.password("superuser-password");
-        const login = verifiedLogin(pod, { host, database, user: "postgres", password });
-        const identity = { cert: pod.certificate("node.crt"), key: pod.certificate("node.key") };
-        return withSession(network, { ...login, identity }, (session) =>
+        return withSession(network, superuserLogin(pod, host, database), (session) =>
             session.rows(LOCK_TIMEOUT).then(() => work(session)),
         );
     };

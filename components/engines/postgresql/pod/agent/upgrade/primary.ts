@@ -1,0 +1,204 @@
+// The primary's part of a major upgrade (../../upgrade/steps.ts).
+
+import { Refused } from "../../../../../pod/log";
+import type { Tools } from "../../../../../pod/pod";
+import { without } from "../../../../../pod/record";
+import { CommandError } from "../../../../../pod/runner";
+import { runEach, withSession } from "../../network";
+import { SQL_PORT } from "../../plans";
+import { named, type Session } from "../../session";
+import { refuseObstacles } from "../../upgrade/obstacles";
+import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
+import { BEAT_SECONDS, SILENT_SECONDS } from "../../upgrade/steps";
+import { podOf } from "../../view";
+import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
+import { type Attempt, folderOf } from "./attempt";
+import { pack } from "./catalogue";
+
+/** Time limits, in seconds: of each program of the trial, and of a statement. */
+const TRIAL_SECONDS = 3600;
+const STATEMENT_SECONDS = 60;
+/** While writes are stopped, a step may take ten times as long as the trial did, and so many seconds more. */
+const SPARE_SECONDS = 120;
+
+export const packOf = ({ context }: Attempt): string => `${folderOf(context)}/catalogue.tar.gz`;
+
+export async function leadUpgrade(attempt: Attempt): Promise<void> {
+    const { member, server, clock } = attempt.context;
+    const stopBeating = beat(attempt);
+    try {
+        const began = clock.now();
+        await check(attempt);
+        const seconds = Math.ceil(10 * (clock.now() - began)) + SPARE_SECONDS;
+        await awaitReplicas(attempt, "said that it takes part", SILENT_SECONDS);
+        await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
+        const rights = await server.names("postgres", RIGHTS);
+        await stop(attempt);
+        await convert(attempt, seconds);
+        await confirm(attempt, rights, seconds);
+        await commit(attempt);
+        member.log(`the upgrade to PostgreSQL ${attempt.next.major} is committed`);
+    } finally {
+        stopBeating();
+    }
+}
+
+function beat(attempt: Attempt): () => void {
+    let isOver = false;
+    void (async () => {
+        for (; !isOver; await attempt.context.clock.sleep(BEAT_SECONDS)) {
+            await attempt.change(({ beat }) => ({ beat: beat + 1 })).catch(() => undefined);
+        }
+    })();
+    return () => (isOver = true);
+}
+
+async function check(attempt: Attempt): Promise<void> {
+    const { context, old, next, members, sockets } = attempt;
+    const { member, server } = context;
+    const ask = server.names.bind(server);
+    await refuseObstacles({ pod: member.pod, ask, members, from: old.major, to: next.major });
+    const tools = await member.pod.tools();
+    await createTarget(tools, old, next);
+    await pgUpgrade(tools, { old, next, sockets, isCheck: true, seconds: TRIAL_SECONDS });
+    await trySchema(attempt, tools);
+}
+
+/**
+ * Loads the catalogue into a server of the new version, as pg_upgrade will. Its option --check does not do that, so it misses a view on a
+ * column that the new catalogue lacks.
+ */
+async function trySchema(attempt: Attempt, tools: Tools): Promise<void> {
+    const { context, old, next, sockets } = attempt;
+    const trial = { ...next, path: `${folderOf(context)}/trial` };
+    const dump = `--file=${trial.path}/schema.sql`;
+    const run = (program: string, host: string, ...args: string[]) =>
+        tools.run(
+            commandOf(next.major, program, `--host=${host}`, "--username=postgres", ...args),
+            {
+                seconds: TRIAL_SECONDS,
+            },
+        );
+    await createTarget(tools, old, trial);
+    await run(
+        ...["pg_dumpall", context.member.plan.own.sockets, dump, "--no-sync"],
+        ...["--binary-upgrade", "--schema-only", "--quote-all-identifiers"],
+        `--lock-wait-timeout=${STATEMENT_SECONDS * 1000}`,
+    );
+    const cheap = { listen_addresses: "", fsync: "off", max_wal_size: "64MB", wal_keep_size: "0" };
+    const server = await attempt.startServer(tools, trial, cheap, "-b");
+    try {
+        const strict = ["--no-psqlrc", "--quiet", "--output=/dev/null", "--set=ON_ERROR_STOP=1"];
+        await run("psql", sockets, dump, ...strict, "--dbname=postgres");
+    } catch (error) {
+        if (!(error instanceof CommandError)) throw error;
+        // The server's log has the statement. That of a role would have its password.
+        const [, reason = error.message, statement = ""] =
+            /ERROR: {2}(.*)[^]*?STATEMENT: {2}(?:--.*\s+)*(.*?)(?: PASSWORD .*)?$/m.exec(
+                server.errors(),
+            ) ?? [];
+        throw new Refused(
+            `PostgreSQL ${next.major} does not take the schema: ${reason}, in: ${statement.trim()}. Change or drop that object`,
+        );
+    } finally {
+        await attempt.stopPrograms();
+        await context.data.removeFolder(trial.path);
+    }
+}
+
+async function awaitReplicas(attempt: Attempt, what: string, seconds: number): Promise<void> {
+    const replicas = without(attempt.members, attempt.upgrade.primary);
+    const areReady = ({ ready }: { ready: readonly string[] }) =>
+        without(replicas, ...ready).length === 0;
+    await attempt.await(`not each of ${replicas.join(", ")} has ${what}`, areReady, seconds);
+}
+
+/** The server ends only when each replica that streams has received its last checkpoint. */
+async function stop(attempt: Attempt): Promise<void> {
+    const { member, members, data } = attempt.context;
+    const view = await members.view(await member.readRecord());
+    const behind = without(attempt.members, ...view.upToDate);
+    if (view.leader !== member.name) throw new Error("it does not lead any more");
+    if (behind.length > 0) throw new Error(`${behind.join(", ")} does not follow it closely`);
+    await attempt.change(() => ({ step: "stop", ready: [] }));
+    member.log(`${member.name} stops for the upgrade to PostgreSQL ${attempt.next.major}`);
+    await drainPooler(attempt.context);
+    await attempt.stopServer();
+    const control = await data.control();
+    if (control("Database cluster state") !== "shut down") {
+        throw new Error("its server has not stopped cleanly");
+    }
+    const checkpoint = control("Latest checkpoint location");
+    await attempt.change(() => ({ step: "convert", checkpoint }));
+}
+
+async function convert(attempt: Attempt, seconds: number): Promise<void> {
+    const { context, old, next, sockets } = attempt;
+    context.data.prepareStart();
+    copyConfiguration(old, next);
+    attempt.mayLeaveServer = true;
+    await pgUpgrade(await attempt.tools(), { old, next, sockets, seconds }).catch(
+        (error: unknown) => {
+            attempt.mayLeaveServer = !(error instanceof Refused);
+            throw error;
+        },
+    );
+    attempt.mayLeaveServer = false;
+    if (attempt.members.length > 1) await pack(old.path, next.path, packOf(attempt));
+}
+
+/** Only the replicas' agents and servers can log in. */
+const ACCESS = `local all postgres peer
+hostssl replication replication all scram-sha-256
+hostssl postgres postgres all scram-sha-256 clientcert=verify-ca
+`;
+
+/** Rights on the whole server. pg_upgrade creates the owners' objects as the superuser, which can run their code (SECURITY.md). */
+const RIGHTS = `SELECT format('%I %s', rolname, right_) AS name FROM pg_roles r, LATERAL (
+        SELECT unnest(ARRAY[CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END,
+            CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END])
+        UNION SELECT 'IN ROLE ' || roleid::regrole FROM pg_auth_members WHERE member = r.oid
+    ) AS rights (right_) WHERE right_ IS NOT NULL AND r.oid >= 16384`;
+
+/** It changes only the catalogue, which the old data does not share. */
+const FIRST_WRITE = [
+    "SET synchronous_commit = remote_apply",
+    "CREATE SCHEMA quorum_upgrade; DROP SCHEMA quorum_upgrade",
+];
+
+/** Runs the new version without clients, until a majority has applied a write and every replica has its new directory. */
+async function confirm(attempt: Attempt, rights: readonly string[], seconds: number) {
+    const { context, next, sockets, confirming } = attempt;
+    const tools = await attempt.tools();
+    const names = confirming.map((member) => named(podOf(member))).join();
+    await attempt.startServer(tools, next, {
+        listen_addresses: "*",
+        hba_file: tools.file("pg_hba.conf", ACCESS),
+        synchronous_standby_names: names && `ANY ${confirming.length} (${names})`,
+    });
+    await attempt.change(() => ({ step: "link" }));
+    await awaitReplicas(attempt, "made its new data directory", seconds);
+    const login = { host: sockets, port: SQL_PORT, database: "postgres", user: "postgres" };
+    const write = async (session: Session) => {
+        const found = await session.rows<{ name: string }>(RIGHTS);
+        const gained = without(
+            found.map(({ name }) => name),
+            ...rights,
+        );
+        if (gained.length > 0) throw new Refused(`roles have new rights: ${gained.join(", ")}`);
+        await runEach(session, FIRST_WRITE);
+    };
+    await withSession(context.network, { to: "socket", ...login, seconds: SILENT_SECONDS }, write);
+    await attempt.stopPrograms();
+}
+
+/** The new data has another system identifier, and its timelines begin again. */
+async function commit(attempt: Attempt): Promise<void> {
+    const { context, next } = attempt;
+    const control = await context.data.run(commandOf(next.major, "pg_controldata", next.path));
+    const clusterId = /^Database system identifier: *(\d+)$/m.exec(control)![1]!;
+    await attempt.change(() => ({ step: "committed" }), {
+        ...{ clusterId, major: next.major },
+        ...{ timelines: {}, positions: {}, elected: "", copying: "" },
+    });
+}

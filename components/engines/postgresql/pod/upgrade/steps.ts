@@ -1,0 +1,49 @@
+// The steps of a major upgrade in place. The job asks for it in the cluster record, and the members' agents do it.
+//
+//   check       The cluster runs. The primary tries the upgrade with the catalogue alone.
+//   stop        The primary stops. No replica is promoted from now on.
+//   convert     The primary runs pg_upgrade. The replicas stop at its last checkpoint.
+//   link        Each replica links its own files into a copy of the new catalogue. A majority confirms one write, without any client.
+//   committed   The new data is the cluster's. The members start with it.
+//   done        Extensions and statistics are updated.
+//
+// Until `committed` no table of the old data has changed, on any member. So anyone may write `failed` instead, and the members start with
+// the old data. The API server accepts only one of these two writes.
+
+import type { Changes, ClusterRecord, MajorUpgrade } from "../../../../pod/record";
+
+/** The seconds between two signs of life of the primary, and the seconds without one after which the others end the upgrade. */
+export const BEAT_SECONDS = 3;
+export const SILENT_SECONDS = 30;
+
+const UNDECIDED = ["check", "stop", "convert", "link"] as const;
+type Undecided = MajorUpgrade & { readonly step: (typeof UNDECIDED)[number] };
+
+export const isUndecided = (upgrade: MajorUpgrade | undefined): upgrade is Undecided =>
+    UNDECIDED.some((step) => step === upgrade?.step);
+
+/** Whether no member may accept writes. */
+export const stopsWrites = ({ upgrade }: ClusterRecord): boolean =>
+    isUndecided(upgrade) && upgrade.step !== "check";
+
+/** The most characters of a reason. All annotations of an object together may have 256 KiB. */
+const REASON_LENGTH = 3000;
+
+/** The change that ends an attempt, unless it is decided already. */
+export const failed =
+    ({ attempt }: MajorUpgrade, reason: string) =>
+    ({ upgrade }: ClusterRecord): Changes =>
+        isUndecided(upgrade) && upgrade.attempt === attempt
+            ? { upgrade: { ...upgrade, step: "failed", notes: [reason.slice(0, REASON_LENGTH)] } }
+            : {};
+
+/** Returns a function that is given each reading of the upgrade. It says why the upgrade must end, once the primary is silent. */
+export function silenceWatch(now: () => number): (upgrade: MajorUpgrade) => string | undefined {
+    let last = { beat: -1, at: 0 };
+    return ({ beat, primary }) => {
+        if (beat !== last.beat) last = { beat, at: now() };
+        return now() < last.at + SILENT_SECONDS
+            ? undefined
+            : `${primary} has given no sign of life for ${SILENT_SECONDS} s`;
+    };
+}

@@ -1,0 +1,76 @@
+// What the tests and the benchmark of PostgreSQL's major upgrade share: a cluster of 17 with a shop's schema, and clients that write.
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { type ClusterRecord, recordOf } from "../../components/pod/record.js";
+import { contentOf } from "../migration/postgresql/content.js";
+import { Database, NUMBERED, type Writers } from "./backup.js";
+import { type Config, succeeded } from "./stack.js";
+import { postgresql } from "./subjects.js";
+
+/** Both images have both versions. */
+export const OLD = { image: "localhost/postgresql:17", version: "17" };
+export const NEW = { image: "localhost/postgresql:18", version: "18" };
+
+/** As with Spilo's image, only the version changes. The entry is needed because the sandbox's tag names 18. */
+export const OLD_IN_NEW_IMAGE = { ...NEW, version: "17", allowChanges: [`image:${NEW.image}`] };
+
+const SHOP = readFileSync(
+    path.join(import.meta.dirname, "../migration/postgresql/shop.sql"),
+    "utf8",
+)
+    // Quorum has an account of that name.
+    .replace(/^CREATE ROLE replication .*$/m, "");
+
+/** Rows of a kilobyte with an index, and relations that a replica links in another way. */
+const ballast = (megabytes: number) => `
+    CREATE TABLE ballast (id int PRIMARY KEY, pad text);
+    INSERT INTO ballast SELECT n, repeat(md5(n::text), 32) FROM generate_series(1, ${megabytes * 900}) n;
+    CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000) AS id;
+    SELECT lo_from_bytea(4711, repeat('large object', 10000)::bytea);
+    GRANT CONNECT ON DATABASE app TO quorum;
+    VACUUM ANALYZE;`;
+
+/** Runs statements as the superuser in the application's database. Default member: the primary. */
+export async function inApp(database: Database, statements: string, member?: string) {
+    const on = member ?? (await postgresql.leader(database.namespace));
+    return (await database.asSuperuser(on, `\\connect app\n${statements}`)).trim();
+}
+
+export async function openShop(name: string, megabytes: number, config: Config) {
+    const database = await Database.open(postgresql, name);
+    succeeded(await database.up(config));
+    await inApp(database, SHOP + ballast(megabytes));
+    await database.ask(NUMBERED);
+    return database;
+}
+
+/** A line for each table and large object of a member, read without Quorum's code. It leaves out what clients change, and what a replica lacks. */
+export async function shopOn(database: Database, member?: string): Promise<string[]> {
+    const run = (statements: string) =>
+        inApp(
+            database,
+            statements.replace(
+                "WHERE schemaname",
+                "WHERE tablename NOT IN ('cache', 'numbered') AND schemaname",
+            ),
+            member,
+        );
+    const sequences = /\|[tf]$/;
+    const lines = (await contentOf(run)).split("\n").filter((line) => !sequences.test(line));
+    return [...lines, await inApp(database, "SELECT md5(lo_get(4711))", member)];
+}
+
+export const versionOn = (database: Database, member?: string): Promise<string> =>
+    inApp(database, "SELECT current_setting('server_version_num')::int / 10000", member);
+
+export const recordIn = async ({ namespace, name }: Database): Promise<ClusterRecord> =>
+    recordOf(await namespace.get("endpointslice", `${name}-write`));
+
+/** The longest time between two acknowledged writes since a time, in seconds. */
+export function longestGap({ writes }: Writers, since: number): number {
+    const times = writes.flatMap(({ acknowledged = 0 }) =>
+        acknowledged > since ? acknowledged : [],
+    );
+    const all = [since, ...times.sort((one, other) => one - other), Date.now()];
+    return all.reduce((most, time, at) => Math.max(most, time - (all[at - 1] ?? time)), 0) / 1000;
+}

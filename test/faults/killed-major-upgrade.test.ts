@@ -1,0 +1,127 @@
+// PostgreSQL's major upgrade on real pods, killed at random moments under writes. QUORUM_UPGRADE_KILLS sets the number of rounds, and
+// QUORUM_UPGRADE_VICTIMS what is killed.
+import { randomInt } from "node:crypto";
+import { afterAll, beforeAll, expect } from "vitest";
+import { ensureSandbox } from "../../sandbox/index.js";
+import { type Database, Writers } from "../cluster/backup.js";
+import { eventually } from "../cluster/kubernetes.js";
+import {
+    longestGap,
+    OLD_IN_NEW_IMAGE,
+    openShop,
+    recordIn,
+    shopOn,
+    versionOn,
+} from "../cluster/major-upgrade.js";
+import { testUnless } from "../cluster/skipped.js";
+import { succeeded } from "../cluster/stack.js";
+import { postgresql } from "../cluster/subjects.js";
+import { sleep } from "../cluster/workload.js";
+import { NO_MICROMAMBA } from "../lacks.js";
+
+const NAME = "killed-major";
+const MEMBERS = ["a", "b", "c"].map((zone) => `${NAME}-${zone}-0`);
+const STEPS = ["check", "stop", "convert", "link", "committed", "done", "failed"];
+/** The longest time from the beginning of a step to the kill, in milliseconds. Most steps take about that long. */
+const DELAY = 3000;
+
+const NOW = ["--grace-period=0", "--force"];
+const killPod = async ({ namespace }: Database, member: string) => {
+    await namespace.killFromOutside(member, "postgresql");
+    await namespace.kubectl("delete", "pod", `${member}-0`, ...NOW);
+};
+
+/** The CLI is killed by the stack itself. */
+const KILLS: Readonly<Record<string, (database: Database, primary: string) => Promise<unknown>>> = {
+    primary: killPod,
+    cli: () => Promise.resolve(),
+    job: ({ namespace }) =>
+        namespace.kubectl(
+            "delete",
+            "pods",
+            "-l",
+            "app.kubernetes.io/component=major-upgrade",
+            ...NOW,
+        ),
+    replica: (database, primary) =>
+        killPod(database, MEMBERS.filter((each) => each !== primary)[randomInt(2)]!),
+    agent: ({ namespace }, primary) => namespace.inside(primary, "agent", "sh", "-c", "kill 1"),
+};
+const victims = process.env["QUORUM_UPGRADE_VICTIMS"]?.split(",") ?? Object.keys(KILLS);
+const rounds = Number(process.env["QUORUM_UPGRADE_KILLS"] ?? victims.length);
+
+/** A cluster of 17, or none. */
+let shop: { database: Database; content: string[]; writers: Writers } | undefined;
+
+beforeAll(() => ensureSandbox(["postgresql"]));
+afterAll(remove);
+
+async function remove(): Promise<void> {
+    await shop?.writers.stop();
+    await shop?.database.lose();
+    shop = undefined;
+}
+
+/** Starts the upgrade, and kills something in it. Resolves to the step in which that was. */
+async function killedUpgrade(database: Database, victim: string): Promise<string> {
+    const wanted = { ...database.config, version: "18" };
+    const earlier = (await recordIn(database)).upgrade?.attempt;
+    const target = randomInt(STEPS.indexOf("done"));
+    let hit = "";
+    const kill = async () => {
+        for (let step = -1; step < target; await sleep(200)) {
+            const { upgrade } = await recordIn(database);
+            if (upgrade && upgrade.attempt !== earlier) step = STEPS.indexOf(upgrade.step);
+        }
+        await sleep(randomInt(DELAY));
+        const { step, primary } = (await recordIn(database)).upgrade!;
+        hit = step;
+        await KILLS[victim]!(database, primary);
+        return true;
+    };
+    if (victim === "cli") await database.stack.killedUp(wanted, kill);
+    else await Promise.all([database.stack.up(wanted), kill()]);
+    return hit;
+}
+
+for (let round = 0; round < rounds; round++) {
+    const victim = victims[round % victims.length]!;
+    testUnless(NO_MICROMAMBA)(
+        `${round + 1}: after a kill of the ${victim}, the next update has all rows`,
+        async () => {
+            if (!shop) {
+                const database = await openShop(NAME, 5, OLD_IN_NEW_IMAGE);
+                shop = { database, content: await shopOn(database), writers: new Writers() };
+            }
+            const { database, content, writers } = shop;
+            writers.start(await database.numberedConnector(), 1, 200);
+            const began = Date.now();
+            const step = await killedUpgrade(database, victim);
+            // After an upgrade that has failed, people try again or go back.
+            const goesBack =
+                (await recordIn(database)).upgrade!.step === "failed" && randomInt(3) > 0;
+            const version = goesBack ? "17" : "18";
+            succeeded(await database.stack.up({ ...database.config, version }));
+            const ended = Date.now();
+            await eventually("a write", 120, () =>
+                Promise.resolve(
+                    writers.writes.some(({ acknowledged = 0 }) => acknowledged > ended),
+                ),
+            );
+            const gap = longestGap(writers, began).toFixed(0);
+            await writers.stop();
+            console.log(
+                `round ${round + 1}: ${victim} killed in step ${step}; then ${version}; ${gap} s without writes`,
+            );
+            expect(writers.wrongAt(Date.now(), await database.rows()).lost).toEqual([]);
+            await eventually("all members to take part", 180, () =>
+                postgresql.allIn(database.namespace, 3),
+            );
+            for (const member of MEMBERS) {
+                expect(await versionOn(database, member)).toBe(version);
+                expect(await shopOn(database, member)).toEqual(content);
+            }
+            if (version === "18") await remove();
+        },
+    );
+}

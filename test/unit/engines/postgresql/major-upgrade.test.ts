@@ -1,0 +1,193 @@
+// The major upgrade without servers: the files of a replica, a start after a kill at each point, the job, and the change rules.
+// test/backup/major-upgrade.test.ts and test/faults/killed-major-upgrade.test.ts run it on real pods.
+import {
+    createReadStream,
+    existsSync,
+    linkSync,
+    readdirSync,
+    readFileSync,
+    renameSync,
+    statSync,
+} from "node:fs";
+import { describe, expect, test } from "vitest";
+import {
+    pack,
+    unpack,
+} from "../../../../components/engines/postgresql/pod/agent/upgrade/catalogue.js";
+import { includes } from "../../../../components/engines/postgresql/pod/backup/wal.js";
+import { upgradeMajor } from "../../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
+import { awaitStart } from "../../../../components/pod/agent/main.js";
+import { EMPTY_RECORD, type MajorUpgrade } from "../../../../components/pod/record.js";
+import { acceptSpec } from "../../../../components/rules/accept.js";
+import { findChanges } from "../../../../components/rules/changes.js";
+import { startOf } from "../../../../components/rules/reality.js";
+import type { Running } from "../../../../components/running/running.js";
+import { A, B, Scene } from "../../pod/scene.js";
+import { Agents } from "./agents.js";
+import { FORMED, IDENTITY, ImitatedCluster } from "./imitation.js";
+
+const NEW_IDENTITY = "7380000000000000002";
+const upgradeAt = (step: MajorUpgrade["step"]): MajorUpgrade => ({
+    ...{ attempt: "1", from: IDENTITY, major: "18", primary: A },
+    ...{ step, ready: [], beat: 0, notes: [] },
+});
+
+describe("a replica's new directory", () => {
+    /** Table 100 has two segments, 200 is unlogged, and 1259 is a part of the catalogue. */
+    async function linked(ofReplica: readonly string[]) {
+        const scene = new Scene();
+        const disk = scene.folder("disk");
+        const write = (folder: string, names: readonly string[]) =>
+            scene.mount(
+                "disk",
+                Object.fromEntries(names.map((name) => [`${folder}/${name}`, folder])),
+            );
+        const shared = ["100", "100.1", "100_fsm", "200"].map((name) => `base/5/${name}`);
+        write("old", [...shared, "base/5/1259"]);
+        write("new", ["base/5/1259", "base/5/200_init", "pg_replslot/orders/state"]);
+        for (const file of shared) linkSync(`${disk}/old/${file}`, `${disk}/new/${file}`);
+        write(
+            "replica",
+            ofReplica.map((name) => `base/5/${name}`),
+        );
+        await pack(`${disk}/old`, `${disk}/new`, `${disk}/pack`);
+        await unpack(`${disk}/replica`, `${disk}/made`, createReadStream(`${disk}/pack`));
+        return `${disk}/made`;
+    }
+
+    test("has the primary's catalogue, links to its own tables, and no slot", async () => {
+        const made = await linked(["100", "100.1", "100_vm", "200_init", "1259"]);
+        const files = readdirSync(`${made}/base/5`).map((name) => {
+            const file = `${made}/base/5/${name}`;
+            return `${name}: ${readFileSync(file, "utf8")}, ${statSync(file).nlink}`;
+        });
+        expect(files.sort()).toEqual([
+            ...["100.1: replica, 2", "100: replica, 2", "100_vm: replica, 2"],
+            ...["1259: new, 1", "200_init: new, 1"],
+        ]);
+        expect(readdirSync(`${made}/pg_replslot`)).toEqual([]);
+    });
+
+    test("is refused if the replica lacks a table", () =>
+        expect(linked(["100.1", "1259"])).rejects.toThrow(
+            "its old data lacks the file base/5/100",
+        ));
+});
+
+describe("a member that starts after a kill", () => {
+    /** Both directories are there, as after pg_upgrade. */
+    function killedAt(step: MajorUpgrade["step"]) {
+        const clusterId = step === "committed" ? NEW_IDENTITY : IDENTITY;
+        const cluster = new Agents({ ...FORMED, clusterId, elected: A, upgrade: upgradeAt(step) });
+        const { member, verbs, disk } = cluster.agent(A, {});
+        const control = readFileSync(`${disk}/pgdata/global/pg_control`, "utf8");
+        cluster.scene.mount("disk", {
+            [`${A}/upgrade/new/PG_VERSION`]: "18",
+            [`${A}/upgrade/new/global/pg_control`]: control.replace(IDENTITY, NEW_IDENTITY),
+        });
+        renameSync(`${disk}/pgdata/global/pg_control`, `${disk}/pgdata/global/pg_control.old`);
+        cluster.note("leader", { leader: `${B}-0`, optime: "1" });
+        const started = async () => {
+            await awaitStart(member, verbs);
+            return /\d{19}/.exec(readFileSync(`${disk}/pgdata/global/pg_control`, "utf8"))![0];
+        };
+        return { cluster, disk, started };
+    }
+
+    test.each(["check", "stop", "convert", "link", "failed"] as const)(
+        "in step %s ends the upgrade, and has its old data",
+        async (step) => {
+            const { cluster, started } = killedAt(step);
+            expect(await started()).toBe(IDENTITY);
+            expect(cluster.scene.api.record.upgrade!.step).toBe("failed");
+            expect(cluster.notes("config").initialize).toBe(IDENTITY);
+        },
+    );
+
+    test.each([false, true])(
+        "after the commit has the new data; between two renames: %s",
+        async (isBetween) => {
+            const { cluster, disk, started } = killedAt("committed");
+            if (isBetween) renameSync(`${disk}/pgdata`, `${disk}/upgrade/old`);
+            expect(await started()).toBe(NEW_IDENTITY);
+            expect(existsSync(`${disk}/upgrade/new`)).toBe(false);
+            expect(cluster.notes("config").initialize).toBe(NEW_IDENTITY);
+        },
+    );
+});
+
+test.each(["stop", "convert", "link"] as const)(
+    "no replica is promoted in step %s",
+    async (step) => {
+        const mayPromote = (upgrade: MajorUpgrade) =>
+            new Agents({ ...FORMED, upgrade }).agent(B, {}).hooks["promote"]!([]);
+        expect(await mayPromote(upgradeAt(step))).toBe(false);
+        expect(await mayPromote(upgradeAt("failed"))).toBe(true);
+    },
+);
+
+describe("the job", () => {
+    async function ending(record: object, major = "18") {
+        const cluster = new ImitatedCluster({ ...FORMED, ...record });
+        const job = cluster.scene.job({ timeout: 300, major, own: {} });
+        return cluster.scene.ending(upgradeMajor(job, cluster.network()));
+    }
+
+    test("ends an upgrade whose primary does nothing", async () => {
+        expect((await ending({ major: "17" })).output).toContain(
+            `REFUSED: the upgrade to PostgreSQL 18 was not made: ${A} has given no sign of life for 30 s`,
+        );
+    });
+
+    test("refuses a version that is older than the data", async () => {
+        expect((await ending({ major: "18" }, "17")).output).toContain(
+            "REFUSED: the data is that of PostgreSQL 18, which 17 cannot read",
+        );
+    });
+
+    test("repeats the notes of an upgrade that has ended while no job ran", async () => {
+        const upgrade = { ...upgradeAt("done"), notes: ["an extension keeps its old version"] };
+        expect((await ending({ major: "18", upgrade })).output).toBe(
+            "done: the members run PostgreSQL 18. NOTE: an extension keeps its old version",
+        );
+    });
+});
+
+test("no position of the new version includes one of the old", () => {
+    const at = (system: string, byte: number) => ({ system, history: [[1, 0]] as const, byte });
+    expect(includes(at(IDENTITY, 2), at(IDENTITY, 1))).toBe(true);
+    expect(includes(at(NEW_IDENTITY, 2), at(IDENTITY, 1))).toBe(false);
+});
+
+describe("the change rules", () => {
+    const spec = (version: string, more = {}) =>
+        acceptSpec({
+            name: "orders",
+            engine: "postgresql",
+            zones: ["a", "b", "c"],
+            version,
+            ...more,
+        }).spec;
+    const said = (...[old, wanted]: Parameters<typeof findChanges>) =>
+        findChanges(old, wanted).map(({ severity, reason }) => `${severity}: ${reason}`);
+
+    test("announce the outage, and no restart", () => {
+        expect(said(spec("17"), spec("18"))).toEqual([
+            expect.stringMatching(/^announced: pg_upgrade .* WRITES STOP .* no way back to 17\.$/),
+        ]);
+    });
+
+    test("refuse other settings in the same update", () => {
+        expect(said(spec("17"), spec("18", { settings: { work_mem: "8MB" } }))).toContain(
+            "refused: image or version and settings change at once: make them one update each.",
+        );
+    });
+
+    test.each([
+        ["18", "17"],
+        ["17", "18"],
+    ])("compare with the data: after an update to %s it has %s", (attempted, major) => {
+        const running = { members: [], record: { ...EMPTY_RECORD, major } } as unknown as Running;
+        expect(startOf(spec(attempted), false, running).old.version).toBe(major);
+    });
+});
