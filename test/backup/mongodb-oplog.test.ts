@@ -12,7 +12,8 @@ import { Entry, oplogOf, positionOf } from "../../components/engines/mongodb/pod
 import { PrivateServer } from "../../components/engines/mongodb/pod/backup/private-server.js";
 import { open } from "../../components/engines/mongodb/pod/backup/recover.js";
 import { COMPRESSOR } from "../../components/engines/mongodb/pod/plans.js";
-import { HARMLESS, withSettings } from "../../components/engines/mongodb/settings.js";
+import { withSettings } from "../../components/engines/mongodb/pod/settings.js";
+import { HARMLESS } from "../../components/engines/mongodb/settings.js";
 import type { BackupContext } from "../../components/pod/backup/database.js";
 import { Runner } from "../../components/pod/runner.js";
 import { sleep } from "../../components/pod/wait.js";

@@ -7,7 +7,14 @@ import { seriesOf } from "../../specification/series";
 import type { CompleteSpec, PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
-import { askingAgent, type Engine, type MemberPlan, type Needs, type Port } from "../engine";
+import {
+    askingAgent,
+    type Engine,
+    type JobPart,
+    type MemberPlan,
+    type Needs,
+    type Port,
+} from "../engine";
 import { exporter } from "./exporter";
 import {
     COMPRESSOR,
@@ -21,7 +28,8 @@ import {
     PRIVATE_FILES,
     USERS_DATABASE,
 } from "./pod/plans";
-import { settingRefusal, withSettings } from "./settings";
+import { withSettings } from "./pod/settings";
+import { settingRefusal } from "./settings";
 
 const MONGODB: Port = { name: "mongodb", port: PORT, scope: "client" };
 
@@ -195,9 +203,13 @@ function member(facts: PodFacts, self: Member): MemberPlan {
     };
 }
 
-function nextRelease({ version }: PodSpec): NextRelease {
+function upgradeCheck({ spec: { version, settings = {} } }: PodFacts): JobPart {
     const series = seriesOf(version);
-    return { series, sources: [series, ...SERIES[series]!] };
+    const own: NextRelease = { series, sources: [series, ...SERIES[series]!] };
+    if (Object.keys(settings).length === 0) return { own };
+    // A mongod that ends after it has read its settings takes up to 140 MiB [measured: 8.3.7].
+    const tools = { env: ON_EVERY_KERNEL, resources: { cpu: "50m", memory: "192Mi" } };
+    return { own: { ...own, settings }, tools };
 }
 
 function validate(spec: CompleteSpec): Problem[] {
@@ -326,7 +338,7 @@ export const mongodb: Engine = {
         },
     },
     certificates: { keys: "EC", reloaded: true },
-    upgradeCheck: ({ spec }) => ({ own: nextRelease(spec) }),
+    upgradeCheck,
     configuration,
     folder: path.join(__dirname, "pod"),
     driver: "mongodb",

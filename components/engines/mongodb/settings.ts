@@ -111,18 +111,3 @@ export function settingRefusal(spec: CompleteSpec, name: string, value: string) 
     const near = known.find((each) => each.endsWith(`.${name}`)) ?? nearest(known, name);
     return unknownSetting(name, near, spec.allowChanges);
 }
-
-type Section = Record<string, unknown>;
-
-/** Adds settings to a configuration. mongod reads every value from its text, so numbers may be strings. */
-export function withSettings(own: Section, settings: Readonly<Record<string, string>> = {}) {
-    const all = structuredClone(own);
-    for (const [name, value] of Object.entries(settings)) {
-        const path = name.split(".");
-        const key = path.pop()!;
-        const below = (section: Section, part: string) =>
-            (Object.hasOwn(section, part) ? section[part] : (section[part] = {})) as Section;
-        path.reduce(below, all)[key] = value;
-    }
-    return all;
-}

@@ -1,5 +1,7 @@
 // What MongoDB's definition tells its programs in pods, and the constants that both sides use.
 
+import type { Settings } from "./settings";
+
 export const PORT = 27017;
 
 /** Where the member's disk is mounted, and the data directory on it. */
@@ -52,4 +54,6 @@ export interface NextRelease {
     readonly series: string;
     /** The feature compatibility versions on which its servers start. */
     readonly sources: readonly string[];
+    /** Left out if there are none. The job has no mongod then. */
+    readonly settings?: Settings;
 }

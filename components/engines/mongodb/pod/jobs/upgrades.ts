@@ -11,6 +11,7 @@ import type { NextRelease } from "../plans";
 import { CATCH_UP_SECONDS, type ReplicaSet } from "../replica-set";
 import { isTooStale, remedyOfStale, TOO_STALE } from "../stale";
 import { Primary } from "./primary";
+import { checkSettings } from "./settings-check";
 
 /** Where all members may be away, it is enough to wait for an election (electionTimeoutMillis, 10 s). */
 const ELECTION_SECONDS = 30;
@@ -40,6 +41,10 @@ export function upgradeCheckVerbs(
         return `${TOO_STALE}. ${remedyOfStale(job.pod, member)}`;
     };
     return {
+        checkImage: async () => {
+            const { series, settings } = job.plan.own;
+            if (settings) await checkSettings(job.pod, series, settings);
+        },
         checkCluster: async () => {
             const { members } = job.record;
             const mayAllBeAway = isAllowed(job.plan.mayBeAway, ...members);
