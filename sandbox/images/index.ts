@@ -8,7 +8,7 @@ import { kaiwudb } from "./kaiwudb.js";
 import { kine } from "./kine.js";
 import { mongodb } from "./mongodb.js";
 import { mongodbExporter, monitoring } from "./monitoring.js";
-import { mysql } from "./mysql.js";
+import { mysql, previousMysql } from "./mysql.js";
 import { node, NODE_IMAGE } from "./node.js";
 import { olderServers } from "./older-servers.js";
 import { pooler } from "./pooler.js";
@@ -20,6 +20,7 @@ import { yugabytedb } from "./yugabytedb.js";
 export const RECIPES: readonly ImageRecipe[] = [
     base,
     mysql,
+    previousMysql,
     postgresql,
     cockroachdb,
     kaiwudb,

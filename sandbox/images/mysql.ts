@@ -1,5 +1,7 @@
-// The image of MySQL 9.7, from Debian: the server, its plugins and the client `mysql`, without MySQL Router and MySQL Shell.
+// The image of MySQL 9.7, from Debian: the server, its plugins and the client `mysql`, without MySQL Router and MySQL Shell. And
+// the image of 8.4, from which tests upgrade.
 
+import { installCommand } from "../conda.js";
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
 import { withRebuild, type ImageRecipe } from "./recipe.js";
 import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
@@ -44,4 +46,42 @@ export const mysql: ImageRecipe = {
         ],
     }),
     usually: 60,
+};
+
+export const PREVIOUS_MYSQL = { version: "8.4.2", image: "localhost/mysql:8.4" } as const;
+const PREFIX = "/opt/mysql";
+
+/** Debian has no 8.4, so this is conda-forge's build. */
+export const previousMysql: ImageRecipe = {
+    name: "mysql-8.4",
+    tags: [
+        {
+            reference: PREVIOUS_MYSQL.image,
+            config: {
+                User: `${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
+                Env: [`PATH=${PREFIX}/bin:/usr/bin:/bin`],
+            },
+        },
+    ],
+    root: databaseRoot({
+        user: "mysql",
+        home: "/var/lib/mysql",
+        packages: ["tzdata"],
+        after: [
+            [
+                ...installCommand(
+                    `"$1"${PREFIX}`,
+                    ["server", "client"].map((part) => `mysql-${part}=${PREVIOUS_MYSQL.version}`),
+                ),
+                // The programs contain the path at which they will be.
+                `--relocate-prefix ${PREFIX}`,
+            ].join(" "),
+            `rm -rf "$1"${PREFIX}/{include,man,share/doc,lib/*.a}`,
+            // The output of this build begins with some random bytes. So servers of this image have no named time zones.
+            `rm "$1"${PREFIX}/bin/mysql_tzinfo_to_sql`,
+        ],
+    }),
+    usually: 90,
+    isOnRequest: true,
+    needsMicromamba: true,
 };

@@ -266,7 +266,12 @@ function member(facts: PodFacts, self: Member): MemberPlan {
 
 const upgradeCheck = (facts: PodFacts): JobPart => ({
     own: jobPlan(facts),
-    tools: { configuration: true, scratch: TMP, resources: { cpu: "50m", memory: "128Mi" } },
+    // The room is for an empty server and its files (pod/jobs/scratch-server.ts).
+    tools: {
+        configuration: true,
+        scratch: { tmp: { path: "/tmp", size: "192Mi" } },
+        resources: { cpu: "50m", memory: "384Mi" },
+    },
 });
 
 function validate(spec: CompleteSpec): Problem[] {

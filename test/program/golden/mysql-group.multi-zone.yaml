@@ -683,10 +683,10 @@ Job database-membership-upgrade:
             name: mysql
             resources:
               limits:
-                memory: 128Mi
+                memory: 384Mi
               requests:
                 cpu: 50m
-                memory: 128Mi
+                memory: 384Mi
             restartPolicy: Always
             securityContext:
               allowPrivilegeEscalation: false
@@ -801,7 +801,7 @@ Job database-membership-upgrade:
                         path: namespace
           - emptyDir:
               medium: Memory
-              sizeLimit: 64Mi
+              sizeLimit: 192Mi
             name: scratch-tmp
           - emptyDir:
               medium: Memory

@@ -16,10 +16,12 @@ import { AWAY, serverError, STARTED } from "./servers-imitation.js";
 describe("the check before a restart", () => {
     /** `validation` is the output of mysqld, or its failure. */
     function before(kind: Kind, values = {}, validation: string | Error = "") {
-        const run = () =>
-            typeof validation === "string"
+        const run = (command: readonly string[]) => {
+            if (command.includes("--version")) return Promise.resolve("mysqld  Ver 9.7.4-2");
+            return typeof validation === "string"
                 ? Promise.resolve(validation)
                 : Promise.reject(validation);
+        };
         const tools = () => Promise.resolve({ run } as unknown as Tools);
         const scene = new MysqlScene(kind, { ...FORMED, first: B }, { tools });
         scene.settings = { ...scene.settings, values };
@@ -60,7 +62,9 @@ describe("the check before a restart", () => {
         const reason = "/usr/sbin/mysqld: Error while setting value 'NONSENSE' to 'sql_mode'.";
         const said = `${TIME} [ERROR] [MY-000077] [Server] ${reason}\n${TIME} [ERROR] [MY-010119] [Server] Aborting\n`;
         const { output } = await before("group", {}, new CommandError("", 1, said, "")).check();
-        expect(output).toContain(`REFUSED: MySQL does not start with these settings: ${reason} No`);
+        expect(output).toContain(
+            `REFUSED: MySQL does not start with these settings: ${reason} Correct`,
+        );
     });
 
     test("fails if the image's server does not run at all", async () => {
