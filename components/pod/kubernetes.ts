@@ -26,7 +26,10 @@ interface Parts {
         readonly status?: { readonly capacity?: { readonly storage?: string } };
     };
     readonly deployments: unknown;
-    readonly statefulsets: { readonly spec: { readonly replicas?: number } };
+    readonly statefulsets: {
+        readonly spec: { readonly replicas?: number };
+        readonly status?: { readonly currentRevision?: string; readonly updateRevision?: string };
+    };
     readonly cronjobs: unknown;
     readonly endpointslices: {
         readonly endpoints?: readonly { readonly addresses: readonly string[] }[] | null;

@@ -130,7 +130,7 @@ const KEPT = {
     isAdopting: flag("adopting"),
     /** The member that leads. */
     primary: text("primary"),
-    /** The member that leads when all members are healthy. */
+    /** The member that leads when all members are healthy. Asynchronous MySQL names it only while another member stands in. */
     preferred: text("preferred"),
     /** Members whose disk is full. They must not lead. */
     full: list("full"),
@@ -150,6 +150,8 @@ const OF_ENGINES = {
     bootstrap: text("bootstrap"),
     /** MySQL: the next leader, while leadership moves. Only the membership job changes roles then. */
     switchover: text("switchover"),
+    /** Asynchronous MySQL: the primary that hands over by itself, until its clients have moved. */
+    handover: text("handover"),
     /** PostgreSQL: hash and names of the settings that its members took from quorum:settings. */
     settings: text("settings"),
     /** PostgreSQL: member -> how far its data goes, while no member leads. */

@@ -327,10 +327,7 @@ export function conformance(
                     await namespace.ready(before.size);
                 });
                 expect(await watch.fewestReady()).toBeGreaterThanOrEqual(before.size - 1);
-                // Without failover, writes wait for the only primary.
-                if (subject.failsOver) {
-                    expect(rows.at(-1)!.report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
-                }
+                expect(rows.at(-1)!.report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
             },
         );
 

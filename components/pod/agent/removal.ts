@@ -19,6 +19,13 @@ export const isEnding = ({ pod, name }: Member): Promise<boolean> =>
         () => false,
     );
 
+/** Whether the API server says that this member's next pod differs from the present one. Without an answer it is false. */
+export const hasNewPod = ({ pod, name }: Member): Promise<boolean> =>
+    pod.local.find("statefulsets", name).then(
+        (set) => set?.status?.updateRevision !== set?.status?.currentRevision,
+        () => false,
+    );
+
 async function isBeingRemoved(member: Member): Promise<boolean> {
     const { home, names } = member.pod;
     if (!(await isEnding(member))) return false;

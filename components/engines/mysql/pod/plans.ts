@@ -14,6 +14,9 @@ export const RECORD_SECONDS = 2 * ROUND_SECONDS;
 /** So many seconds after a change of the record, no agent opens its server by the previous version. */
 export const SETTLING_SECONDS = RECORD_SECONDS + 1;
 
+/** So many seconds after a change of the write Service's address, kube-proxy on every node has learned it. */
+export const ROUTING_SECONDS = 1;
+
 /** The folder in memory with the server's socket, and with the files of scripts/serve.sh. */
 export const RUN = "/run/mysqld";
 

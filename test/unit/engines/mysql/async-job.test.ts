@@ -88,6 +88,21 @@ describe("a switchover", () => {
         });
     });
 
+    test("closes the member that leads by then, if the primary has handed over by itself", async () => {
+        const scene = ledByB();
+        // The job asks for imports just before it announces the switchover.
+        scene.imitation.on(B, /channel_name NOT IN/, () => {
+            scene.letLead(C).api.setRecord({ primary: C, preferred: B });
+            return [];
+        });
+        expect((await scene.update()).hasSucceeded).toBe(true);
+        expect(scene.imitation.changes.filter((line) => /read_only/.test(line))).toEqual([
+            `${C}: SET GLOBAL super_read_only=ON`,
+            `${A}: SET GLOBAL read_only=OFF`,
+        ]);
+        expect(scene.api.record).toMatchObject({ primary: A, preferred: "" });
+    });
+
     test("that was interrupted after it opened the next primary is completed", async () => {
         const scene = ledByB({ switchover: A }).setAll(STARTED);
         scene.imitation.set(A, { isReadOnly: false });

@@ -1,8 +1,9 @@
 // A model of servers with asynchronous replication, for the agent's real decisions. world.ts lists its assumptions. The membership job
-// follows jobs/async.ts: it moves leadership, and replaces a primary that has lost its disk.
+// follows jobs/async.ts: it moves leadership, and replaces a primary that has lost its disk. A primary that is told to stop hands over by itself.
 import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { Server } from "../../../../components/engines/mysql/pod/state.js";
 import type { Step } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
+import type { Changes, ClusterRecord } from "../../../../components/pod/record.js";
 import type { Model, Move } from "./explore.js";
 import { CHANNEL } from "./given.js";
 import {
@@ -30,11 +31,14 @@ interface AsyncMember extends Member {
     /** The member that it replicates from; empty for none. */
     source: string;
     replicates: boolean;
+    isStopping: boolean;
 }
 
 export interface AsyncWorld extends World<AsyncMember> {
     /** The last step of a switchover. */
     job: "none" | "frozen" | "closed" | "opened";
+    /** A write that its agent has given up. It can arrive as long as the record has this version. */
+    late?: { readonly changes: Changes; readonly version: ClusterRecord };
 }
 
 const OPEN = { isReadOnly: false, source: "", replicates: false };
@@ -50,7 +54,7 @@ function server(world: AsyncWorld, member: AsyncMember): Server {
     return { ...serverOf(world, member), isReadOnly, channel: source ? channel : undefined };
 }
 
-function perform(_: AsyncWorld, member: AsyncMember, step: Step): boolean {
+function perform(world: AsyncWorld, member: AsyncMember, step: Step): boolean {
     if (step.do === "open for writes") Object.assign(member, OPEN);
     else if (step.do === "close for writes") member.isReadOnly = true;
     else if (step.do === "follow")
@@ -58,8 +62,43 @@ function perform(_: AsyncWorld, member: AsyncMember, step: Step): boolean {
     else if (step.do === "resume replication") member.replicates = member.source !== "";
     else if (step.do === "stop replication") member.replicates = false;
     else if (step.do === "catch up") return hasAll(member.log, [...step.to.keys()].join(""));
-    else throw new Error(`the model has no step "${step.do}"`);
+    else if (step.do === "check the successor") return reaches(member, named(world, step.member));
+    else if (step.do === "close for the successor") {
+        member.isReadOnly = true;
+        const next = named(world, step.member);
+        return reaches(member, next) && hasAll(next.log, member.log);
+    } else if (step.do !== "disconnect the clients")
+        throw new Error(`the model has no step "${step.do}"`);
     return true;
+}
+
+/** Tells a member to stop, and gives it the turn. Its stop is one of the crashes, so it may come at any moment. */
+export function tellToStop(world: AsyncWorld, name: string): AsyncWorld {
+    named(world, name).isStopping = true;
+    writeRecord(world, { turn: name });
+    return world;
+}
+
+const lateChanges = ({ late, record }: AsyncWorld) =>
+    late?.version === record ? late.changes : undefined;
+
+function handoverMoves(world: AsyncWorld): Move<AsyncWorld>[] {
+    const { name, runs, steps, isOutdated } = named(world, world.record.primary);
+    const [[step], late] = [steps, lateChanges(world)];
+    const moves: Move<AsyncWorld>[] = [];
+    if (runs && world.record.turn === "") {
+        const make = (copy: AsyncWorld) => void tellToStop(copy, name);
+        moves.push({ name: `${name} is told to stop`, make, isFault: true });
+    }
+    if (step?.do === "write the record" && !isOutdated) {
+        const make = (copy: AsyncWorld) => {
+            named(copy, name).steps = [];
+            copy.late = { changes: step.changes, version: copy.record };
+        };
+        moves.push({ name: `${name} gives up a write of the record`, make, isFault: true });
+    }
+    if (late) moves.push({ name: "that write arrives", make: (copy) => writeRecord(copy, late) });
+    return moves;
 }
 
 function replicate(world: AsyncWorld, member: AsyncMember): string {
@@ -76,7 +115,12 @@ function jobMoves(world: AsyncWorld): Move<AsyncWorld>[] {
     const move = (what: string, make: (copy: AsyncWorld) => void, isFault = false) => [
         { name: `the job ${what}`, make, isFault },
     ];
-    const leads = (name: string) => ({ primary: name, address: name, switchover: "" });
+    const leads = (name: string) => ({
+        primary: name,
+        address: name,
+        switchover: "",
+        preferred: "",
+    });
     const candidates = world.members.filter(
         ({ name, runs, log, marker }) =>
             name !== old.name &&
@@ -100,7 +144,7 @@ function jobMoves(world: AsyncWorld): Move<AsyncWorld>[] {
     }
     if (job === "none") {
         const begin = (name: string) => (copy: AsyncWorld) => {
-            writeRecord(copy, { switchover: name });
+            writeRecord(copy, { switchover: name, preferred: "" });
             copy.job = "frozen";
         };
         return candidates
@@ -160,24 +204,37 @@ function serverMoves(world: AsyncWorld, member: AsyncMember): Move<AsyncWorld>[]
 export function asyncModel(decide: typeof decideAsync): Model<AsyncWorld> {
     const agents = new Agents<AsyncMember, AsyncWorld>({
         decide: (world, member, seen) =>
-            decide({ ...seen, own: server(world, member) }, member.memory),
+            decide(
+                { ...seen, isStopping: member.isStopping, own: server(world, member) },
+                member.memory,
+            ),
         serverOf: server,
         mayBeUnaware: () => false,
         perform,
         // The server starts read-only. Its agent, a lost disk or a copy may have ended its replication.
         kill: (_, member) => {
             endProcess(member);
-            Object.assign(member, { isReadOnly: true, source: "", replicates: false });
+            Object.assign(member, {
+                isReadOnly: true,
+                source: "",
+                replicates: false,
+                isStopping: false,
+            });
         },
     });
     return {
         copy: (world) => ({ ...world, members: world.members.map((member) => ({ ...member })) }),
-        key: ({ members, record, acknowledged, job }) =>
-            members
-                .map((m) => `${keyOfMember(m)},${+m.isReadOnly}${+m.replicates}${m.source}`)
-                .join(" ") + ` ${idOf(record)} ${acknowledged} ${job}`,
+        key: (world) =>
+            world.members
+                .map(
+                    (m) =>
+                        `${keyOfMember(m)},${+m.isReadOnly}${+m.replicates}${+m.isStopping}${m.source}`,
+                )
+                .join(" ") +
+            ` ${idOf(world.record)} ${idOf(lateChanges(world))} ${world.acknowledged} ${world.job}`,
         moves: (world) => [
             ...jobMoves(world),
+            ...handoverMoves(world),
             ...world.members.flatMap((member) => [
                 ...agents.moves(world, member),
                 ...serverMoves(world, member),
@@ -190,7 +247,8 @@ export function asyncModel(decide: typeof decideAsync): Model<AsyncWorld> {
         },
         heal: (world) => {
             agents.mend(world);
-            for (const member of world.members) member.log = replicate(world, member);
+            for (const member of world.members)
+                Object.assign(member, { log: replicate(world, member), isStopping: false });
             jobMoves(world)
                 .find(({ isFault }) => !isFault)
                 ?.make(world);
@@ -199,6 +257,7 @@ export function asyncModel(decide: typeof decideAsync): Model<AsyncWorld> {
         isWhole: ({ members, record, acknowledged, job }) =>
             job === "none" &&
             record.address === record.primary &&
+            record.handover + record.preferred === "" &&
             members.every(
                 ({ name, log, isReadOnly, source, replicates }) =>
                     record.members.includes(name) &&
@@ -215,6 +274,7 @@ export const asyncWorld = (members: string, newcomers = "", isYoung = false): As
     members: (members + newcomers).split("").map((name) => ({
         ...newMember(name, members.includes(name) ? FORMED : ""),
         isReadOnly: name !== "a",
+        isStopping: false,
         source: name !== "a" && members.includes(name) ? "a" : "",
         replicates: name !== "a" && members.includes(name),
     })),

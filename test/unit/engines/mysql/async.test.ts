@@ -6,6 +6,7 @@ import {
 } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { ClusterRecord } from "../../../../components/pod/record.js";
 import type { Memory, Seen } from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Outcome } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
 import type { Server } from "../../../../components/engines/mysql/pod/state.js";
 import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { CHANNEL, done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } from "./given.js";
@@ -35,6 +36,72 @@ test("members at rest do nothing, and ask no other member", () => {
     expect(told(decideAsync({ ...SEEN, own: REPLICA }, {}))).toEqual([]);
     const record = { ...RECORD, ...LEADS };
     expect(told(decideAsync({ ...SEEN, record, own: PRIMARY }, {}))).toEqual([]);
+});
+
+describe("a handover", () => {
+    const OWN: Server = { ...REPLICA, channel: { ...CHANNEL, source: "a" } };
+    const OLD = { version: "8.4.2" };
+    const leading = (scene: Scene) =>
+        decide({ own: PRIMARY, b: OWN, c: OWN, ...scene, record: { ...LEADS, ...scene.record } });
+    const stopping = (scene: Scene) =>
+        leading({ isStopping: true, ...scene, record: { turn: "a", ...scene.record } });
+    const successor = (outcome: Outcome) =>
+        /close for the successor (\w)/.exec(done(outcome).join())?.[1];
+
+    test("is announced before the server closes, and remembers the member that is to lead again", () => {
+        expect(done(stopping({}))).toEqual([
+            "check the successor b 5",
+            "write the record {'handover':'a'}",
+            "close for the successor b 5 true",
+            "write the record {'primary':'b','preferred':'a'}",
+        ]);
+    });
+
+    test.each<[string, Scene, string | undefined]>([
+        ["nobody before the member has its turn", { record: { turn: "c" } }, undefined],
+        ["the preferred member", { record: { preferred: "c" } }, "c"],
+        ["the replica with the least lag", { b: { ...OWN, secondsBehind: 2 } }, "c"],
+        ["no member with a full disk", { record: { full: ["b"] } }, "c"],
+        ["no member that leaves", { record: { leaving: ["b"] } }, "c"],
+        ["no member that does not replicate", { b: SERVER }, "c"],
+        ["the next one after a failure", { memory: { handOvers: 1, handedOverAt: SEEN.now } }, "c"],
+        [
+            "the earliest series",
+            { own: { ...PRIMARY, ...OLD }, c: { ...OWN, ...OLD }, isReplaced: true },
+            "c",
+        ],
+        ["a later series in an upgrade", { own: { ...PRIMARY, ...OLD }, isReplaced: true }, "b"],
+        ["no later series in a mere restart", { own: { ...PRIMARY, ...OLD } }, undefined],
+        [
+            "no later series while a member is silent",
+            { own: { ...PRIMARY, ...OLD }, b: null, isReplaced: true },
+            undefined,
+        ],
+    ])("chooses %s", (_, scene, next) => {
+        expect(successor(stopping(scene))).toBe(next);
+    });
+
+    test("back goes to the preferred member only, and is tried twice a minute", () => {
+        const record = { preferred: "c" };
+        expect(done(leading({ record })).slice(2)).toEqual([
+            "close for the successor c 1 false",
+            "write the record {'primary':'c','preferred':''}",
+        ]);
+        expect(told(leading({ record, c: SERVER }))).toEqual(['"a leads until c can take over"']);
+        expect(done(leading({ record: { ...record, turn: "c" } }))).toEqual([]);
+        expect(done(leading({ record, memory: { handedOverAt: SEEN.now - 29 } }))).toEqual([]);
+    });
+
+    test("ends by disconnecting the clients, once the write Service has moved", () => {
+        const record = { handover: "a", turn: "a" };
+        const after = (address: string) =>
+            done(decide({ own: SERVER, isStopping: true, record: { ...record, address } }));
+        expect(after("address of a")).toEqual([]);
+        expect(after("address of b")).toEqual([
+            "disconnect the clients",
+            "write the record {'handover':''}",
+        ]);
+    });
 });
 
 describe("the primary", () => {

@@ -20,7 +20,7 @@ export const RECORD: ClusterRecord = {
 export const SEEN: Seen = {
     ...{ now: 1000, self: "a", address: "address of a", record: RECORD },
     space: { free: GIB / 2, size: GIB },
-    ...{ marker: { is: "none" }, hasNewPassword: false, isStopping: false },
+    ...{ marker: { is: "none" }, hasNewPassword: false, isStopping: false, isReplaced: false },
 };
 
 /** The fields of a server that has executed these transactions. */

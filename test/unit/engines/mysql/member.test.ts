@@ -135,10 +135,21 @@ describe("a member that is told to stop", () => {
     test.each(KINDS)("waits until every member takes part (%s)", async (kind) => {
         const scene = sceneWith(kind);
         scene.imitation.set(B, STARTED).set(C, AWAY);
-        scene.clock.after(20, () => scene.letLead(A).imitation.set(C, { failure: undefined }));
+        scene.clock.after(20, () => scene.letLead(B).imitation.set(C, { failure: undefined }));
+        scene.api.setRecord({ primary: B });
         await stopIn(scene);
         expect(scene.output).toContain(`${A} goes on until ${B} takes part`);
         expect([scene.api.record.turn, Math.round(scene.clock.now() / 10)]).toEqual([A, 2]);
+    });
+
+    test.each([
+        [5, "waits until its rounds have handed over"],
+        [60, "stops after 30 s without a handover"],
+    ])("as an asynchronous primary, with a successor after %d s, %s", async (seconds) => {
+        const scene = sceneWith("async");
+        scene.clock.after(seconds, () => scene.api.setRecord({ primary: B }));
+        await stopIn(scene);
+        expect(Math.floor(scene.clock.now())).toBe(Math.min(seconds, 30));
     });
 
     test.each([

@@ -9,7 +9,7 @@ import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { decideInGroup } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
-import { asyncModel, asyncWorld } from "./async-model.js";
+import { asyncModel, asyncWorld, tellToStop } from "./async-model.js";
 import { exhaust, NO_WAY_BACK, type Result, wander } from "./explore.js";
 import { groupModel, type GroupStart, groupWorld } from "./group-model.js";
 import { LOST_WRITE, TWO_PRIMARIES } from "./world.js";
@@ -115,6 +115,12 @@ describe("asynchronous replication keeps the promises", () => {
         holds("asynchronous", () => exhaust(model, asyncWorld("abc"), limit));
     });
 
+    test("in a handover, with one more fault", PATIENCE, async () => {
+        const model = asyncModel((await compiled()).decideAsync);
+        const limit = { depth: LIMIT.depth + 3, faults: 1 };
+        holds("a handover", () => exhaust(model, tellToStop(asyncWorld("abc"), "a"), limit));
+    });
+
     test.each([true, false])(
         "on random walks of five members, young: %s",
         PATIENCE,
@@ -193,5 +199,26 @@ describe("the model finds an agent that", () => {
     ])("%s", PATIENCE, async (_, defect, promise) => {
         const model = asyncModel((await compiled(defect)).decideAsync);
         finds(exhaust(model, asyncWorld("abc"), { depth: 12, faults: 1 }), promise);
+    });
+
+    test.each<[string, Defect, string]>([
+        [
+            "names a successor without closing its server",
+            ["handover.ts", '{ do: "close for the successor",', '{ do: "check the successor",'],
+            LOST_WRITE,
+        ],
+        [
+            "opens its server again before it withdraws the handover",
+            [
+                "handover.ts",
+                'self) return [write({ handover: "" })];',
+                "self && !arguments[0].own.isReadOnly) return [write({ handover: '' })];",
+            ],
+            TWO_PRIMARIES,
+        ],
+    ])("%s", PATIENCE, async (_, defect, promise) => {
+        const model = asyncModel((await compiled(defect)).decideAsync);
+        const start = tellToStop(asyncWorld("abc"), "a");
+        finds(exhaust(model, start, { depth: 12, faults: 1 }), promise);
     });
 });

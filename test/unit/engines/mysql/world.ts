@@ -175,6 +175,8 @@ export class Agents<M extends Member, W extends World<M>> {
         const memory = { ...outcome.memory };
         if (memory.aloneSince !== undefined) memory.aloneSince = 0;
         if (memory.withoutMajoritySince !== undefined) memory.withoutMajoritySince = 0;
+        delete memory.handedOverAt;
+        if (memory.handOvers !== undefined) memory.handOvers %= 2;
         return { steps: outcome.steps.filter((step) => step.do !== "say"), memory };
     }
 

@@ -105,6 +105,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
         record.primary === name &&
         record.address !== "" &&
         record.switchover === "" &&
+        record.handover === "" &&
         record.closing === "" &&
         !findings.isElecting;
     // super_read_only includes read_only, and ends with it.

@@ -3,12 +3,14 @@
 import { TimeLimitError } from "../../../../pod/wait";
 import { literal, runAll, type Sql } from "../connection";
 import { markOpened } from "../marks";
-import { SQL_PORT } from "../plans";
+import { ROUTING_SECONDS, SQL_PORT } from "../plans";
 import { placeOf } from "../queries";
 import {
     authorityFile,
     catchUp,
+    CLIENTS,
     closeForWrites,
+    disconnect,
     groupSettings,
     makePrimary,
     recoveryAccount,
@@ -18,6 +20,7 @@ import {
 import type { Step } from "./decide/steps";
 import { forgetUuid } from "./disk";
 import type { OwnServer } from "./own-server";
+import { checkSuccessor, closeForSuccessor } from "./successor";
 
 /** The steps that need a connection to the server. */
 export type ServerStep = Exclude<
@@ -92,6 +95,13 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
             return run("START REPLICA SQL_THREAD FOR CHANNEL ''");
         case "stop replication":
             return run("STOP REPLICA", ...(step.forGood ? ["RESET REPLICA ALL"] : []));
+        case "check the successor":
+            return checkSuccessor(sql, own, step);
+        case "close for the successor":
+            return closeForSuccessor(sql, own, step);
+        case "disconnect the clients":
+            await pod.clock.sleep(ROUTING_SECONDS);
+            return disconnect(sql, CLIENTS);
         case "catch up":
             return catchUp(sql, step.to, CATCH_UP_SECONDS);
     }

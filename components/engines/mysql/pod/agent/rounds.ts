@@ -2,9 +2,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { spaceOf } from "../../../../pod/agent/disk";
+import { hasNewPod } from "../../../../pod/agent/removal";
 import { isConflict } from "../../../../pod/kubernetes";
 import { type Log, messageOf, RoundLog } from "../../../../pod/log";
-import { type ClusterRecord, isFormed } from "../../../../pod/record";
+import { type ClusterRecord, EMPTY_RECORD, isFormed } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
 import type { Sql } from "../connection";
 import { RECORD_SECONDS, ROUND_SECONDS } from "../plans";
@@ -66,6 +67,7 @@ export class Rounds {
             this.problems = problemsIn(decision, name);
             const isDone = await this.take(decision.steps, sql);
             this.log.endRound();
+            if (this.awaitsHandover) return GLANCE_SECONDS;
             return isDone ? pause : Math.max(pause, FAILED_SECONDS);
         } catch (error) {
             this.resting = undefined;
@@ -73,6 +75,12 @@ export class Rounds {
             this.log.endRound();
             return pause;
         }
+    }
+
+    /** Whether writes may soon wait for this agent: it hands over, or its member may be the successor. */
+    private get awaitsHandover(): boolean {
+        const { handover, primary } = this.record ?? EMPTY_RECORD;
+        return handover !== "" && [primary, this.own.member.name].includes(handover);
     }
 
     /** Resolves to `undefined` if nothing has changed. */
@@ -118,8 +126,19 @@ export class Rounds {
             this.log.say(`${self} leads now: the request for a new copy is withdrawn`);
         }
         const hasNewPassword = pod.password("replication-password") !== this.givenPassword;
-        const [now, { isStopping }] = [pod.clock.now(), member];
-        return { now, self, address, record, space, marker, hasNewPassword, isStopping };
+        const { isStopping } = member;
+        const isReplaced = isStopping && (await hasNewPod(member));
+        const stop = { isStopping, isReplaced };
+        return {
+            now: pod.clock.now(),
+            self,
+            address,
+            record,
+            space,
+            marker,
+            hasNewPassword,
+            ...stop,
+        };
     }
 
     private async decide<S extends Seen>(

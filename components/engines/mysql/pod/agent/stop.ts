@@ -1,4 +1,4 @@
-// What happens before a server stops: the member waits for its turn, and the primary of a group hands over.
+// What happens before a server stops: the member waits for its turn, and the primary hands over.
 
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { Stop } from "../../../../pod/agent/verbs";
@@ -7,7 +7,7 @@ import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
 import { literal, type Sql } from "../connection";
 import { blockersOf } from "../locks";
-import { CAUGHT_UP_SECONDS, MAX_LAG_SECONDS } from "../plans";
+import { CAUGHT_UP_SECONDS, MAX_LAG_SECONDS, ROUTING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import { STATEMENT_SECONDS } from "../servers";
 import { isOnline, whyAway } from "../state";
@@ -18,8 +18,6 @@ import { handOver } from "./perform";
 const HAND_OVER_SECONDS = 30;
 /** The time limit of a candidate's answer, in seconds. Writes go on meanwhile. */
 const ANSWER_SECONDS = 5;
-/** The server still accepts its clients for so many seconds, while kube-proxy on every node learns the new address. */
-const ROUTING_SECONDS = 1;
 
 export async function takingPart(own: OwnServer, peers: readonly string[]): Promise<string[]> {
     if (own.member.plan.own.isGroup) {
@@ -35,8 +33,20 @@ export async function takingPart(own: OwnServer, peers: readonly string[]): Prom
 export async function stop(own: OwnServer, why: Stop): Promise<void> {
     const closed = why === "end" ? await closeIfRemoved(own.member) : undefined;
     if (closed) await closeForGood(own, closed);
-    // With asynchronous replication the record names the primary, even while that member is away.
     else if (own.member.plan.own.isGroup) await stepDown(own);
+    else await awaitHandover(own);
+}
+
+/** The agent's rounds hand over (decide/handover.ts). If they cannot, the record names this member while it is away. */
+async function awaitHandover({ member }: OwnServer): Promise<void> {
+    const { name, pod } = member;
+    const end = pod.clock.now() + HAND_OVER_SECONDS;
+    while (pod.clock.now() < end) {
+        const { primary, handover, turn } = await member.readRecord();
+        if (turn !== name || (primary !== name && handover !== name)) return;
+        await pod.clock.sleep(0.5);
+    }
+    member.log(`${name} stops without a handover`);
 }
 
 /**

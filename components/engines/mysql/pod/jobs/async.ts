@@ -125,7 +125,8 @@ async function openForWrites(context: Context, member: string): Promise<void> {
 async function lead(context: Context): Promise<void> {
     const { job, servers } = context;
     const { primary } = job.plan;
-    const { primary: old, switchover } = await job.readRecord();
+    // No agent hands back to a member that an earlier update preferred (../agent/decide/handover.ts).
+    const { primary: old, switchover } = await job.changeRecord({ preferred: "" });
     if (old === primary && switchover === "") {
         job.log(`${primary} leads`);
         return;
@@ -135,18 +136,34 @@ async function lead(context: Context): Promise<void> {
     const state = await job.waitUpTo(RESTART_SECONDS, `${old} does not answer`, () =>
         servers.stateOf(old),
     );
+    // A primary that stops hands over by itself, until the record announces a switchover.
+    if ((await job.readRecord()).primary !== old) return lead(context);
     if (!state?.cluster) return failOver(context, old);
-    if (job.record.switchover === "") {
-        await awaitNoLocks(context);
-        await job.await(`${primary} has not caught up`, () => hasCaughtUp(context, primary));
-        await awaitRoom(job, primary);
-        // A client may have taken a lock during these waits, and no agent would end it on the new primary.
-        await awaitNoLocks(context);
-        await refuseIfImporting(context, old);
-        await job.changeRecord({ switchover: primary });
-        await job.pod.clock.sleep(SETTLING_SECONDS);
-    }
+    if (switchover === "" && !(await announce(context, old))) return lead(context);
     await switchOver(context, old);
+}
+
+/** Announces the switchover when it can succeed. Resolves to false if the primary has handed over meanwhile. */
+async function announce(context: Context, old: string): Promise<boolean> {
+    const { job } = context;
+    const { primary } = job.plan;
+    const hasMoved = async () => (await job.lookAtRecord()).primary !== old;
+    await awaitNoLocks(context);
+    await job.await(
+        `${primary} has not caught up`,
+        async () => (await hasMoved()) || hasCaughtUp(context, primary),
+    );
+    await awaitRoom(job, primary);
+    // A client may have taken a lock during these waits, and no agent would end it on the new primary.
+    await awaitNoLocks(context);
+    if (job.record.primary !== old) return false;
+    await refuseIfImporting(context, old);
+    const { switchover } = await job.changeRecord((record) =>
+        record.primary === old ? { switchover: primary, preferred: "" } : {},
+    );
+    if (switchover === "") return false;
+    await job.pod.clock.sleep(SETTLING_SECONDS);
+    return true;
 }
 
 /** Writes are refused from the closing of the old primary to the change of the record. No agent changes a role meanwhile. */

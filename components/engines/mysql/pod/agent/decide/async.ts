@@ -1,11 +1,12 @@
-// The decisions of an agent with asynchronous replication. The record names the primary, and only the membership job changes that. The
-// agent opens the primary for writes, and makes every other server a read-only replica of it.
+// The decisions of an agent with asynchronous replication. The record names the primary, and only the membership job and the primary's own
+// agent (handover.ts) change that. The agent opens the primary for writes, and makes every other server a read-only replica of it.
 
 import { exclusion } from "../../../../../pod/agent/admission";
 import { isFull } from "../../../../../pod/agent/disk";
 import { type ClusterRecord, isFormed } from "../../../../../pod/record";
 import type { Server } from "../../state";
 import { includes, isClosed, lacking } from "../../transactions";
+import { endOfHandover, handOver, stopsNow } from "./handover";
 import { enter, errantWarning, foreignData, report, WAITS_FOR_FORMING } from "./member";
 import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
@@ -25,12 +26,18 @@ export type AsyncSeen = Seen & { readonly own: Server };
 /** What the agent does next. */
 export function decideAsync(seen: AsyncSeen, memory: Memory): Outcome {
     if (!isFormed(seen.record)) return { steps: [WAITS_FOR_FORMING], memory: {} };
-    const steps = unlessReplica(seen);
-    return after(report(seen), steps ? { steps, memory: {} } : asReplica(seen, memory));
+    const first = [...report(seen), ...endOfHandover(seen)];
+    const steps = withoutRole(seen);
+    if (steps) return after(first, { steps, memory: {} });
+    if (seen.record.primary !== seen.self)
+        return after(first, asReplica(seen, { failure: memory.failure }));
+    const leading = lead(seen);
+    const isOpen = leading.length === 0 && !seen.own.isReadOnly && seen.record.address !== "";
+    return after(first, isOpen ? handOver(seen, memory) : { steps: leading, memory });
 }
 
-/** The steps of a member that must not replicate now; `undefined` for a replica. */
-function unlessReplica(seen: AsyncSeen): Step[] | undefined {
+/** The steps of a member that must neither lead nor replicate now; `undefined` for any other. */
+function withoutRole(seen: AsyncSeen): Step[] | undefined {
     const { self, record, own } = seen;
     const foreign = foreignData(seen, own);
     if (foreign !== undefined) return [foreign];
@@ -45,7 +52,7 @@ function unlessReplica(seen: AsyncSeen): Step[] | undefined {
     }
     if (record.switchover !== "") return [say(`waits for the switchover to ${record.switchover}`)];
     if (record.primary === "") return [say("waits for a primary")];
-    return record.primary === self ? lead(seen) : undefined;
+    return undefined;
 }
 
 const close = (own: Server): Step[] => (own.isReadOnly ? [] : [{ do: "close for writes" }]);
@@ -85,6 +92,10 @@ function asReplica(seen: AsyncSeen, memory: Memory): Outcome {
         const text = `${record.primary} leads: this member is closed for writes`;
         return { steps: [say(text), ...close(own)], memory };
     }
+    // The successor must keep the data that the primary has seen, until the record names it.
+    if (record.handover === record.primary) return { steps: [], memory };
+    // A primary that has handed over for an upgrade must not replicate from the later version.
+    if (stopsNow(seen) && !own.channel) return { steps: [], memory };
     const isMember = record.members.includes(self);
     if (isMember && hasGoodData(seen, own) && replicates(own) && isSetUp(seen, own)) {
         return { steps: enter(seen), memory };

@@ -33,6 +33,8 @@ export interface Seen {
     readonly hasNewPassword: boolean;
     /** Whether the pod was told to stop. */
     readonly isStopping: boolean;
+    /** Whether it stops because an update has changed its pod. */
+    readonly isReplaced: boolean;
     /** Present only after a decision has asked for it, because it costs a connection to every member. */
     readonly survey?: Survey;
 }
@@ -41,8 +43,10 @@ export interface Seen {
 export interface Memory {
     readonly withoutMajoritySince?: number | undefined;
     readonly aloneSince?: number;
-    /** The number of members that were asked to take over from a primary with a full disk. */
+    /** The number of members that were asked to take over from this primary. */
     readonly handOvers?: number;
+    /** When the last of them was asked, with asynchronous replication. */
+    readonly handedOverAt?: number;
     /** The first failure of the transaction that failed last. */
-    readonly failure?: Failure;
+    readonly failure?: Failure | undefined;
 }

@@ -4,6 +4,12 @@ import type { Changes } from "../../../../../pod/record";
 import type { Transactions } from "../../transactions";
 import type { Marker, Memory } from "./seen";
 
+/** The member that is to lead, and the seconds that it has to catch up. */
+export interface Successor {
+    readonly member: string;
+    readonly seconds: number;
+}
+
 export type Step =
     /** Logs a line, unless it repeats the previous one. With a remedy, the member's report has it as a problem. */
     | { readonly do: "say"; readonly text: string; readonly remedy?: string }
@@ -28,6 +34,10 @@ export type Step =
     | { readonly do: "resume replication" }
     | { readonly do: "apply the relay log" }
     | { readonly do: "stop replication"; readonly forGood: boolean }
+    | ({ readonly do: "check the successor" } & Successor)
+    /** Closes the server for writes. Fails unless the successor then has all of its transactions. */
+    | ({ readonly do: "close for the successor"; readonly endsSessions: boolean } & Successor)
+    | { readonly do: "disconnect the clients" }
     /** Fails if the server has not applied these transactions after some seconds. */
     | { readonly do: "catch up"; readonly to: Transactions };
 

@@ -1,0 +1,43 @@
+// The statements of a handover with asynchronous replication (decide/handover.ts).
+
+import type { Sql } from "../connection";
+import { blockersOf, describeBlocker } from "../locks";
+import { ROUND_SECONDS } from "../plans";
+import { importsOf, serverOf } from "../queries";
+import { catchUp, CLIENTS, closeForWrites, disconnect } from "../statements";
+import type { Successor } from "./decide/steps";
+import type { OwnServer } from "./own-server";
+
+/** How long the primary waits for running statements and for locks, in seconds. New writes wait meanwhile. */
+const CLOSING_SECONDS = 1;
+
+/** Rejects if the handover would fail or do harm. Writes go on meanwhile. */
+export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor): Promise<void> {
+    const channel = (await importsOf(sql)).find(({ state }) => state !== "OFF");
+    if (channel) throw new Error(`the channel ${channel.name} imports data, and would not move`);
+    const holders = (await own.servers.ask(next.member, blockersOf)).map(describeBlocker);
+    if (holders.length > 0) throw new Error(`${holders.join(", ")} holds locks on ${next.member}`);
+    await awaitSuccessor(sql, own, next);
+}
+
+/** Resolves when this server accepts no writes, and the successor has applied all of its transactions. */
+export async function closeForSuccessor(
+    sql: Sql,
+    own: OwnServer,
+    next: Successor & { readonly endsSessions: boolean },
+): Promise<void> {
+    // The successor's agent reads the record more often once it has seen the announcement (rounds.ts).
+    await own.member.pod.clock.sleep(ROUND_SECONDS);
+    await closeForWrites(sql, CLOSING_SECONDS).catch(async (error: unknown) => {
+        if (!next.endsSessions) throw error;
+        own.member.log("clients keep the server from closing: they are disconnected");
+        await disconnect(sql, CLIENTS);
+        await closeForWrites(sql, CLOSING_SECONDS);
+    });
+    await awaitSuccessor(sql, own, next);
+}
+
+async function awaitSuccessor(sql: Sql, { servers }: OwnServer, { member, seconds }: Successor) {
+    const { executed } = await serverOf(sql);
+    await servers.ask(member, (next) => catchUp(next, executed, seconds), seconds + 1);
+}
