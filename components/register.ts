@@ -145,10 +145,8 @@ function registerResources(
     );
 
     const started = [membership, ...members.values()];
-    const dataJobs = [
-        ...(origin?.registerLoad(started) ?? []),
-        ...registerMajorUpgrade(afterBase.after(started), running),
-    ];
+    const major = registerMajorUpgrade(afterBase.after(started), running);
+    const dataJobs = [...(origin?.registerLoad(started) ?? []), ...(major ? [major.upgrade] : [])];
     const formed = [...started, ...dataJobs];
     // Everything that uses a password is registered after the job that changes passwords.
     const users = registerUsers(afterBase.after(formed), { ...addOnArgs, running });
@@ -182,7 +180,12 @@ function registerResources(
     );
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
-    const parts = [membership.job, ...dataJobs, ...listed.map(({ statefulSet }) => statefulSet)];
+    const parts = [
+        membership.job,
+        ...dataJobs,
+        ...(major ? [major.afterwards] : []),
+        ...listed.map(({ statefulSet }) => statefulSet),
+    ];
     const ready = pulumi.all(parts.map(({ id }) => id));
     const memberDetails = ready.apply(() => memberOutputs(listed, places));
     const addresses = () => endpointsOf(cluster, base.access);

@@ -108,6 +108,7 @@ export type JobName =
     | "membership"
     | "upgrade-check"
     | "major-upgrade"
+    | "after-upgrade"
     | "rotation"
     | "users"
     | "user-passwords"

@@ -419,7 +419,7 @@ export interface Engine {
     readonly upgradeRefusal: (from: string, to: string) => string | undefined;
     /**
      * What a change of the major version does, as sentences for the preview. Only for an engine whose members are upgraded together, by
-     * the jobs' verb `upgradeMajor`. The members' pods must not depend on the version then, and the record has that of the data.
+     * the jobs' verbs `majorUpgrade`. The members' pods must not depend on the version then, and the record has that of the data.
      */
     readonly majorUpgrade?: (to: string) => string;
     readonly certificates: CertificatesPart;

@@ -1,7 +1,8 @@
-// The job that upgrades the data to another major version, where members cannot be upgraded one by one. It runs when all members have
-// the new image. Everything that uses the database waits for it.
+// The jobs that upgrade the data to another major version, where members cannot be upgraded one by one. They run when all members have
+// the new image.
 
 import type * as k8s from "@pulumi/kubernetes";
+import type { CompleteSpec } from "../specification/spec";
 import { at } from "../specification/input";
 import { majorOf } from "../specification/series";
 import { objectNames } from "../plan/names";
@@ -15,41 +16,52 @@ import type { Cluster } from "./cluster";
 import { ofUpdate, registerJob } from "./job";
 import { LONGEST } from "./membership";
 
-/** Whether the data has another major version. After an upgrade the job stays, so that the next update has no change. */
-function isNeeded(major: number, { record, reached }: Running): boolean {
-    const versions = [record?.major, at(reached?.specification, ["version"])];
-    const isOther = (version: unknown) => version && majorOf(version as string) !== major;
-    return record?.upgrade !== undefined || versions.some(isOther);
+/** Whether the data may have another major version. After an upgrade the jobs stay, so that the next update has no change. */
+function isNeeded({ version, adopt }: CompleteSpec, { record, reached }: Running): boolean {
+    const known = record?.major || (at(reached?.specification, ["version"]) as string | undefined);
+    const mayDiffer = known === undefined ? adopt : majorOf(known) !== majorOf(version);
+    return mayDiffer || record?.upgrade !== undefined;
+}
+
+export interface MajorUpgrade {
+    /** Everything that uses the database waits for this job. */
+    readonly upgrade: k8s.batch.v1.Job;
+    /** Only the end of the update waits for this one. It may take hours, in which the add-on backup must work. */
+    readonly afterwards: k8s.batch.v1.Job;
 }
 
 export function registerMajorUpgrade(
     cluster: Cluster,
     running: Running | undefined,
-): k8s.batch.v1.Job[] {
+): MajorUpgrade | undefined {
     const { engine, facts, spec, parent, connection } = cluster;
-    const major = majorOf(spec.version);
-    if (!engine.majorUpgrade || !running || !isNeeded(major, running)) return [];
-    const component = "major-upgrade";
+    if (!engine.majorUpgrade || !running || !isNeeded(spec, running)) return undefined;
     const name = `${objectNames(spec).membership}-major`;
     const plan: Omit<MajorUpgradePlan, "own"> = {
         timeout: spec.membershipTimeout,
-        major: `${major}`,
+        major: `${majorOf(spec.version)}`,
+        isAnnounced: Boolean(running.record?.major),
     };
-    const job = registerJob(cluster, {
-        name,
-        component,
-        containers: jobContainers(engine, facts, component, { own: {} }, plan),
-        env: ofUpdate("wantedMajor", plan.major),
-        seconds: LONGEST * spec.membershipTimeout,
-        // Another try could stop writes again.
-        retries: 0,
-        account: registerAccount(cluster, cluster.metadata(name, component), [recordAccess(facts)]),
-        hooks:
-            connection &&
-            progressHooks({
-                ...{ connection, namespace: spec.namespace, labels: cluster.labels(component) },
-                ...{ placeOf: () => parent, keepsLastLine: true },
-            }),
-    });
-    return [job];
+    const account = registerAccount(cluster, cluster.metadata(name, "major-upgrade"), [
+        recordAccess(facts),
+    ]);
+    const register = (after: Cluster, component: "major-upgrade" | "after-upgrade") =>
+        registerJob(after, {
+            name: `${spec.name}-${component}`,
+            component,
+            containers: jobContainers(engine, facts, component, { own: {} }, plan),
+            env: ofUpdate("wantedMajor", plan.major),
+            seconds: LONGEST * spec.membershipTimeout,
+            // Another try could stop writes again.
+            retries: 0,
+            account,
+            hooks:
+                connection &&
+                progressHooks({
+                    ...{ connection, namespace: spec.namespace, labels: cluster.labels(component) },
+                    ...{ placeOf: () => parent, keepsLastLine: true },
+                }),
+        });
+    const upgrade = register(cluster, "major-upgrade");
+    return { upgrade, afterwards: register(cluster.after([upgrade]), "after-upgrade") };
 }

@@ -68,6 +68,8 @@ export interface UpgradeCheckPlan<Own = unknown> extends JobPlan<Own> {
 export interface MajorUpgradePlan extends JobPlan {
     /** The major version that the data must have. */
     readonly major: string;
+    /** Whether the change rules knew the version of the data. Otherwise no preview has announced an upgrade. */
+    readonly isAnnounced: boolean;
 }
 
 export interface RotationPlan<Own = unknown> extends JobPlan<Own> {

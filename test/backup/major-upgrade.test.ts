@@ -5,6 +5,7 @@ import { ensureSandbox, imageFor, SANDBOX_STORE } from "../../sandbox/index.js";
 import { Database, WITH_BACKUP, Writers } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
 import {
+    findsByIndex,
     inApp,
     longestGap,
     NEW,
@@ -46,6 +47,7 @@ async function startedFrom(origin: object, check: (copy: Database) => Promise<vo
     succeeded(await copy.up({ ...NEW, replicas: 1, zones: ["a"], storage: OTHER_STORAGE, origin }));
     expect(await versionOn(copy)).toBe("18");
     expect(await shopOn(copy)).toEqual(shop);
+    expect(await findsByIndex(copy)).toBe(true);
     await check(copy);
     open.delete(copy);
     await copy.lose();
@@ -125,6 +127,7 @@ test("the upgrade loses no write, and every member has the same data as before",
     for (const member of MEMBERS) {
         expect(await versionOn(database, member)).toBe("18");
         expect(await shopOn(database, member)).toEqual(shop);
+        expect(await findsByIndex(database, member)).toBe(true);
     }
 });
 

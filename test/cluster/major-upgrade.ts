@@ -21,12 +21,15 @@ const SHOP = readFileSync(
     // Quorum has an account of that name.
     .replace(/^CREATE ROLE replication .*$/m, "");
 
-/** Rows of a kilobyte with an index, and relations that a replica links in another way. */
+/** Rows of a kilobyte with an index, relations that a replica links in another way, and a letter that has a capital only in 18. */
 const ballast = (megabytes: number) => `
     CREATE TABLE ballast (id int PRIMARY KEY, pad text);
-    INSERT INTO ballast SELECT n, repeat(md5(n::text), 32) FROM generate_series(1, ${megabytes * 900}) n;
+    SELECT format('INSERT INTO ballast SELECT n, repeat(md5(n::text), 32) FROM generate_series(%s, %s) n', first, first + 4499)
+        FROM generate_series(1, ${megabytes * 900}, 4500) AS first \\gexec
     CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000) AS id;
     SELECT lo_from_bytea(4711, repeat('large object', 10000)::bytea);
+    CREATE TABLE words AS SELECT U&'b\\0264n' AS word;
+    CREATE UNIQUE INDEX ON words (upper(word));
     GRANT CONNECT ON DATABASE app TO quorum;
     VACUUM ANALYZE;`;
 
@@ -58,6 +61,13 @@ export async function shopOn(database: Database, member?: string): Promise<strin
     const sequences = /\|[tf]$/;
     const lines = (await contentOf(run)).split("\n").filter((line) => !sequences.test(line));
     return [...lines, await inApp(database, "SELECT md5(lo_get(4711))", member)];
+}
+
+/** Whether an index finds a row whose entry 17 has computed in another way than 18 would. */
+export async function findsByIndex(database: Database, member?: string): Promise<boolean> {
+    const query =
+        "SET enable_seqscan = off; SELECT count(*) FROM words WHERE upper(word) = upper(U&'b\\0264n')";
+    return (await inApp(database, query, member)) === "1";
 }
 
 export const versionOn = (database: Database, member?: string): Promise<string> =>

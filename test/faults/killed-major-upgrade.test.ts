@@ -6,6 +6,7 @@ import { ensureSandbox } from "../../sandbox/index.js";
 import { type Database, Writers } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
 import {
+    findsByIndex,
     longestGap,
     OLD_IN_NEW_IMAGE,
     openShop,
@@ -69,7 +70,8 @@ async function killedUpgrade(database: Database, victim: string): Promise<string
     const target = randomInt(STEPS.indexOf("done"));
     let hit = "";
     const kill = async () => {
-        for (let step = -1; step < target; await sleep(200)) {
+        for (let step = -1; step < target;) {
+            await sleep(200);
             const { upgrade } = await recordIn(database);
             if (upgrade && upgrade.attempt !== earlier) step = STEPS.indexOf(upgrade.step);
         }
@@ -120,6 +122,7 @@ for (let round = 0; round < rounds; round++) {
             for (const member of MEMBERS) {
                 expect(await versionOn(database, member)).toBe(version);
                 expect(await shopOn(database, member)).toEqual(content);
+                expect(await findsByIndex(database, member)).toBe(true);
             }
             if (version === "18") await remove();
         },

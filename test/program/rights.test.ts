@@ -175,6 +175,18 @@ describe("the cluster record", () => {
         expect(await answerTo("orders", "orders-c-0", record(body))).toBe(message);
     });
 
+    test("a member changes the identity once, for a major upgrade that an update asks for", async () => {
+        const write = (account: string, values: Record<string, string>) =>
+            answerTo("orders", account, record(annotate(values)));
+        const commit = { "cluster-id": "8", major: "18" };
+        expect(await write("orders-membership", { major: "17", "wanted-major": "17" })).toBe("");
+        expect(await write("orders-a-0", commit)).toBe(LISTS);
+        expect(await write("orders-a-0", { ...commit, "wanted-major": "18" })).toBe(LISTS);
+        expect(await write("orders-membership", { "wanted-major": "18" })).toBe("");
+        expect(await write("orders-a-0", commit)).toBe("");
+        expect(await write("orders-a-0", { "cluster-id": "9" })).toBe(LISTS);
+    });
+
     test("its type of addresses cannot change", async () => {
         const answer = await answerTo("orders", "orders-a-0", record({ addressType: "IPv6" }));
         expect(answer).toMatch(/addressType: .*immutable/);

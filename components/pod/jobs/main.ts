@@ -3,6 +3,7 @@
 //   node jobs.js membership      forms the cluster, lets members join, and retires them
 //   node jobs.js upgrade-check   refuses if a restart of the members would do harm
 //   node jobs.js major-upgrade   upgrades all members together
+//   node jobs.js after-upgrade   waits for the part of that upgrade that needs no outage
 //   node jobs.js rotation        gives all accounts new passwords
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
@@ -20,7 +21,7 @@ import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
 export function runJobs(jobs: Jobs): void {
-    const { membership, upgradeCheck, upgradeMajor, rotate, users, prepareKine } = jobs;
+    const { membership, upgradeCheck, majorUpgrade, rotate, users, prepareKine } = jobs;
     runCommand({
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
@@ -30,8 +31,9 @@ export function runJobs(jobs: Jobs): void {
             const job = await startJob<UpgradeCheckPlan<never>>(pod);
             await runUpgradeCheck(job, upgradeCheck(job));
         },
-        ...(upgradeMajor && {
-            "major-upgrade": async (pod: Pod) => upgradeMajor(await startJob(pod)),
+        ...(majorUpgrade && {
+            "major-upgrade": async (pod: Pod) => majorUpgrade(await startJob(pod)).upgrade(),
+            "after-upgrade": async (pod: Pod) => majorUpgrade(await startJob(pod)).finish(),
         }),
         ...(rotate && {
             rotation: async (pod: Pod) => {

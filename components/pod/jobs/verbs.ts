@@ -82,6 +82,14 @@ export interface UpgradeCheckVerbs {
     checkCluster(): Promise<void>;
 }
 
+/** The upgrade of all members together. Each verb is a job. It may run again at any point, and also when it is done. */
+export interface MajorUpgradeVerbs {
+    /** Resolves when all members run the planned major version. */
+    upgrade(): Promise<void>;
+    /** Resolves when the work is done that needs no outage. */
+    finish(): Promise<void>;
+}
+
 export interface NewPassword {
     readonly user: string;
     readonly password: string;
@@ -124,8 +132,7 @@ export interface UsersVerbs {
 export interface Jobs {
     readonly membership: (job: MembershipJob<never>) => MembershipVerbs;
     readonly upgradeCheck: (job: UpgradeCheckJob<never>) => UpgradeCheckVerbs;
-    /** Upgrades the data of all members to another major version. It may run again at any point, and also when it is done. */
-    readonly upgradeMajor?: (job: MajorUpgradeJob) => Promise<void>;
+    readonly majorUpgrade?: (job: MajorUpgradeJob) => MajorUpgradeVerbs;
     /** Gives new passwords to the servers and to the Secret. It may run again at any point, and also when it is done. */
     readonly rotate?: (job: RotationJob<never>, passwords: Passwords) => Promise<void>;
     readonly users?: (job: UsersJob<never>) => UsersVerbs;

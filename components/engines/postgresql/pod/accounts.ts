@@ -5,6 +5,9 @@ import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
 /** The account of jobs and of other members. It is also the user of Patroni's REST API and of PgBouncer's console. */
 export const ADMIN = "quorum";
 
+/** In a migration: the role that owns the subscription, and through which {@link ADMIN} has the owners' rights until the cutover. */
+export const FOLLOWER = "quorum_origin";
+
 /** Without this the server would log a statement that fails, and so a password's verifier. */
 export const HIDE_STATEMENTS = "SET log_min_error_statement = panic";
 

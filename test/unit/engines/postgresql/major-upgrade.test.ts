@@ -15,7 +15,7 @@ import {
     unpack,
 } from "../../../../components/engines/postgresql/pod/agent/upgrade/catalogue.js";
 import { includes } from "../../../../components/engines/postgresql/pod/backup/wal.js";
-import { upgradeMajor } from "../../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
+import { majorUpgradeVerbs } from "../../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
 import { awaitStart } from "../../../../components/pod/agent/main.js";
 import { EMPTY_RECORD, type MajorUpgrade } from "../../../../components/pod/record.js";
 import { acceptSpec } from "../../../../components/rules/accept.js";
@@ -126,29 +126,57 @@ test.each(["stop", "convert", "link"] as const)(
     },
 );
 
-describe("the job", () => {
-    async function ending(record: object, major = "18") {
+describe("the jobs", () => {
+    function jobsOf(record: object, plan = {}) {
         const cluster = new ImitatedCluster({ ...FORMED, ...record });
-        const job = cluster.scene.job({ timeout: 300, major, own: {} });
-        return cluster.scene.ending(upgradeMajor(job, cluster.network()));
+        const job = cluster.scene.job({
+            timeout: 300,
+            major: "18",
+            isAnnounced: true,
+            own: {},
+            ...plan,
+        });
+        const verbs = majorUpgradeVerbs(job, cluster.network());
+        const output = async (verb: keyof typeof verbs) =>
+            (await cluster.scene.ending(verbs[verb]())).output;
+        return { api: cluster.scene.api, output };
     }
 
-    test("ends an upgrade whose primary does nothing", async () => {
-        expect((await ending({ major: "17" })).output).toContain(
+    test("end an upgrade whose primary does nothing", async () => {
+        expect(await jobsOf({ major: "17" }).output("upgrade")).toContain(
             `REFUSED: the upgrade to PostgreSQL 18 was not made: ${A} has given no sign of life for 30 s`,
         );
     });
 
-    test("refuses a version that is older than the data", async () => {
-        expect((await ending({ major: "18" }, "17")).output).toContain(
-            "REFUSED: the data is that of PostgreSQL 18, which 17 cannot read",
-        );
+    test("report an upgrade that has failed before they looked at it", async () => {
+        const { api, output } = jobsOf({ major: "17" });
+        api.before = () => {
+            if (api.record.upgrade)
+                api.setRecord({ upgrade: { ...upgradeAt("failed"), notes: ["no room"] } });
+            return undefined;
+        };
+        expect(await output("upgrade")).toMatch(/^REFUSED: .* was not made: no room/);
     });
 
-    test("repeats the notes of an upgrade that has ended while no job ran", async () => {
-        const upgrade = { ...upgradeAt("done"), notes: ["an extension keeps its old version"] };
-        expect((await ending({ major: "18", upgrade })).output).toBe(
-            "done: the members run PostgreSQL 18. NOTE: an extension keeps its old version",
+    test.each([
+        ["newer data", { major: "18" }, { major: "17" }],
+        [
+            "adopted data whose upgrade no preview has announced",
+            { major: "17" },
+            { isAnnounced: false },
+        ],
+    ])("refuse %s", async (_, record, plan) => {
+        const { api, output } = jobsOf(record, plan);
+        expect(await output("upgrade")).toContain(
+            `To keep that: pulumi config set quorum:version ${record.major}`,
+        );
+        expect(api.record.upgrade).toBeUndefined();
+    });
+
+    test("say what the upgrade has left", async () => {
+        const upgrade = { ...upgradeAt("done"), notes: ["REINDEX has failed"] };
+        expect(await jobsOf({ major: "18", upgrade }).output("finish")).toBe(
+            "THE UPGRADE HAS LEFT THIS TO YOU: (1) REINDEX has failed",
         );
     });
 });

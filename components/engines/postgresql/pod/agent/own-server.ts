@@ -47,8 +47,12 @@ export class OwnServer {
     }
 
     /** Resolves to the column `name` of a statement in any database. */
-    public async names(database: string, statement: string): Promise<string[]> {
-        const login = { ...this.login(CATALOGUE_SECONDS), database };
+    public async names(
+        database: string,
+        statement: string,
+        seconds = CATALOGUE_SECONDS,
+    ): Promise<string[]> {
+        const login = { ...this.login(seconds), database };
         const ask = (own: Session) => own.rows<{ name: string }>(statement);
         return (await withSession(this.network, login, ask)).map(({ name }) => name);
     }

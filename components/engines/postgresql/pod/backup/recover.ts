@@ -18,14 +18,13 @@ import { formatTime, type Time } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
 import { SESSION_OPTIONS } from "../session-options";
 import { PATHS } from "../../../../pod/paths";
-import { verifierOf } from "../accounts";
+import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
 import { type AskNames, finishUpgrade } from "../upgrade/afterwards";
 import { createTarget, type Directory, pgUpgrade } from "../upgrade/pg-upgrade";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
-import { FOLLOWER } from "./migration/roles";
 import * as wal from "./wal";
 
 /** Patroni's configuration for a new cluster (postgresql.ts). */

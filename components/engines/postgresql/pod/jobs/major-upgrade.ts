@@ -1,53 +1,63 @@
-// The job of a major upgrade. It asks the members for the upgrade (../upgrade/steps.ts), and reports how far they are. They do not need it
-// after that, so the loss of this pod makes no outage longer.
+// The jobs of a major upgrade. The first one asks the members for it (../upgrade/steps.ts), and reports how far they are. They do not need
+// it after that, so the loss of its pod makes no outage longer. The second one waits for the steps that run beside the clients.
 
-import type { MajorUpgradeJob } from "../../../../pod/jobs/verbs";
 import { PATIENCE_SECONDS } from "../../../../pod/jobs/upgrade-check";
+import type { MajorUpgradeJob, MajorUpgradeVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { type MajorUpgrade, without } from "../../../../pod/record";
 import { Members } from "../members";
 import type { Network } from "../network";
 import { failed, isUndecided, silenceWatch } from "../upgrade/steps";
 
-const ANNOUNCEMENTS: Partial<Record<MajorUpgrade["step"], string>> = {
+const STEPS = {
     check: "try the upgrade with the schema, while the database runs",
     stop: "stop all members",
     convert: "run pg_upgrade",
     link: "give the replicas the new catalogue",
-    committed: "start the new version, and update extensions and statistics",
 };
 
-export async function upgradeMajor(job: MajorUpgradeJob, network: Network): Promise<void> {
-    const { major } = job.plan;
+/** The leader counts how far it is with an index. */
+const REINDEXING = `SELECT concat_ws(' ', index_relid, phase, blocks_done, tuples_done) AS state FROM pg_stat_progress_create_index LIMIT 1`;
+
+export function majorUpgradeVerbs(job: MajorUpgradeJob, network: Network): MajorUpgradeVerbs {
     const members = new Members(job.pod, network);
+    return { upgrade: () => upgrade(job, members), finish: () => finish(job, members) };
+}
+
+async function upgrade(job: MajorUpgradeJob, members: Members): Promise<void> {
+    const { major } = job.plan;
     // An earlier job may have asked for an upgrade.
-    const earlier = await follow(job);
+    await follow(job);
     const current = await job.await(
         "no leader says which version the data has",
         async () => (await job.lookAtRecord()).major,
     );
-    if (Number(current) > Number(major)) {
-        throw new Refused(
-            `the data is that of PostgreSQL ${current}, which ${major} cannot read: pulumi config set quorum:version ${current}`,
-        );
+    if (current !== major) {
+        refuseUnplanned(job, current);
+        await request(job, members, current);
+        await follow(job);
     }
-    if (current !== major) await request(job, members, current);
-    const last = current === major ? earlier : await follow(job);
-    if (last?.step === "failed" && current !== major) {
+    const { record } = job;
+    if (record.major !== major) {
         await job.waitUpTo(PATIENCE_SECONDS, "not all members run again", () =>
             leaderOfAll(job, members),
         );
         throw new Refused(
-            `the upgrade to PostgreSQL ${major} was not made: ${last.notes.join(". ")}. The data is still that of ${current}, with every write. ` +
+            `the upgrade to PostgreSQL ${major} was not made: ${record.upgrade?.notes.join(". ") ?? ""}. The data is still that of ${current}. ` +
                 `Run pulumi up again when that is fixed, or set quorum:version and quorum:image back.`,
         );
     }
-    if (last?.step === "done") {
+    if (current !== major || record.upgrade?.step === "committed") {
+        await job.step("start the new version");
         await job.await("not all members follow the primary", () => leaderOfAll(job, members));
     }
-    const { upgrade } = job.record;
-    const notes = upgrade?.step === "done" ? upgrade.notes.map((note) => `. NOTE: ${note}`) : [];
-    job.log(`done: the members run PostgreSQL ${major}${notes.join("")}`);
+    job.log(`done: the members run PostgreSQL ${major}`);
+}
+
+function refuseUnplanned({ plan }: MajorUpgradeJob, current: string): void {
+    const found = `the data is that of PostgreSQL ${current}, and not of ${plan.major}. To keep that: pulumi config set quorum:version ${current}`;
+    if (Number(current) > Number(plan.major)) throw new Refused(found);
+    if (!plan.isAnnounced) throw new Refused(`${found}. To upgrade it, run pulumi up again.`);
 }
 
 /** The leader, if all members follow it closely. */
@@ -55,7 +65,7 @@ async function leaderOfAll(job: MajorUpgradeJob, members: Members): Promise<stri
     const record = await job.lookAtRecord();
     const view = await members.view(record);
     const away = without(record.members, ...view.upToDate);
-    if (away.length > 0) throw new Error(`${away.join(", ")} neither leads nor follows closely`);
+    if (away.length > 0) throw new Error(`away or behind: ${away.join(", ")}`);
     return view.leader;
 }
 
@@ -67,35 +77,46 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
             `${what}. The data is still that of PostgreSQL ${current}. quorum status says what to repair; then run pulumi up again.`,
         );
     }
-    await job.changeRecord(({ upgrade, major, version, clusterId }) =>
-        isUndecided(upgrade) || major !== current
-            ? {}
-            : {
-                  upgrade: {
-                      ...{ attempt: version, from: clusterId, major: job.plan.major, primary },
-                      ...{ step: "check", ready: [], beat: 0, notes: [] },
-                  },
-              },
-    );
+    await job.changeRecord(({ upgrade, major, version, clusterId }) => {
+        const asked: MajorUpgrade = {
+            ...{ attempt: version, from: clusterId, major: job.plan.major, primary },
+            ...{ step: "check", ready: [], beat: 0, notes: [] },
+        };
+        return isUndecided(upgrade) || major !== current ? {} : { upgrade: asked };
+    });
 }
 
-/** Resolves to the upgrade when it is done or has failed; to `undefined` if it had ended before. */
-async function follow(job: MajorUpgradeJob): Promise<MajorUpgrade | undefined> {
-    const hasEnded = (upgrade?: MajorUpgrade) => !upgrade || !(upgrade.step in ANNOUNCEMENTS);
-    if (hasEnded((await job.readRecord()).upgrade)) return undefined;
+/** Resolves when no upgrade is undecided. The job then has the record that says so. */
+async function follow(job: MajorUpgradeJob): Promise<void> {
     const silence = silenceWatch(job.pod.clock.now);
     let seen: MajorUpgrade | undefined;
-    return job.await(
-        () => `the members are in the step "${seen?.step ?? "check"}" of the upgrade`,
+    await job.await("the upgrade is neither committed nor taken back", async () => {
+        const { upgrade } = await job.lookAtRecord();
+        if (!isUndecided(upgrade)) return true;
+        if (upgrade.step !== seen?.step) await job.step(STEPS[upgrade.step]);
+        if (upgrade.beat !== seen?.beat) job.movesOn();
+        seen = upgrade;
+        const reason = silence(upgrade);
+        if (reason !== undefined) await job.changeRecord(failed(upgrade, reason));
+        return false;
+    });
+}
+
+async function finish(job: MajorUpgradeJob, members: Members): Promise<void> {
+    await job.await(
+        "the primary has not updated statistics, extensions and indexes on text",
+        async () => (await job.lookAtRecord()).upgrade?.step !== "committed",
         async () => {
-            const upgrade = (await job.lookAtRecord()).upgrade!;
-            if (hasEnded(upgrade)) return upgrade;
-            if (upgrade.step !== seen?.step) await job.step(ANNOUNCEMENTS[upgrade.step]!);
-            if (upgrade.beat !== seen?.beat) job.movesOn();
-            seen = upgrade;
-            const reason = silence(upgrade);
-            if (reason !== undefined) await job.changeRecord(failed(upgrade, reason));
-            return undefined;
+            const { leader } = await members.view(job.record);
+            const [index] = leader ? await members.rows<{ state: string }>(leader, REINDEXING) : [];
+            return index && `, index ${index.state}`;
         },
+    );
+    const { upgrade } = job.record;
+    const notes = upgrade?.step === "done" ? upgrade.notes : [];
+    job.log(
+        notes.length === 0
+            ? "done: nothing is left of an upgrade"
+            : `THE UPGRADE HAS LEFT THIS TO YOU: ${notes.map((note, at) => `(${at + 1}) ${note}`).join(". ")}`,
     );
 }

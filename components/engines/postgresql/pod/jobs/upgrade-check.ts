@@ -102,8 +102,10 @@ async function checkMajorUpgrade(job: Check, members: Members, leader: string): 
     await refuseObstacles({ pod, ask, members: record.members, from, to }).catch(
         (error: unknown) => {
             // The primary asks as the superuser, whom no database refuses.
-            if (!(error instanceof Refused))
-                return job.log(`not all is checked yet: ${messageOf(error)}`);
+            if (!(error instanceof Refused)) {
+                job.log(`not all is checked yet: ${messageOf(error)}`);
+                return;
+            }
             throw new Refused(
                 `the upgrade to PostgreSQL ${to} would fail: ${error.message}. No member was touched.`,
             );

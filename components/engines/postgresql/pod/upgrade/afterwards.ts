@@ -1,34 +1,57 @@
-// What pg_upgrade leaves to the administrator: the versions of extensions, and the statistics that it does not carry over.
+// What pg_upgrade leaves to the administrator: the versions of extensions, statistics that it does not carry over, and indexes on text.
 
 import { messageOf } from "../../../../pod/log";
 import type { Tools } from "../../../../pod/pod";
 import { commandOf } from "./pg-upgrade";
 
-/** Resolves to the first column of a statement's rows. The superuser runs it. */
+/** Resolves to the column `name` of a statement's rows. */
 export type AskNames = (database: string, statement: string) => Promise<string[]>;
 
 export const DATABASES =
     "SELECT datname AS name FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
 
-const UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS name FROM pg_available_extensions
+const EXTENSION_UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS name FROM pg_available_extensions
     WHERE installed_version <> default_version`;
 
-/** Resolves to a sentence for each step that has failed. The database works without them, and an owner's view can make an update fail. */
+/**
+ * Each major version has newer Unicode tables, and 18 splits text into words by another locale than 17. [Seen: a unique index on upper()
+ * accepted a duplicate, and a full-text index missed a row.] A function that is not PostgreSQL's own may call any of these.
+ */
+const TEXT_FUNCTIONS = String.raw`\m(lower|upper|initcap|casefold|"?substring"?|"?normalize"?|unicode_assigned|regexp_\w+|\w*tsvector|ts_\w+)\(|~|NORMALIZED`;
+const REINDEXING = `SELECT format('REINDEX INDEX %s%s', CASE WHEN NOT indisexclusion THEN 'CONCURRENTLY ' END, c.oid::regclass) AS name
+    FROM pg_index i JOIN pg_class c ON c.oid = indexrelid
+    WHERE c.oid >= 16384 AND relkind = 'i' AND relpersistence <> 't' AND indisvalid AND (
+        concat(pg_get_expr(indexprs, indrelid), pg_get_expr(indpred, indrelid)) ~* '${TEXT_FUNCTIONS}'
+        OR EXISTS (SELECT FROM pg_opclass o WHERE o.oid = ANY (indclass) AND opcname ~ 'trgm|citext')
+        OR EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid
+            AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND refobjid >= 16384))
+    ORDER BY NOT indisunique, relpages`;
+
+/** What REINDEX CONCURRENTLY leaves when it fails or is killed. */
+const LEFTOVERS = `SELECT format('DROP INDEX CONCURRENTLY IF EXISTS %s', c.oid::regclass) AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+    WHERE NOT indisvalid AND relname ~ '_cc(new|old)[0-9]*$' AND relnamespace <> 'pg_toast'::regnamespace`;
+
+/** The most failures that are named. The cluster record stores them. */
+const MOST_NOTES = 20;
+
+/**
+ * Does these steps as the superuser, while clients may write. Resolves to a sentence for each one that has failed. An owner's view can make
+ * the update of an extension fail, and that must not keep the database from its other updates.
+ */
 export async function finishUpgrade(
     tools: Tools,
     ask: AskNames,
     { major, sockets }: { readonly major: string; readonly sockets: string },
 ): Promise<string[]> {
     const notes: string[] = [];
-    for (const database of await ask("postgres", DATABASES)) {
-        for (const update of await ask(database, UPDATES)) {
-            await ask(database, update).catch((error: unknown) =>
-                notes.push(
-                    `an extension of database ${JSON.stringify(database)} keeps its old version (${messageOf(error)}). Fix that, and run this there with quorum sql --admin: ${update}`,
-                ),
+    const attempt = (database: string, statement: string) =>
+        ask(database, statement).catch(async (error: unknown) => {
+            // If the server is gone, the next leader begins again.
+            await ask("postgres", DATABASES);
+            notes.push(
+                `${statement} has failed in database ${JSON.stringify(database)} (${messageOf(error)}). Fix that, and run it there with quorum sql --admin`,
             );
-        }
-    }
+        });
     const analysis = ["--all", "--analyze-only", "--missing-stats-only", "--quiet"];
     await tools
         .run(commandOf(major, "vacuumdb", `--host=${sockets}`, "--username=postgres", ...analysis))
@@ -37,5 +60,13 @@ export async function finishUpgrade(
                 `some statistics are missing (${messageOf(error)}). Run ANALYZE in each database`,
             ),
         );
-    return notes;
+    for (const query of [EXTENSION_UPDATES, REINDEXING, LEFTOVERS]) {
+        for (const database of await ask("postgres", DATABASES)) {
+            for (const statement of await ask(database, query)) await attempt(database, statement);
+        }
+    }
+    const more = notes.splice(MOST_NOTES).length;
+    return more === 0
+        ? notes
+        : [...notes, `${more} more have failed: see the log of the primary's server`];
 }

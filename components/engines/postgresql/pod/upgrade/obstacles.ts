@@ -6,6 +6,7 @@ import { Refused } from "../../../../pod/log";
 import type { Pod, Tools } from "../../../../pod/pod";
 import type { Report } from "../../../../pod/report";
 import { CommandError } from "../../../../pod/runner";
+import { FOLLOWER } from "../accounts";
 import { type AskNames, DATABASES } from "./afterwards";
 import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "./libraries";
 import { commandOf } from "./pg-upgrade";
@@ -25,6 +26,10 @@ const OF_CLUSTER: Readonly<Record<string, (names: string) => string>> = {
         `transactions are prepared: ${names}. End them by COMMIT PREPARED or ROLLBACK PREPARED`,
     "SELECT spcname AS name FROM pg_tablespace WHERE oid >= 16384": (names) =>
         `the server has tablespaces: ${names}. Move their objects to pg_default, and DROP TABLESPACE`,
+    [`SELECT rolname AS name FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin`]: () =>
+        "the cluster still follows another server. Finish that migration with quorum:origin.cutover",
+    "SELECT roname AS name FROM pg_replication_origin WHERE roname !~ '^pg_'": (names) =>
+        `pg_upgrade would lose the positions of these replication origins: ${names}. Stop their writers, note pg_replication_origin_status, drop them, and create them again afterwards`,
     // pg_upgrade accepts a slot only if its reader has confirmed every change before the stop.
     "SELECT slot_name AS name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT active":
         (names) =>
@@ -61,7 +66,10 @@ export async function refuseObstacles(candidate: Candidate): Promise<void> {
         if (names.length > 0) obstacles.push(sentence(listOf(names)));
     }
     if (obstacles.length > 0) {
-        throw new Refused(obstacles.map((text, at) => `(${at + 1}) ${text}`).join(". "));
+        const all = obstacles.map((text, at) => `(${at + 1}) ${text}`).join(". ");
+        throw new Refused(
+            `${all}. Change a key other than quorum:image in an update of its own, with quorum:version ${from}`,
+        );
     }
 }
 
@@ -131,6 +139,6 @@ async function lackOfRoom({ pod, ask, members }: Candidate, databases: string[])
     return short.length === 0
         ? []
         : [
-              `each disk needs ${formatBytes(needed)} of free space, and ${short.join(", ")}. Raise quorum:storage.size in an update of its own`,
+              `each disk needs ${formatBytes(needed)} of free space, and ${short.join(", ")}. Raise quorum:storage.size`,
           ];
 }

@@ -14,6 +14,9 @@ import { Attempt, endContainer, folderOf, mayHaveLeftovers, newDataOf } from "./
 import { leadUpgrade } from "./primary";
 import { followUpgrade } from "./replica";
 
+/** The time limit of each statement after the upgrade, in seconds. One of them builds an index. */
+const REINDEX_SECONDS = 24 * 3600;
+
 export class Upgrades {
     private running: { readonly attempt: Attempt; readonly end: Promise<boolean> } | undefined;
 
@@ -129,7 +132,9 @@ export class Upgrades {
     private async finish(upgrade: MajorUpgrade): Promise<void> {
         const { member, server } = this.context;
         const on = { major: upgrade.major, sockets: member.plan.own.sockets };
-        const notes = await finishUpgrade(await member.pod.tools(), server.names.bind(server), on);
+        const ask = (database: string, statement: string) =>
+            server.names(database, statement, REINDEX_SECONDS);
+        const notes = await finishUpgrade(await member.pod.tools(), ask, on);
         await member.changeRecord(() => ({ upgrade: { ...upgrade, step: "done", notes } }));
     }
 }

@@ -4,6 +4,8 @@ import { Refused } from "../../../../../pod/log";
 import type { Tools } from "../../../../../pod/pod";
 import { without } from "../../../../../pod/record";
 import { CommandError } from "../../../../../pod/runner";
+import { waitFor } from "../../../../../pod/wait";
+import { ARCHIVE_SLOT } from "../../backup/slot";
 import { runEach, withSession } from "../../network";
 import { SQL_PORT } from "../../plans";
 import { named, type Session } from "../../session";
@@ -31,6 +33,7 @@ export async function leadUpgrade(attempt: Attempt): Promise<void> {
         await check(attempt);
         const seconds = Math.ceil(10 * (clock.now() - began)) + SPARE_SECONDS;
         await awaitReplicas(attempt, "said that it takes part", SILENT_SECONDS);
+        await awaitArchive(attempt);
         await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
         const rights = await server.names("postgres", RIGHTS);
         await stop(attempt);
@@ -44,13 +47,9 @@ export async function leadUpgrade(attempt: Attempt): Promise<void> {
 }
 
 function beat(attempt: Attempt): () => void {
-    let isOver = false;
-    void (async () => {
-        for (; !isOver; await attempt.context.clock.sleep(BEAT_SECONDS)) {
-            await attempt.change(({ beat }) => ({ beat: beat + 1 })).catch(() => undefined);
-        }
-    })();
-    return () => (isOver = true);
+    const change = () => attempt.change(({ beat }) => ({ beat: beat + 1 })).catch(() => undefined);
+    const timer = setInterval(() => void change(), BEAT_SECONDS * 1000);
+    return () => clearInterval(timer);
 }
 
 async function check(attempt: Attempt): Promise<void> {
@@ -111,6 +110,18 @@ async function awaitReplicas(attempt: Attempt, what: string, seconds: number): P
     const areReady = ({ ready }: { ready: readonly string[] }) =>
         without(replicas, ...ready).length === 0;
     await attempt.await(`not each of ${replicas.join(", ")} has ${what}`, areReady, seconds);
+}
+
+/** The old WAL is removed with the old directory, so the archive must have it. The receiver moves its slot every 10 s. */
+async function awaitArchive({ context: { server, clock } }: Attempt): Promise<void> {
+    const { end } = await server.row<{ end: string }>('SELECT pg_current_wal_flush_lsn() AS "end"');
+    const behind =
+        "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND (restart_lsn >= $2) IS NOT TRUE";
+    const hasAll = async () => (await server.rows(behind, ARCHIVE_SLOT, end)).length === 0;
+    if (await waitFor({ seconds: STATEMENT_SECONDS, clock }, hasAll)) return;
+    throw new Refused(
+        "the archive lacks WAL that the upgrade would remove. quorum status says why the add-on backup is behind",
+    );
 }
 
 /** The server ends only when each replica that streams has received its last checkpoint. */

@@ -10,7 +10,7 @@ import { refuseDifferences } from "../../../../../pod/backup/migration/differenc
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
 import type { Runner } from "../../../../../pod/runner";
 import { FOLDERS } from "../../../../../pod/backup/task";
-import { adminCreation } from "../../accounts";
+import { FOLLOWER, adminCreation } from "../../accounts";
 import { FORM, opened, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
@@ -19,15 +19,7 @@ import { firstObstacles, obstaclesIn } from "./obstacles";
 import { openOld, openOutside } from "./old-server";
 import { relations, storedTables } from "./relations";
 import { AUTHORITY_FILE, createSlot, dropPublication, dropSlot, subscribing } from "./replication";
-import {
-    completionOf,
-    creationOf,
-    FOLLOWER,
-    newName,
-    planRoles,
-    type Role,
-    rolesOf,
-} from "./roles";
+import { completionOf, creationOf, newName, planRoles, type Role, rolesOf } from "./roles";
 import type { Property } from "./schema";
 import { type Address, named, Session } from "./session";
 import { copyBehaviour, copyStored, missingValues } from "./settings";

@@ -21,7 +21,8 @@ import {
 } from "./entries";
 import { OWN_RELATIONS, type StoredTable } from "./relations";
 import { DEFINERS, GUARDING, LENDS_RIGHTS, TemporaryGrants, UNGUARDING } from "./rights";
-import { FOLLOWER, isSuperuser, type Role } from "./roles";
+import { FOLLOWER } from "../../accounts";
+import { isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
 import { type Address, AS_CLIENTS, codeOf, loginOptions, named, Session } from "./session";
 import { revokeServerRights } from "./system-rights";

@@ -3,7 +3,7 @@
 // only superusers log in while a mark exists (state.ts). The marks are part of the data, so a restore can force the tables again.
 
 import { NAME, OWN_RELATIONS, relations } from "./relations";
-import { FOLLOWER } from "./roles";
+import { FOLLOWER } from "../../accounts";
 import type { Session } from "./session";
 
 export const MARK = `${FOLLOWER}_forced`;

@@ -4,7 +4,7 @@
 import { log, Refused } from "../../../../../pod/log";
 import type { Source } from "../../../../../pod/backup/migration/source";
 import { sleep, waitFor } from "../../../../../pod/wait";
-import { FOLLOWER } from "./roles";
+import { FOLLOWER } from "../../accounts";
 import { connectionString, literal, named, Session } from "./session";
 
 export const SUBSCRIPTION = FOLLOWER;

@@ -1,7 +1,8 @@
 // The rights of the owners while their objects are created (dump.ts).
 
 import { respelled } from "./keywords";
-import { FOLLOWER, isSuperuser, type Role } from "./roles";
+import { FOLLOWER } from "../../accounts";
+import { isSuperuser, type Role } from "./roles";
 import { codeOf, named, type Session } from "./session";
 
 const GUARD = `${FOLLOWER}_guard`;

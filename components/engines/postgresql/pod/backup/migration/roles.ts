@@ -2,10 +2,8 @@
 
 import { about } from "../../../../../pod/backup/migration/source";
 import { isTemporary } from "./relations";
+import { FOLLOWER } from "../../accounts";
 import { literal, named, type Session } from "./session";
-
-/** The role that owns the subscription, and through which the account `quorum` has the owners' rights until the cutover. */
-export const FOLLOWER = "quorum_origin";
 
 /** The roles that Quorum creates. A role of the old server with such a name gets another one. */
 export const isOwn = (name: string): boolean =>

@@ -4,7 +4,7 @@ import { IS_MARK, IS_MARKED } from "./forced";
 import { TEMPORARY_LOGIN } from "./temporary-login";
 import { unquoted } from "./keywords";
 import { OPERATORS } from "./operators";
-import { FOLLOWER } from "./roles";
+import { FOLLOWER } from "../../accounts";
 import type { Session } from "./session";
 import { ADDS_NOTHING, changedRights, OPENS_SERVER } from "./system-rights";
 

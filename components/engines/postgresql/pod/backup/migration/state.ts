@@ -3,7 +3,8 @@
 import { MARK } from "./forced";
 import { TEMPORARY_LOGIN } from "./temporary-login";
 import { TRACKING } from "./replication";
-import { FOLLOWER, HELD_BACK, newName, READ_ALL, type Role } from "./roles";
+import { FOLLOWER } from "../../accounts";
+import { HELD_BACK, newName, READ_ALL, type Role } from "./roles";
 import { named, type Session } from "./session";
 
 /** The hashes of printed texts that count as equal (description.ts). */

@@ -1,8 +1,7 @@
 // A login to the new cluster that has the rights of one owner, and no others. The owner's code may run in its sessions (dump.ts).
 
 import { randomBytes } from "node:crypto";
-import { verifierOf } from "../../accounts";
-import { FOLLOWER } from "./roles";
+import { FOLLOWER, verifierOf } from "../../accounts";
 import { type Address, named, type Session } from "./session";
 
 /** Clusters store this name, in the functions that guard a migration (state.ts). */
