@@ -69,6 +69,11 @@ const commandLoadsNoDefinitions = {
                         regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/client$|specification/nearest$)",
                         message: "The command quorum loads neither Pulumi nor an engine.",
                     },
+                    {
+                        regex: "/automation$",
+                        allowTypeImports: true,
+                        message: "Only `quorum rehearse` loads the library, when it runs.",
+                    },
                 ],
             },
         ],

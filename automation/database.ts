@@ -163,7 +163,8 @@ export const unlock = (workspace: Workspace, stack: string): Promise<void> =>
  */
 export const check = (request: Request): ClusterSpecInput => accept(request).input;
 
-function accept({ stack, spec, kubernetes = {} }: Request): AcceptedSpec {
+/** @internal */
+export function accept({ stack, spec, kubernetes = {} }: Request): AcceptedSpec {
     const wanted = { name: stack, ...spec };
     const wording = inConfiguration("quorum", spec.name === undefined ? "stack" : undefined);
     return acceptSpec(wanted, settingsProblems(wanted, kubernetes), wording);

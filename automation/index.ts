@@ -4,6 +4,11 @@ export { check, deploy, destroy, plan, stacks, status, unlock } from "./database
 export type { Deployment, Options, Outputs, Plan, Request, Status } from "./database";
 export { UpdateFailedError, type Changes, type Progress, type Stage } from "./events";
 export { health, type Health } from "./health";
+export { NoRehearsalError } from "./rehearsal/original";
+export { rehearse } from "./rehearsal/rehearse";
+export type { Proposal, RehearsalOptions, RehearsalResult } from "./rehearsal/rehearse";
+/** @internal For the command `quorum rehearse`. */
+export { requestOfStack } from "./configuration";
 export type { Workspace } from "./stack";
 export { ChangeRefusedError, type Remark } from "../components/rules/guard";
 export type { Finding } from "../components/rules/rule";

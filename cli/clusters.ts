@@ -1,6 +1,6 @@
 // Finds the database clusters of a Kubernetes cluster by the labels of their ConfigMaps.
 
-import { ownerIn } from "../components/plan/names";
+import { isRehearsalCopy, ownerIn } from "../components/plan/names";
 import { Failure } from "./failure";
 import { type Kubernetes, unless } from "./kubernetes";
 
@@ -34,7 +34,10 @@ export async function listClusters(
         name: ownerIn(each.labels) ?? "",
     }));
     const byName = new Map(clusters.map((each) => [`${each.namespace}/${each.name}`, each]));
-    return [...byName.values()].filter(({ name }) => name !== "");
+    // The copy of a rehearsal has its original's name. That name must not become ambiguous for monitoring.
+    return [...byName.values()].filter(
+        (each) => each.name !== "" && (namespace !== undefined || !isRehearsalCopy(each)),
+    );
 }
 
 interface Wanted {

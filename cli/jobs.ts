@@ -9,15 +9,19 @@ import { conditionOf } from "./status/snapshot";
 
 export type Job = Resource<"jobs">;
 
-/** Resolves to `undefined` if there is no such CronJob. */
+/** Resolves to `undefined` if there is no such CronJob. `env` is added to the variables of the job's containers. */
 export async function startJob(
     kubernetes: Kubernetes,
     { namespace }: Cluster,
     name: string,
+    env: readonly Record<"name" | "value", string>[] = [],
 ): Promise<Job | undefined> {
     const cronJob = await kubernetes.find("cronjobs", { namespace, name });
     if (!cronJob) return undefined;
     const { metadata, spec } = cronJob.spec!.jobTemplate;
+    for (const container of env.length > 0 ? spec!.template.spec!.containers : []) {
+        Object.assign(container, { env: [...(container.env ?? []), ...env] });
+    }
     // The owner is no controller: a CronJob would delete its finished job before its result was read.
     const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: cronJob.metadata.uid };
     const own = { labels: metadata?.labels, generateName: `${name}-`, ownerReferences: [owner] };
@@ -35,9 +39,11 @@ export async function awaitPod(
     kubernetes: Kubernetes,
     cluster: Cluster,
     job: Job,
+    signal?: AbortSignal,
 ): Promise<Resource<"pods">> {
     let reason = "Kubernetes has not created it";
     const started = await waitFor({ seconds: START_SECONDS, every: 0.25 }, async () => {
+        signal?.throwIfAborted();
         const [pod] = await podsOf(kubernetes, job);
         if (!pod) return undefined;
         const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;

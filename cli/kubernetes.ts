@@ -27,12 +27,20 @@ interface Objects {
     endpointslices: k8s.V1EndpointSlice;
     events: k8s.CoreV1Event;
     jobs: k8s.V1Job;
+    namespaces: k8s.V1Namespace;
+    networkpolicies: k8s.V1NetworkPolicy;
     nodes: k8s.V1Node;
     persistentvolumeclaims: k8s.V1PersistentVolumeClaim;
+    persistentvolumes: k8s.V1PersistentVolume;
     pods: k8s.V1Pod;
+    rolebindings: k8s.V1RoleBinding;
+    roles: k8s.V1Role;
     secrets: k8s.V1Secret;
     services: k8s.V1Service;
     statefulsets: k8s.V1StatefulSet;
+    storageclasses: k8s.V1StorageClass;
+    validatingadmissionpolicies: k8s.V1ValidatingAdmissionPolicy;
+    validatingadmissionpolicybindings: k8s.V1ValidatingAdmissionPolicyBinding;
 }
 
 export type Kind = keyof Objects;
@@ -45,7 +53,13 @@ const GROUPS: Partial<Record<Kind, string>> = {
     cronjobs: "batch",
     endpointslices: "discovery.k8s.io",
     jobs: "batch",
+    networkpolicies: "networking.k8s.io",
+    rolebindings: "rbac.authorization.k8s.io",
+    roles: "rbac.authorization.k8s.io",
     statefulsets: "apps",
+    storageclasses: "storage.k8s.io",
+    validatingadmissionpolicies: "admissionregistration.k8s.io",
+    validatingadmissionpolicybindings: "admissionregistration.k8s.io",
 };
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -78,6 +92,17 @@ export class ApiError extends Failure {
     }
 }
 
+/** The API server has not answered. */
+export class NoAnswer extends Failure {}
+
+/** For a wait: resolves to false if the API server does not answer, or has an error of its own. */
+export const falseIfAway = (attempt: Promise<boolean>): Promise<boolean> =>
+    attempt.catch((error: unknown) => {
+        if (error instanceof NoAnswer || (error instanceof ApiError && error.status >= 429))
+            return false;
+        throw error;
+    });
+
 /** Resolves to `undefined` if the API server answers with one of these statuses. */
 export const unless = <T>(statuses: readonly number[], answer: Promise<T>) =>
     answer.catch((error: unknown) => {
@@ -86,7 +111,7 @@ export const unless = <T>(statuses: readonly number[], answer: Promise<T>) =>
     });
 
 interface Request {
-    readonly method?: "POST" | "DELETE";
+    readonly method?: "POST" | "PATCH" | "DELETE";
     readonly body?: object;
     readonly accept?: string;
 }
@@ -150,9 +175,22 @@ export class Kubernetes {
         return this.json(pathOf(kind, place), { method: "POST", body });
     }
 
+    /** Sends a JSON merge patch, in which `null` removes a key. */
+    public patch<K extends Kind>(kind: K, place: Place, body: object): Promise<Resource<K>> {
+        return this.json(pathOf(kind, place), { method: "PATCH", body });
+    }
+
     /** Deletes this object and what it owns, but not a newer one with the same name. */
-    public async delete(kind: Kind, { namespace, name, uid }: Metadata): Promise<void> {
-        const body = { propagationPolicy: "Background", preconditions: { uid } };
+    public async delete(
+        kind: Kind,
+        { namespace, name, uid }: Metadata,
+        gracePeriodSeconds?: number,
+    ): Promise<void> {
+        const body = {
+            propagationPolicy: "Background",
+            preconditions: { uid },
+            gracePeriodSeconds,
+        };
         const path = pathOf(kind, { namespace, name });
         await unless([404, 409], this.json(path, { method: "DELETE", body }));
     }
@@ -185,7 +223,7 @@ export class Kubernetes {
             accept,
             // Without its length, the API server would not see the body of a DELETE.
             ...(body && {
-                "content-type": "application/json",
+                "content-type": `application/${method === "PATCH" ? "merge-patch+" : ""}json`,
                 "content-length": Buffer.byteLength(content),
             }),
         };
@@ -215,7 +253,7 @@ export class Kubernetes {
     }
 
     private readonly noAnswer = (error: unknown): never => {
-        throw new Failure(
+        throw new NoAnswer(
             `Cannot reach Kubernetes at ${this.server}: ${messageOf(error)}. Check the network, and the login of the context ${this.context}.`,
         );
     };

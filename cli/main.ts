@@ -1,4 +1,4 @@
-// The command `quorum`, also `kubectl quorum`. It needs only a kubeconfig, and loads neither Pulumi nor an engine (docs/cli.md).
+// The command `quorum`, also `kubectl quorum`. Except for `rehearse`, it needs only a kubeconfig, and loads neither Pulumi nor an engine (docs/cli.md).
 
 import { run } from "./program";
 import { standardOutput } from "./terminal";

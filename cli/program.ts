@@ -9,6 +9,7 @@ import { findCluster } from "./clusters";
 import { runBackup } from "./commands/backup";
 import { type Selection, showLogs } from "./commands/logs";
 import { type Forwarding, forwardPort } from "./commands/port-forward";
+import { type Rehearse, rehearse } from "./commands/rehearse";
 import { writeReport } from "./commands/report";
 import { type Restart, restart } from "./commands/restart";
 import { runAdminClient, runClient, type Streams } from "./commands/sql";
@@ -36,6 +37,15 @@ const SQL_HELP = `
 Arguments after -- go to the engine's client, and its exit code is that of this command:
   quorum sql orders -- --command 'SELECT 1'
   quorum sql orders < schema.sql`;
+
+const REHEARSE_HELP = `
+Run it in the folder of the Pulumi project. The change is that of version, image, settings and resources
+between the running cluster and the stack's configuration. pulumi preview prints the result.
+
+Exit codes:
+  0  the rehearsal has passed
+  1  the change has broken something, and is refused from now on
+  3  there is no result: nothing can be rehearsed, or the copy has failed`;
 
 function wholeNumber(text: string): number {
     if (/^\d+$/.test(text)) return Number(text);
@@ -213,6 +223,24 @@ function addOperating(program: Command, invocation: Invocation): void {
         });
 }
 
+function addRehearsing(program: Command, invocation: Invocation): void {
+    program
+        .command("rehearse")
+        .description("try the stack's pending change on a copy, and measure what it does")
+        .option("-s, --stack <name>", "the stack (default: the selected one)")
+        .option("--config-file <file>", "the stack's configuration (default: Pulumi.STACK.yaml)")
+        .option("-y, --yes", "make the copy without asking")
+        .option("--json", "print the result as JSON")
+        .addHelpText("after", REHEARSE_HELP)
+        .action(async (own: Rehearse) => {
+            const { options, terminal, streams } = invocation;
+            if (options.namespace !== undefined) {
+                throw new Failure("The stack names the cluster: use --stack, and no --namespace.");
+            }
+            invocation.exitCode = await rehearse({ ...options, ...own }, terminal, streams);
+        });
+}
+
 /** Runs a command line. Resolves to its exit code. */
 export async function run(
     args: readonly string[],
@@ -234,7 +262,8 @@ export async function run(
         .showHelpAfterError("Add --help to see the usage.")
         .exitOverride();
     const invocation = new Invocation(program, terminal, streams, args.slice(cut + 1));
-    for (const add of [addReading, addConnecting, addOperating]) add(program, invocation);
+    for (const add of [addReading, addConnecting, addOperating, addRehearsing])
+        add(program, invocation);
     // Otherwise `quorum restart -- MEMBER` would restart all members.
     const own = cut < args.length && args.slice(0, cut).includes("sql") ? args.slice(0, cut) : args;
     try {

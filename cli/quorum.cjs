@@ -5,5 +5,13 @@
 const { existsSync } = require("node:fs");
 const path = require("node:path");
 
-if (existsSync(path.join(__dirname, "main.ts"))) require("./bundle.cjs").runCheckout();
+const isCheckout = existsSync(path.join(__dirname, "main.ts"));
+
+/** For `quorum rehearse`. The library reads files of its package, so it cannot be in the bundle. */
+exports.loadAutomation = () => {
+    if (isCheckout) require("../scripts/load-typescript.cjs");
+    return require(isCheckout ? "../automation/index.ts" : "../dist/automation");
+};
+
+if (isCheckout) require("./bundle.cjs").runCheckout();
 else require("../dist/cli/quorum.js");

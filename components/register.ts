@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Refusal } from "./specification/refusal";
 import { diskSizesOf } from "./plan/disks";
-import { objectNames } from "./plan/names";
+import { isRehearsalCopy, objectNames } from "./plan/names";
 import type { Member } from "./plan/topology";
 import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
@@ -30,6 +30,7 @@ import {
 import { Membership } from "./objects/membership";
 import { inNamespace } from "./objects/namespace";
 import { commandsOf, endpointsOf, memberOutputs } from "./objects/outputs";
+import { registerProbe } from "./objects/probe";
 import { readmeOf } from "./objects/readme";
 import { registerReached } from "./objects/record";
 import { type Place, placeOf } from "./objects/remote";
@@ -158,6 +159,7 @@ function registerResources(
     const binding = bindingOf(cluster, applicationLogin(cluster, passwords), base.authority);
     const bindings = places.map((place) => registerBinding(place.cluster.after(database), binding));
     const client = new ClientPod(afterBase.after(database));
+    if (isRehearsalCopy(spec)) registerProbe(afterBase.after(database));
     const logins = users?.registerLogins(afterBase.after(database), base.authority);
     const withUsers = [...database, ...(logins?.resources ?? [])];
     const listed = facts.members.map((member) => members.get(member)!);

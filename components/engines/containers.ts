@@ -112,7 +112,8 @@ export type JobName =
     | "rotation"
     | "users"
     | "user-passwords"
-    | "kine";
+    | "kine"
+    | "probe";
 
 /** The program first, and then the vendor's tools if the job needs any. `plan` is left out where only the resources matter. */
 export function jobContainers(

@@ -231,6 +231,14 @@ export interface BackupPart {
     };
 }
 
+/** How a change is tried on a copy (docs/rehearse.md). The engine must be able to copy a cluster, and its jobs must have a `probe`. */
+export interface RehearsalPart {
+    /** The settings for the copy. With them no scheduled job runs, and nothing is archived. */
+    readonly closed: (settings: Readonly<Record<string, string>>) => Record<string, string>;
+    /** Matches an error in a line of the server's log, without its time. */
+    readonly loggedError: RegExp;
+}
+
 /** A graph on the dashboard. */
 export interface Graph {
     readonly title: string;
@@ -443,6 +451,8 @@ export interface Engine {
     readonly protocol: Protocol;
     /** Left out when Quorum cannot back the engine up. Then the add-on and `origin` are refused, and docs/backup.md says why. */
     readonly backup?: BackupPart;
+    /** Left out when no change can be rehearsed. */
+    readonly rehearsal?: RehearsalPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */
     readonly kine?: KinePart;
     /** Left out if the add-on monitoring has only the agents' metrics. */

@@ -3,7 +3,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { memberSelector, objectNames, oneMemberSelector } from "../plan/names";
+import { isRehearsalCopy, memberSelector, objectNames, oneMemberSelector } from "../plan/names";
 import { exposedService, externalName, isOpen, outsideOf } from "../plan/outside";
 import { MAIN_ROLE, type Member, type Role } from "../plan/topology";
 import { type ClientService, endpointName, type Port } from "../engines/engine";
@@ -48,7 +48,9 @@ export class Access extends pulumi.ComponentResource {
                     outsideOf(registerExternalService(cluster.ofMember(member), member)),
                 ]),
         );
-        this.base = [registerWayOut(cluster), peers, ...services];
+        // The namespace of a rehearsal has policies that close it.
+        const wayOut = isRehearsalCopy(cluster.spec) ? [] : [registerWayOut(cluster)];
+        this.base = [...wayOut, peers, ...services];
         this.registerOutputs();
     }
 }

@@ -90,6 +90,8 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     rotation: `${spec.name}-rotation`,
     users: `${spec.name}-users`,
     client: `${spec.name}-client`,
+    probe: `${spec.name}-probe`,
+    rehearsals: `${spec.name}-rehearsals`,
     recordAccess: `${spec.name}-record-access`,
     remotes: `${spec.name}-remotes`,
     storageClass: `${spec.namespace}-${spec.name}`,
@@ -97,6 +99,12 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     // An admission policy has no namespace. The dots make its name unique, because the parts contain none.
     policy: `${spec.name}.${spec.namespace}.quorum.dev`,
 });
+
+/** The beginning of the namespace of a rehearsal's copy (docs/rehearse.md). */
+export const COPY_PREFIX = "quorum-rehearsal-";
+
+export const isRehearsalCopy = ({ namespace }: Pick<Named, "namespace">): boolean =>
+    namespace.startsWith(COPY_PREFIX);
 
 /**
  * Label and taint of the nodes that are reserved for the members of one database; the value is the name of the database. Node

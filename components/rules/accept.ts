@@ -29,6 +29,7 @@ import { imageProblems } from "./images";
 import { layoutProblems } from "./layouts";
 import { originProblems } from "./origin";
 import { PLATFORMS } from "./platforms";
+import { rehearsalProblems } from "./rehearsal";
 import { STORAGE_DRIVERS } from "./storage";
 import { usersProblems, whyReserved } from "./users";
 
@@ -224,6 +225,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...usersProblems(spec, engine),
         ...spec.addons.flatMap((name) => ADDONS[name].engineProblems(spec, engine)),
         ...originProblems(spec, engine),
+        ...rehearsalProblems(spec, engine),
         ...layoutProblems(spec, engine),
         ...limitProblems(spec),
         ...maxSizeProblems(spec),

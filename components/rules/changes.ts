@@ -17,6 +17,7 @@ import { addressesRule, GKE_RULES } from "./gke/changes";
 import { homeRule } from "./layouts";
 import { originRule } from "./origin";
 import { awayRule } from "./reality";
+import { rehearsalRule } from "./rehearsal";
 import { roomRule } from "./room";
 import {
     announced,
@@ -712,6 +713,8 @@ export const RULES: RulesOf<Key> = {
     ...ACCESS_RULES,
     prices: ["changes only the printed costs"],
     origin: ["refused, except for a cutover; removing it changes no data", originRule],
+    rehearse: ["applies to the same update", rehearsalRule],
+    rehearsalQueries: ["applies to the next rehearsal"],
     adopt: ["no effect on a running cluster", adoptRule],
     allowChanges: ["reports which entries were used, and which were not needed", allowChangesRule],
 };

@@ -34,6 +34,7 @@ import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory, readKinds } from "./inventory";
+import { readRehearsals, type Rehearsals } from "./rehearsals";
 import { missingRights, refusedSecrets } from "./rights";
 import { sharedInUpdate } from "./update";
 
@@ -58,6 +59,8 @@ export interface Running {
     readonly record?: ClusterRecord;
     /** The result of the last update that completed. A destroyed stack that keeps the data keeps this too. */
     readonly reached?: Reached;
+    /** The results of rehearsals; left out if there were none. */
+    readonly rehearsals?: Rehearsals;
     readonly members: readonly RunningMember[];
     readonly claims: readonly RunningClaim[];
     /** Whether the Secret with the passwords exists. Left out if the login may not read Secrets. */
@@ -253,6 +256,11 @@ async function readRunning(
     const lock = await unlessRefused(
         core.readNamespacedConfigMap({ namespace, name: objectNames(spec).lock }),
     );
+    const rehearsals =
+        kept &&
+        (await unlessRefused(
+            core.readNamespacedConfigMap({ namespace, name: objectNames(spec).rehearsals }),
+        ));
     const status =
         spec.backup &&
         (await unlessRefused(
@@ -277,6 +285,7 @@ async function readRunning(
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
         ...(slice && { record: recordIn(slice) }),
         ...(kept?.data && { reached: readReached(kept.data) }),
+        ...(rehearsals && { rehearsals: readRehearsals(rehearsals.data) }),
         ...(status && { backup: readStatus(status.data ?? {}) }),
         ...(follower && { isCutOver: progress.done !== undefined }),
         ...(secrets && { hasPasswords: secrets.items.length > 0 }),

@@ -16,6 +16,7 @@ import { nearest } from "./nearest";
  * - `membersAway`: members are restarted although the named ones are down
  * - `namespace`: the named resource, which is the namespace, leaves the dependencies of the component
  * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
+ * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
  * - `unfinished`: a change that an incomplete update began is taken back
@@ -32,6 +33,7 @@ export const OVERRIDES = [
     "membersAway",
     "namespace",
     "passwords",
+    "rehearsal",
     "room",
     "setting",
     "unfinished",

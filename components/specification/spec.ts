@@ -165,6 +165,13 @@ const databaseName = z
         "must be lower-case letters, digits and '_', at most 31 characters",
     );
 
+const queryName = z
+    .string()
+    .regex(
+        /^[a-z][\w-]{0,62}$/i,
+        "must be a name of letters, digits, '_' and '-', such as revenue",
+    );
+
 const licenceSchema = z.strictObject({
     /** The organisation that the licence was issued to, exactly as in the licence. */
     organization: z
@@ -425,6 +432,21 @@ export const specSchema = z.strictObject({
     names: namesSchema.prefault({}),
     /** Where the first data of a new cluster comes from, for MySQL and PostgreSQL. Without it, the cluster starts empty. */
     origin: originSchema.optional(),
+    /**
+     * `required`: a change of `version` or `image` is refused unless `quorum rehearse` has passed for it in the last 7 days. A
+     * rehearsal that has failed refuses its change with either value. For MySQL and PostgreSQL (docs/rehearse.md).
+     *
+     * @default `optional`
+     */
+    rehearse: z.enum(["optional", "required"]).optional(),
+    /**
+     * Your own queries by name. A rehearsal runs each as the application's user, before and after the change. It fails if an
+     * answer differs.
+     *
+     * @default none
+     * @example { revenue: "SELECT sum(total) FROM orders" }
+     */
+    rehearsalQueries: z.record(queryName, nonEmpty).optional(),
     /** Takes over what an earlier stack kept (`storage.onDelete: keep`): namespace, claims and credentials. Refused if nothing was kept. */
     adopt: z.boolean().default(false),
     /**

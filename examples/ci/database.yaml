@@ -3,6 +3,7 @@
 name: database
 on:
   pull_request:
+    types: [opened, synchronize, reopened, labeled]
   push:
     branches: [main]
   schedule:
@@ -39,6 +40,13 @@ jobs:
         uses: pulumi/actions@v6
       - &install
         run: npm ci
+      # A copy costs money, so a label asks for it. The previews find the result, and so it is in the comment. A change that has broken
+      # something is refused there. The exit code 3 means no result, for example without a change, or on platform gke (docs/rehearse.md).
+      - if: contains(github.event.pull_request.labels.*.name, 'rehearse')
+        run: |
+          for stack in staging prod; do
+            node cli/quorum.cjs rehearse --stack "$stack" --yes || echo "::warning::The rehearsal of $stack ended with exit code $?"
+          done
       - id: preview
         # A refused change gets a comment, too. The job fails after that.
         run: |

@@ -163,6 +163,25 @@ export class Stack {
         return this.run(["preview", ...options]);
     }
 
+    /** Starts `quorum rehearse` for a configuration, in a process group of its own as in a terminal. It does not reject. */
+    public rehearse(config: Config, ...options: string[]) {
+        this.configure(config);
+        const stack = ["--stack", this.name, "--config-file", this.configFile()];
+        const started = execa(
+            process.execPath,
+            ["cli/quorum.cjs", "rehearse", ...stack, ...options],
+            {
+                ...this.command([]).options,
+                stdin: "ignore",
+                detached: true,
+            },
+        );
+        const pid = started.pid!;
+        this.running.add(pid);
+        void started.then(() => this.running.delete(pid));
+        return started;
+    }
+
     /** Updates the state of the stack from the resources that exist. */
     public async refresh(...options: string[]): Promise<Result> {
         return this.run(["refresh", "--yes", "--skip-preview", ...options]);

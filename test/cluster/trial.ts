@@ -67,6 +67,11 @@ export class Trial {
         return this.stack.preview({ ...this.config, ...change }, ...options);
     }
 
+    /** Starts `quorum rehearse` for a change. */
+    public rehearse(change: Config, ...options: string[]) {
+        return this.stack.rehearse({ ...this.config, ...change }, ...options);
+    }
+
     /** Destroys the stack. Its data is kept as configured. */
     public async destroy(): Promise<Result> {
         return this.stack.destroy();

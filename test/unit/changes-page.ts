@@ -16,6 +16,8 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
         "this resource, the database's namespace, leaves the component's `dependsOn` or is a second one; Pulumi may delete it with all data",
     passwords:
         "the Secret with the passwords is gone and no member is ready: it gets the passwords that Pulumi once generated",
+    rehearsal:
+        "this change is made although its [rehearsal](rehearse.md) has failed, or is required and missing",
     room: "these members are created although Kubernetes has no room for them now",
     setting:
         "MySQL gets a setting that may do harm. The entry is needed as long as the setting stays",

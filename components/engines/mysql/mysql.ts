@@ -449,5 +449,9 @@ export const mysql: Engine = {
         // The receiver's empty server.
         requests: { cpu: "10m", memory: "192Mi" },
     },
+    rehearsal: {
+        closed: (settings) => ({ ...settings, event_scheduler: "OFF" }),
+        loggedError: /\[ERROR\].*/,
+    },
     kine,
 };

@@ -46,6 +46,7 @@ import {
     type UpgradeCheckPart,
     type UsersPart,
 } from "./pod/plans";
+import { rehearsal } from "./rehearsal";
 
 const SQL: Port = { name: "postgresql", port: SQL_PORT, scope: "client" };
 /** Patroni's REST API: for probes, members, the membership job and metrics. */
@@ -660,6 +661,7 @@ export const postgresql: Engine = {
         },
         requests: { cpu: "10m", memory: "64Mi" },
     },
+    rehearsal,
     kine,
     isPooled: true,
 };

@@ -8,12 +8,14 @@
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
 //   node jobs.js kine            creates Kine's database
+//   node jobs.js probe           reads and writes in the copy of a rehearsal
 
 import { readFileSync } from "node:fs";
 import { keepSecret } from "../log";
 import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan, UsersPlan } from "../plans";
-import { type Pod, runCommand } from "../pod";
+import { type Pod, runCommand, variable } from "../pod";
 import { Passwords } from "./passwords";
+import { type ProbeTask, runProbe } from "./probe";
 import { runMembership } from "./procedure";
 import { startJob } from "./start";
 import { runUpgradeCheck } from "./upgrade-check";
@@ -21,7 +23,7 @@ import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
 export function runJobs(jobs: Jobs): void {
-    const { membership, upgradeCheck, majorUpgrade, rotate, users, prepareKine } = jobs;
+    const { membership, upgradeCheck, majorUpgrade, rotate, users, prepareKine, probe } = jobs;
     runCommand({
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
@@ -61,6 +63,14 @@ export function runJobs(jobs: Jobs): void {
                 const password = readFileSync(`${pod.paths.kinePassword}/password`, "utf8");
                 await prepareKine(job, keepSecret(password));
                 job.log(`done: database ${job.plan.database} of user ${job.plan.user}`);
+            },
+        }),
+        ...(probe && {
+            probe: (pod: Pod) => {
+                const task = JSON.parse(variable("QUORUM_PROBE")) as ProbeTask;
+                return runProbe(task, probe(pod), pod.clock, (result) =>
+                    console.log(JSON.stringify(result)),
+                );
             },
         }),
     });

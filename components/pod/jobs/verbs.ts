@@ -10,9 +10,11 @@ import type {
     UpgradeCheckPlan,
     UsersPlan,
 } from "../plans";
+import type { Pod } from "../pod";
 import type { Changes } from "../record";
 import type { Job } from "./job";
 import type { Passwords } from "./passwords";
+import type { ProbeVerbs } from "./probe";
 
 export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
 export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;
@@ -138,4 +140,6 @@ export interface Jobs {
     readonly users?: (job: UsersJob<never>) => UsersVerbs;
     /** Creates Kine's database, its user and the schema where they are missing. */
     readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
+    /** The client of a rehearsal. */
+    readonly probe?: (pod: Pod) => ProbeVerbs;
 }

@@ -6,6 +6,7 @@ import { localKeys } from "../../specification/keys/local";
 import type { Problem } from "../../specification/problems";
 import type { CompleteSpec } from "../../specification/spec";
 import type { Plan } from "../../plan/topology";
+import { isRehearsalCopy } from "../../plan/names";
 import { found, type Rule, type RulesOf, immutable } from "../rule";
 import { EMPTY_DISKS, type StorageDriver, unboundClaims } from "./driver";
 
@@ -18,7 +19,9 @@ function inputProblems(input: unknown): Problem[] {
             "must have at most 55 characters: driver local adds a second namespace with the suffix -storage";
         problems.push({ path: "namespace", value: namespace, reason });
     }
-    if (at(input, ["createNamespace"]) === false) {
+    // A rehearsal creates the namespace of its copy before the update, so its login may create the second one.
+    const isCopy = typeof namespace === "string" && isRehearsalCopy({ namespace });
+    if (at(input, ["createNamespace"]) === false && !isCopy) {
         const reason =
             "driver local creates a second namespace, for the jobs that see the nodes' disks: take the key out";
         problems.push({ path: "createNamespace", value: false, reason });

@@ -25,6 +25,11 @@ export class Checksum {
         for (let at = 1; at < WORDS; at++) this.sums[chunk * WORDS + at]! += words[at - 1]!;
     }
 
+    /** A text that equal checksums share. */
+    public digest(): string {
+        return hash("sha256", Buffer.from(this.sums.buffer), "base64");
+    }
+
     /** The least number of rows that differ. A changed row leaves one chunk, and enters another. */
     public rowsDifferingFrom(other: Checksum): number {
         const chunks = new Set<number>();

@@ -5,6 +5,7 @@ import { NETWORK } from "../connection";
 import { Servers } from "../servers";
 import { prepareKine } from "./kine";
 import { membershipVerbs } from "./membership";
+import { probeVerbs } from "./probe";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrade-check";
 import { usersVerbs } from "./users";
@@ -15,4 +16,5 @@ runJobs({
     rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
     users: (job) => usersVerbs(new Servers(job.pod, NETWORK)),
     prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
+    probe: probeVerbs,
 });

@@ -5,6 +5,7 @@ import { networkOf } from "../network";
 import { prepareKine } from "./kine";
 import { majorUpgradeVerbs } from "./major-upgrade";
 import { membershipVerbs } from "./membership";
+import { probeVerbs } from "./probe";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrade-check";
 import { usersVerbs } from "./users/verbs";
@@ -16,4 +17,5 @@ runJobs({
     rotate: (job, passwords) => rotate(job, passwords, networkOf(job.pod)),
     users: (job) => usersVerbs(job, networkOf(job.pod)),
     prepareKine: (job, password) => prepareKine(job, password, networkOf(job.pod)),
+    probe: probeVerbs,
 });

@@ -60,7 +60,12 @@ export class Session {
         socket.on("close", () => setImmediate(() => this.end()));
     }
 
-    public static async open(options: ConnectionOptions, database: string): Promise<Session> {
+    /** `first` is the session's first statement. */
+    public static async open(
+        options: ConnectionOptions,
+        database: string,
+        first = SESSION,
+    ): Promise<Session> {
         const { socketPath, host = "", port = 3306 } = options;
         const socket = socketPath
             ? connect(socketPath)
@@ -73,7 +78,7 @@ export class Session {
               });
         // For an IP address the driver gives TLS no name, and TLS would verify the name "localhost" in place of this one.
         const session = new Session(Object.assign(socket, { _host: host }), options, database);
-        await session.run(SESSION, LOGIN_SECONDS).catch((error: unknown) => {
+        await session.run(first, LOGIN_SECONDS).catch((error: unknown) => {
             session.end();
             throw error;
         });

@@ -18,6 +18,8 @@ export interface Address extends Pick<
 > {
     readonly port?: number;
     readonly password?: string;
+    /** The members' certificate and its key, which a member requires of the superuser. That login also switches event triggers off. */
+    readonly identity?: { readonly cert: string; readonly key: string };
 }
 
 /** The time limit of a statement that reads the catalog, in seconds. */
@@ -57,17 +59,18 @@ export class Session {
     private constructor(private readonly client: pg.Client) {}
 
     public static async open(address: Address, more: { replication?: "database" } = {}) {
-        const { host, port, database, username, password, tls, authority } = address;
+        const { host, port, database, username, password, tls, authority, identity } = address;
         const ssl = tls !== "off" && {
             // Without it, Node.js would compare the certificate of an address with "localhost".
             host,
             ca: authority,
+            ...identity,
             rejectUnauthorized: tls !== "required",
             ...(tls === "verify-ca" && { checkServerIdentity: () => undefined }),
         };
         const client = new pg.Client({
             ...{ host, port, database, user: username, password, ssl, ...more },
-            options: START_OPTIONS,
+            options: START_OPTIONS + (identity ? " -c event_triggers=off" : ""),
             application_name: "quorum",
             enableChannelBinding: true,
             connectionTimeoutMillis: 10_000,
