@@ -63,6 +63,7 @@ describe("a handover", () => {
         ["the replica with the least lag", { b: { ...OWN, secondsBehind: 2 } }, "c"],
         ["no member with a full disk", { record: { full: ["b"] } }, "c"],
         ["no member that leaves", { record: { leaving: ["b"] } }, "c"],
+        ["no member that a job is about to retire", { record: { planned: ["a", "c"] } }, "c"],
         ["no member that does not replicate", { b: SERVER }, "c"],
         ["the next one after a failure", { memory: { handOvers: 1, handedOverAt: SEEN.now } }, "c"],
         [

@@ -105,7 +105,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
         record.primary === name &&
         record.address !== "" &&
         record.switchover === "" &&
-        record.handover === "" &&
+        record.handover !== name &&
         record.closing === "" &&
         !findings.isElecting;
     // super_read_only includes read_only, and ends with it.

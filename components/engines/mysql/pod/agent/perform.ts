@@ -22,6 +22,9 @@ import { forgetUuid } from "./disk";
 import type { OwnServer } from "./own-server";
 import { checkSuccessor, closeForSuccessor } from "./successor";
 
+/** The further time for a kube-proxy that is behind, or in another Kubernetes cluster, in seconds. */
+const SLOW_ROUTING_SECONDS = 4;
+
 /** The steps that need a connection to the server. */
 export type ServerStep = Exclude<
     Step,
@@ -101,6 +104,10 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
             return closeForSuccessor(sql, own, step);
         case "disconnect the clients":
             await pod.clock.sleep(ROUTING_SECONDS);
+            await disconnect(sql, CLIENTS);
+            if (own.member.isStopping) return;
+            // A slow kube-proxy has sent some of them here again, and this server goes on running.
+            await pod.clock.sleep(SLOW_ROUTING_SECONDS);
             return disconnect(sql, CLIENTS);
         case "catch up":
             return catchUp(sql, step.to, CATCH_UP_SECONDS);

@@ -6,6 +6,7 @@ import { ROUND_SECONDS } from "../plans";
 import { importsOf, serverOf } from "../queries";
 import { catchUp, CLIENTS, closeForWrites, disconnect } from "../statements";
 import type { Successor } from "./decide/steps";
+import { tendEvents } from "./events";
 import type { OwnServer } from "./own-server";
 
 /** How long the primary waits for running statements and for locks, in seconds. New writes wait meanwhile. */
@@ -17,6 +18,8 @@ export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor):
     if (channel) throw new Error(`the channel ${channel.name} imports data, and would not move`);
     const holders = (await own.servers.ask(next.member, blockersOf)).map(describeBlocker);
     if (holders.length > 0) throw new Error(`${holders.join(", ")} holds locks on ${next.member}`);
+    // The second wait is only for what was written during the first one, and so is the wait of the closed server.
+    await awaitSuccessor(sql, own, next);
     await awaitSuccessor(sql, own, next);
 }
 
@@ -28,6 +31,8 @@ export async function closeForSuccessor(
 ): Promise<void> {
     // The successor's agent reads the record more often once it has seen the announcement (rounds.ts).
     await own.member.pod.clock.sleep(ROUND_SECONDS);
+    // The successor enables every event that is not in the list of disabled ones.
+    await tendEvents(sql, own.member.name, own.member.pod.log);
     await closeForWrites(sql, CLOSING_SECONDS).catch(async (error: unknown) => {
         if (!next.endsSessions) throw error;
         own.member.log("clients keep the server from closing: they are disconnected");

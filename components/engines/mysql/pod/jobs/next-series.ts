@@ -81,7 +81,7 @@ async function removedPlugins(old: Sql, next: Next, member: string): Promise<str
     const lacking = plugins.map(({ name }) => name).filter((name) => !present.includes(name));
     if (lacking.length === 0) return [];
     return [
-        `MySQL ${next.series} lacks plugins that ${member} has: ${next.list(lacking)}. Run UNINSTALL PLUGIN with each name on ${member}.`,
+        `MySQL ${next.series} lacks plugins that ${member} has: ${next.list(lacking)}. Run UNINSTALL PLUGIN with each name on the primary. Then copy each replica again that has them (docs/engines/mysql.md, recipes).`,
     ];
 }
 

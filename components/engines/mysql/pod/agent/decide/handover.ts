@@ -61,6 +61,8 @@ function successors(seen: Seen, survey: Survey): string[] {
     const mayLead = ([name, server]: [string, Server]) =>
         without(record.members, record.turn, ...record.full).includes(name) &&
         exclusion(record, name) === undefined &&
+        // The job looks only once whether a member that it retires is the primary.
+        (record.planned.length === 0 || record.planned.includes(name)) &&
         server.channel?.source === self &&
         whyAway(server, false) === undefined &&
         server.secondsBehind < CAUGHT_UP_SECONDS &&
