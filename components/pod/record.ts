@@ -69,8 +69,8 @@ export interface MajorUpgrade {
     readonly step: "check" | "stop" | "convert" | "link" | "committed" | "done" | "failed";
     /** The replicas that have done their part of this step. */
     readonly ready: readonly string[];
-    /** The primary raises this number while it works. */
-    readonly beat: number;
+    /** Member -> a number that it raises while it takes part. */
+    readonly beats: Readonly<Partial<Record<string, number>>>;
     /** Where the old version's log ends. */
     readonly checkpoint?: string;
     /** Why it has failed, or what is left to do when it is done. */

@@ -14,6 +14,8 @@ import {
     pack,
     unpack,
 } from "../../../../components/engines/postgresql/pod/agent/upgrade/catalogue.js";
+import { contextOf } from "../../../../components/engines/postgresql/pod/agent/context.js";
+import { Attempt } from "../../../../components/engines/postgresql/pod/agent/upgrade/attempt.js";
 import { includes } from "../../../../components/engines/postgresql/pod/backup/wal.js";
 import { majorUpgradeVerbs } from "../../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
 import { awaitStart } from "../../../../components/pod/agent/main.js";
@@ -29,7 +31,7 @@ import { FORMED, IDENTITY, ImitatedCluster } from "./imitation.js";
 const NEW_IDENTITY = "7380000000000000002";
 const upgradeAt = (step: MajorUpgrade["step"]): MajorUpgrade => ({
     ...{ attempt: "1", from: IDENTITY, major: "18", primary: A },
-    ...{ step, ready: [], beat: 0, notes: [] },
+    ...{ step, ready: [], beats: {}, notes: [] },
 });
 
 describe("a replica's new directory", () => {
@@ -126,6 +128,32 @@ test.each(["stop", "convert", "link"] as const)(
     },
 );
 
+describe("an attempt", () => {
+    function attemptIn(upgrade: MajorUpgrade) {
+        const cluster = new Agents({ ...FORMED, upgrade });
+        const context = contextOf(cluster.agent(B, {}).member, cluster.network(B));
+        return { scene: cluster.scene, attempt: new Attempt(context, upgrade, FORMED.members) };
+    }
+
+    test("does not count the end of one step for the next", async () => {
+        const { scene, attempt } = attemptIn(upgradeAt("stop"));
+        await attempt.finishStep("check");
+        expect(scene.api.record.upgrade!.ready).toEqual([]);
+    });
+
+    test("ends when one replica is silent", async () => {
+        const { scene, attempt } = attemptIn(upgradeAt("link"));
+        scene.api.before = () => {
+            const beats = { [A]: scene.clock.now(), [B]: scene.clock.now() };
+            scene.api.setRecord({ upgrade: { ...upgradeAt("link"), beats } });
+            return undefined;
+        };
+        await expect(attempt.await("", () => false)).rejects.toThrow(
+            /^orders-c-0 gave no sign of life/,
+        );
+    });
+});
+
 describe("the jobs", () => {
     function jobsOf(record: object, plan = {}) {
         const cluster = new ImitatedCluster({ ...FORMED, ...record });
@@ -142,9 +170,9 @@ describe("the jobs", () => {
         return { api: cluster.scene.api, output };
     }
 
-    test("end an upgrade whose primary does nothing", async () => {
+    test("end an upgrade whose members do nothing", async () => {
         expect(await jobsOf({ major: "17" }).output("upgrade")).toContain(
-            `REFUSED: the upgrade to PostgreSQL 18 was not made: ${A} has given no sign of life for 30 s`,
+            `REFUSED: the upgrade to PostgreSQL 18 was not made: ${FORMED.members.join(", ")} gave no sign of life for 30 s`,
         );
     });
 

@@ -53,7 +53,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
             void address.run();
             runAsMember(context, address);
             runAsLeader(context, address);
-            every(member.pod, 1, () => upgrades.round(address.term !== undefined));
+            every(member.pod, 1, () => upgrades.round(address.term));
         },
         hooks: {
             bootstrap: () => completeForming(context),

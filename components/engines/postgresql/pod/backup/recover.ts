@@ -20,7 +20,7 @@ import { SESSION_OPTIONS } from "../session-options";
 import { PATHS } from "../../../../pod/paths";
 import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
-import { type AskNames, finishUpgrade } from "../upgrade/afterwards";
+import { type AskNames, finishUpgrade, MARK } from "../upgrade/afterwards";
 import { createTarget, type Directory, pgUpgrade } from "../upgrade/pg-upgrade";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
@@ -120,7 +120,17 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
         await server.stop("INT");
         server = await upgrade(runner, { path: data, major: `${major}` }, kind, needs);
     }
+    await finishAnyUpgrade(runner, kind);
     return opened(runner, kind, data, server);
+}
+
+/** A base backup may also be from the time in which the original's primary was doing this. */
+async function finishAnyUpgrade(runner: Runner, { version }: DataKind): Promise<void> {
+    const ask = askNames(runner);
+    if ((await ask("postgres", MARK.find)).length === 0) return;
+    const on = { major: `${majorOf(version)}`, sockets: FOLDERS.run };
+    for (const note of await finishUpgrade(runner, ask, on)) log(`NOTE: ${note}`);
+    await ask("postgres", MARK.drop);
 }
 
 async function olderPrograms(runner: Runner, major: number): Promise<string> {
@@ -149,8 +159,7 @@ async function upgrade(runner: Runner, old: Directory, { version }: DataKind, ne
     fs.renameSync(next.path, old.path);
     const server = await startServer(runner, old.path, needs);
     if (server.hasEnded()) throw server.failure();
-    const notes = await finishUpgrade(runner, askNames(runner), { major: next.major, sockets });
-    for (const note of notes) log(`NOTE: ${note}`);
+    await askNames(runner)("postgres", MARK.create);
     return server;
 }
 

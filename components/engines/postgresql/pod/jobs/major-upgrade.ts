@@ -80,7 +80,7 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
     await job.changeRecord(({ upgrade, major, version, clusterId }) => {
         const asked: MajorUpgrade = {
             ...{ attempt: version, from: clusterId, major: job.plan.major, primary },
-            ...{ step: "check", ready: [], beat: 0, notes: [] },
+            ...{ step: "check", ready: [], beats: {}, notes: [] },
         };
         return isUndecided(upgrade) || major !== current ? {} : { upgrade: asked };
     });
@@ -88,13 +88,14 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
 
 /** Resolves when no upgrade is undecided. The job then has the record that says so. */
 async function follow(job: MajorUpgradeJob): Promise<void> {
-    const silence = silenceWatch(job.pod.clock.now);
+    const silence = silenceWatch((await job.readRecord()).members, job.pod.clock.now);
     let seen: MajorUpgrade | undefined;
     await job.await("the upgrade is neither committed nor taken back", async () => {
         const { upgrade } = await job.lookAtRecord();
         if (!isUndecided(upgrade)) return true;
         if (upgrade.step !== seen?.step) await job.step(STEPS[upgrade.step]);
-        if (upgrade.beat !== seen?.beat) job.movesOn();
+        // A member that is silent ends the upgrade, and each step has a time limit.
+        job.movesOn();
         seen = upgrade;
         const reason = silence(upgrade);
         if (reason !== undefined) await job.changeRecord(failed(upgrade, reason));

@@ -10,6 +10,16 @@ export type AskNames = (database: string, statement: string) => Promise<string[]
 export const DATABASES =
     "SELECT datname AS name FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
 
+/**
+ * An empty schema in the database `postgres` says that these steps are still to do. It is part of the data, so it also reaches a cluster that
+ * is restored or adopted before they are done.
+ */
+export const MARK = {
+    create: "CREATE SCHEMA IF NOT EXISTS quorum_upgrade",
+    find: "SELECT nspname AS name FROM pg_namespace WHERE nspname = 'quorum_upgrade'",
+    drop: "DROP SCHEMA IF EXISTS quorum_upgrade",
+};
+
 const EXTENSION_UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS name FROM pg_available_extensions
     WHERE installed_version <> default_version`;
 

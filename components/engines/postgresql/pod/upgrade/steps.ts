@@ -12,8 +12,8 @@
 
 import type { Changes, ClusterRecord, MajorUpgrade } from "../../../../pod/record";
 
-/** The seconds between two signs of life of the primary, and the seconds without one after which the others end the upgrade. */
-export const BEAT_SECONDS = 3;
+/** The seconds between two signs of life of a member, and the seconds without one after which the others end the upgrade. */
+export const BEAT_SECONDS = 5;
 export const SILENT_SECONDS = 30;
 
 const UNDECIDED = ["check", "stop", "convert", "link"] as const;
@@ -37,13 +37,18 @@ export const failed =
             ? { upgrade: { ...upgrade, step: "failed", notes: [reason.slice(0, REASON_LENGTH)] } }
             : {};
 
-/** Returns a function that is given each reading of the upgrade. It says why the upgrade must end, once the primary is silent. */
-export function silenceWatch(now: () => number): (upgrade: MajorUpgrade) => string | undefined {
-    let last = { beat: -1, at: 0 };
-    return ({ beat, primary }) => {
-        if (beat !== last.beat) last = { beat, at: now() };
-        return now() < last.at + SILENT_SECONDS
+/** Returns a function that is given each reading of the upgrade. It says why the upgrade must end, once a member is silent. */
+export function silenceWatch(members: readonly string[], now: () => number) {
+    const last = new Map<string, { readonly beat: number | undefined; readonly at: number }>();
+    return ({ beats }: MajorUpgrade): string | undefined => {
+        const silent = members.filter((member) => {
+            const seen = last.get(member);
+            if (seen && seen.beat === beats[member]) return now() >= seen.at + SILENT_SECONDS;
+            last.set(member, { beat: beats[member], at: now() });
+            return false;
+        });
+        return silent.length === 0
             ? undefined
-            : `${primary} has given no sign of life for ${SILENT_SECONDS} s`;
+            : `${silent.join(", ")} gave no sign of life for ${SILENT_SECONDS} s`;
     };
 }

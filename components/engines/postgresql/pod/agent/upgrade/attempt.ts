@@ -3,13 +3,13 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { isMajority } from "../../../../../pod/jobs/job";
 import type { Tools } from "../../../../../pod/pod";
-import { type Changes, type MajorUpgrade, without } from "../../../../../pod/record";
+import { type Changes, type MajorUpgrade, union, without } from "../../../../../pod/record";
 import type { Process } from "../../../../../pod/runner";
 import { readTextIfAny, writeShared } from "../../../../../pod/shared-files";
 import { waitFor, within } from "../../../../../pod/wait";
 import type { ServerSettings } from "../../plans";
 import { commandOf, type Directory, optionsOf, QUIET } from "../../upgrade/pg-upgrade";
-import { isUndecided, silenceWatch } from "../../upgrade/steps";
+import { BEAT_SECONDS, isUndecided, silenceWatch } from "../../upgrade/steps";
 import type { Context } from "../context";
 
 /** The seconds between two looks at the record. Writes wait for most of them. */
@@ -82,19 +82,31 @@ export class Attempt {
         });
     }
 
-    /** Says that this member has done its part of a step. */
-    public finishStep(): Promise<void> {
-        return this.change(({ ready }) => ({ ready: [...ready, this.context.member.name] }));
+    /** Says that this member has done its part of a step. A write that is repeated must not count for the next step. */
+    public finishStep(own: MajorUpgrade["step"]): Promise<void> {
+        const { name } = this.context.member;
+        return this.change(({ step, ready }) =>
+            step === own ? { ready: union(ready, [name]) } : {},
+        );
     }
 
-    /** Waits until the upgrade is in a state. Rejects if it fails, if the primary is silent, or after so many seconds. */
+    /** Gives signs of life until the work has ended. */
+    public async whileBeating(work: Promise<void>): Promise<void> {
+        const { name } = this.context.member;
+        const beat = () =>
+            this.change(({ beats }) => ({ beats: { ...beats, [name]: (beats[name] ?? 0) + 1 } }));
+        const timer = setInterval(() => void beat().catch(() => undefined), BEAT_SECONDS * 1000);
+        await work.finally(() => clearInterval(timer));
+    }
+
+    /** Waits until the upgrade is in a state. Rejects if it fails, if a member is silent, or after so many seconds. */
     public async await(
         what: string,
         holds: (upgrade: MajorUpgrade) => boolean,
         seconds = Infinity,
     ) {
         const { member, clock } = this.context;
-        const silence = silenceWatch(clock.now);
+        const silence = silenceWatch(this.members, clock.now);
         const found = await waitFor({ seconds, every: LOOK_SECONDS, clock }, async () => {
             const record = await member.readRecord().catch(() => undefined);
             if (!record) return undefined;

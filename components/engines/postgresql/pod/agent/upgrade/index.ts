@@ -6,10 +6,11 @@ import { isConflict } from "../../../../../pod/kubernetes";
 import { messageOf, Refused } from "../../../../../pod/log";
 import type { ClusterRecord, MajorUpgrade } from "../../../../../pod/record";
 import { NO_LAST_LEADER } from "../../dcs";
-import { finishUpgrade } from "../../upgrade/afterwards";
+import { finishUpgrade, MARK } from "../../upgrade/afterwards";
 import { failed, isUndecided } from "../../upgrade/steps";
 import { podOf } from "../../view";
 import type { Context } from "../context";
+import type { Term } from "../write-address";
 import { Attempt, endContainer, folderOf, mayHaveLeftovers, newDataOf } from "./attempt";
 import { leadUpgrade } from "./primary";
 import { followUpgrade } from "./replica";
@@ -19,13 +20,22 @@ const REINDEX_SECONDS = 24 * 3600;
 
 export class Upgrades {
     private running: { readonly attempt: Attempt; readonly end: Promise<boolean> } | undefined;
+    private finishedIn: Term | undefined;
 
     public constructor(private readonly context: Context) {}
 
-    /** The regular work while Patroni runs. `leads`: whether this member's server is the primary. */
-    public async round(leads: boolean): Promise<void> {
+    /** The regular work while Patroni runs. `term` is set while this member leads. */
+    public async round(term: Term | undefined): Promise<void> {
+        await this.followRecord();
+        // A term has its timeline when the promotion is complete.
+        if (term?.timeline === undefined || term === this.finishedIn) return;
+        await this.finish();
+        this.finishedIn = term;
+    }
+
+    private async followRecord(): Promise<void> {
         const { member, data } = this.context;
-        const isQuiet = ["done", "failed"].includes(member.record.upgrade?.step ?? "done");
+        const isQuiet = !isUndecided(member.record.upgrade);
         const hasFiles = existsSync(folderOf(this.context));
         if (this.running || (isQuiet && !hasFiles)) return;
         const { upgrade, members } = await member.readRecord();
@@ -33,7 +43,6 @@ export class Upgrades {
         if (!(await this.context.members.answers(member.name))) return;
         if (!isUndecided(upgrade)) {
             if (hasFiles) await data.removeFolder(folderOf(this.context));
-            if (upgrade?.step === "committed" && leads) await this.finish(upgrade);
         } else if (upgrade.step === "check" && !upgrade.ready.includes(member.name)) {
             const attempt = new Attempt(this.context, upgrade, members);
             const end = this.takePart(attempt).finally(() => (this.running = undefined));
@@ -80,7 +89,8 @@ export class Upgrades {
         const { member } = this.context;
         try {
             await attempt.prepare();
-            await (attempt.upgrade.primary === member.name ? leadUpgrade : followUpgrade)(attempt);
+            const part = attempt.upgrade.primary === member.name ? leadUpgrade : followUpgrade;
+            await attempt.whileBeating(part(attempt));
             return true;
         } catch (error) {
             const reason = `${error instanceof Refused ? "" : `${member.name}: `}${messageOf(error)}`;
@@ -129,12 +139,18 @@ export class Upgrades {
         }
     }
 
-    private async finish(upgrade: MajorUpgrade): Promise<void> {
-        const { member, server } = this.context;
-        const on = { major: upgrade.major, sockets: member.plan.own.sockets };
+    /** Each leader looks once whether an upgrade has left work. */
+    private async finish(): Promise<void> {
+        const { member, server, data } = this.context;
+        if ((await server.rows(MARK.find)).length === 0) return;
+        const on = { major: data.major, sockets: member.plan.own.sockets };
         const ask = (database: string, statement: string) =>
             server.names(database, statement, REINDEX_SECONDS);
         const notes = await finishUpgrade(await member.pod.tools(), ask, on);
-        await member.changeRecord(() => ({ upgrade: { ...upgrade, step: "done", notes } }));
+        for (const note of notes) member.log(`after the upgrade: ${note}`);
+        await member.changeRecord(({ upgrade }) =>
+            upgrade?.step === "committed" ? { upgrade: { ...upgrade, step: "done", notes } } : {},
+        );
+        await ask("postgres", MARK.drop);
     }
 }

@@ -9,9 +9,10 @@ import { ARCHIVE_SLOT } from "../../backup/slot";
 import { runEach, withSession } from "../../network";
 import { SQL_PORT } from "../../plans";
 import { named, type Session } from "../../session";
+import { MARK } from "../../upgrade/afterwards";
 import { refuseObstacles } from "../../upgrade/obstacles";
 import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
-import { BEAT_SECONDS, SILENT_SECONDS } from "../../upgrade/steps";
+import { SILENT_SECONDS } from "../../upgrade/steps";
 import { podOf } from "../../view";
 import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
 import { type Attempt, folderOf } from "./attempt";
@@ -27,29 +28,18 @@ export const packOf = ({ context }: Attempt): string => `${folderOf(context)}/ca
 
 export async function leadUpgrade(attempt: Attempt): Promise<void> {
     const { member, server, clock } = attempt.context;
-    const stopBeating = beat(attempt);
-    try {
-        const began = clock.now();
-        await check(attempt);
-        const seconds = Math.ceil(10 * (clock.now() - began)) + SPARE_SECONDS;
-        await awaitReplicas(attempt, "said that it takes part", SILENT_SECONDS);
-        await awaitArchive(attempt);
-        await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
-        const rights = await server.names("postgres", RIGHTS);
-        await stop(attempt);
-        await convert(attempt, seconds);
-        await confirm(attempt, rights, seconds);
-        await commit(attempt);
-        member.log(`the upgrade to PostgreSQL ${attempt.next.major} is committed`);
-    } finally {
-        stopBeating();
-    }
-}
-
-function beat(attempt: Attempt): () => void {
-    const change = () => attempt.change(({ beat }) => ({ beat: beat + 1 })).catch(() => undefined);
-    const timer = setInterval(() => void change(), BEAT_SECONDS * 1000);
-    return () => clearInterval(timer);
+    const began = clock.now();
+    await check(attempt);
+    const seconds = Math.ceil(10 * (clock.now() - began)) + SPARE_SECONDS;
+    await awaitReplicas(attempt, "said that it takes part", SILENT_SECONDS);
+    await awaitArchive(attempt);
+    await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
+    const rights = await server.names("postgres", RIGHTS);
+    await stop(attempt);
+    await convert(attempt, seconds);
+    await confirm(attempt, rights, seconds);
+    await commit(attempt);
+    member.log(`the upgrade to PostgreSQL ${attempt.next.major} is committed`);
 }
 
 async function check(attempt: Attempt): Promise<void> {
@@ -172,10 +162,7 @@ const RIGHTS = `SELECT format('%I %s', rolname, right_) AS name FROM pg_roles r,
     ) AS rights (right_) WHERE right_ IS NOT NULL AND r.oid >= 16384`;
 
 /** It changes only the catalogue, which the old data does not share. */
-const FIRST_WRITE = [
-    "SET synchronous_commit = remote_apply",
-    "CREATE SCHEMA quorum_upgrade; DROP SCHEMA quorum_upgrade",
-];
+const FIRST_WRITE = ["SET synchronous_commit = remote_apply", MARK.create];
 
 /** Runs the new version without clients, until a majority has applied a write and every replica has its new directory. */
 async function confirm(attempt: Attempt, rights: readonly string[], seconds: number) {

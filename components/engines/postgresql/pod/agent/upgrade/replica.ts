@@ -19,7 +19,7 @@ const CHUNK = 512 * 1024;
 export async function followUpgrade(attempt: Attempt): Promise<void> {
     const { context, old, next, upgrade } = attempt;
     const { member, server, data, network } = context;
-    await attempt.finishStep();
+    await attempt.finishStep("check");
     // It makes the stop shorter.
     await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
     const { checkpoint } = await attempt.await("", ({ step }) =>
@@ -34,7 +34,7 @@ export async function followUpgrade(attempt: Attempt): Promise<void> {
     writeShared(`${next.path}/standby.signal`, "");
     await data.run(commandOf(next.major, "initdb", "--sync-only", next.path), CHECKPOINT_SECONDS);
     if (attempt.confirming.includes(member.name)) await startStandby(attempt);
-    await attempt.finishStep();
+    await attempt.finishStep("link");
     await attempt.await("", (now) => !isUndecided(now));
     await attempt.stopPrograms();
 }
