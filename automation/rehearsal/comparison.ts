@@ -17,6 +17,8 @@ const REASON_LENGTH = 1000;
 const CLOCK =
     /\b(current_(date|time|timestamp)|localtime(stamp)?|utc_(date|time|timestamp))\b|\b(now|curdate|curtime|sysdate|(clock|statement|transaction)_timestamp)\s*\(|\bunix_timestamp\s*\(\s*\)|'(now|today|yesterday|tomorrow)'/i;
 
+const COMMENTS = /--.*|\/\*[^]*?\*\//g;
+
 /** The error of a query; `undefined` if both runs gave an answer. */
 export const errorIn = (runs: Runs): string | undefined =>
     runs.flatMap((run) => ("error" in run ? run.error : []))[0];
@@ -25,7 +27,8 @@ function answerOf(text: string, before: readonly Result[], after: readonly Resul
     const agree = (part: "digest" | "order", runs: readonly Result[]) =>
         runs.every((run) => run[part] === runs[0]![part]);
     if (!agree("digest", before)) return "unstable";
-    if (!agree("digest", [...before, ...after])) return CLOCK.test(text) ? "unstable" : "changed";
+    if (!agree("digest", [...before, ...after]))
+        return CLOCK.test(text.replaceAll(COMMENTS, "")) ? "unstable" : "changed";
     const isOrdered = /\border\s+by\b/i.test(text) && agree("order", before);
     return isOrdered && !agree("order", [...before, ...after]) ? "reordered" : "equal";
 }

@@ -48,7 +48,12 @@ export function copyOf(
         access: { namespaces: [namespace] },
         storage: { ...reached.storage, size: diskSize, onDelete: "delete" },
         // The copy must not displace other pods, nor get the original's identity in a cloud.
-        pod: { ...reached.pod, priorityClass: undefined, serviceAccountAnnotations: {} },
+        pod: {
+            ...reached.pod,
+            priorityClass: undefined,
+            annotations: {},
+            serviceAccountAnnotations: {},
+        },
         logicalDecoding: reached.logicalDecoding && {},
         membershipTimeout: wanted.membershipTimeout,
     } satisfies ClusterSpecInput;

@@ -19,7 +19,7 @@ export const ORIGINAL_NAMESPACE = "quorum.dev/original-namespace";
 export const PART_OF = { "app.kubernetes.io/part-of": "quorum" };
 
 /** Every object of a copy that is outside of its namespace has this name as a part of its own. */
-export const newNamespace = (): string => `${COPY_PREFIX}${randomBytes(4).toString("hex")}`;
+export const newNamespace = (): string => `${COPY_PREFIX}${randomBytes(8).toString("hex")}`;
 
 const heartbeatOf = ({ now }: Kubernetes) => ({ [HEARTBEAT]: new Date(now).toISOString() });
 

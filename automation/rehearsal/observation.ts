@@ -78,6 +78,13 @@ export class Observer {
         });
     }
 
+    /** The steps after a major upgrade that have failed. The update succeeds all the same. */
+    public async leftByUpgrade(): Promise<readonly string[]> {
+        const place = { namespace: this.copy.namespace, name: objectNames(this.copy).record };
+        const slice = await this.kubernetes.find("endpointslices", place);
+        return (slice && recordOf(slice).upgrade?.notes) ?? [];
+    }
+
     /** Waits until one more write is acknowledged, so that the last gap has ended. */
     public async stopWrites(): Promise<Writes & { readonly isWriting: boolean }> {
         const writes = await this.awaitWrites();

@@ -12,13 +12,12 @@ import {
     type Resource,
     unless,
 } from "../../cli/kubernetes";
-import { COPY_PREFIX, objectNames } from "../../components/plan/names";
+import { COPY_NAME, COPY_PREFIX, objectNames } from "../../components/plan/names";
 import { readerAnnotation } from "../../components/plan/reads";
 import { sleep, waitFor } from "../../components/pod/wait";
 import { HEARTBEAT, HEARTBEAT_SECONDS, ORIGINAL_NAMESPACE, PART_OF } from "./namespace";
 
 const OURS = { labelSelector: Object.entries(PART_OF)[0]!.join("=") };
-const COPY = new RegExp(`${COPY_PREFIX}[0-9a-f]{8}`);
 
 /** The kinds that a copy has outside of its namespace, in the order of their deletion. The last is that of the driver `local`. */
 const OUTSIDE = [
@@ -53,9 +52,11 @@ export class Copies {
                 Object.keys(annotations),
             ),
         ];
-        const copies = [...new Set(names.flatMap((name) => COPY.exec(name)?.[0] ?? []))];
+        const copies = [...new Set(names.flatMap((name) => COPY_NAME.exec(name)?.[0] ?? []))];
         const isLeft = async (name: string) => {
             const first = await this.heartbeatOf(name);
+            // No rehearsal has created this namespace.
+            if (Number.isNaN(first)) return false;
             for (let last = first, looks = 0; last === first; last = await this.heartbeatOf(name)) {
                 if (this.kubernetes.now - last > HEARTBEAT_SECONDS.stale * 1000) return true;
                 // A heartbeat from the future must not stop every rehearsal.
@@ -85,7 +86,8 @@ export class Copies {
                 await this.withdrawConsent(copy, home);
                 return deleteAll(IN_ORIGINAL);
             },
-            "its namespace": () => this.deleteNamespace(copy),
+            // The volumes are marked first. Without the namespace, nothing might lead the next rehearsal to them.
+            "its namespace": () => this.deleteVolumes(copy).then(() => this.deleteNamespace(copy)),
             "its volumes": () => this.deleteVolumes(copy),
             "its directories on the nodes": () => this.deleteDirectories(copy),
             "its other objects": deleteAll,
@@ -99,10 +101,10 @@ export class Copies {
         await rm(backendOf(copy), { recursive: true, force: true });
     }
 
-    /** In milliseconds since 1970; 0 if the namespace is gone. */
+    /** In milliseconds since 1970; 0 if the namespace is gone, and NaN if it has no heartbeat. */
     private async heartbeatOf(name: string): Promise<number> {
         const found = await this.kubernetes.find("namespaces", { name });
-        return Date.parse(found?.metadata.annotations?.[HEARTBEAT] ?? "") || 0;
+        return found ? Date.parse(found.metadata.annotations?.[HEARTBEAT] ?? "") : 0;
     }
 
     /** A login that may not list a kind has not created it either. Kubernetes before 1.30 has no admission policies. */

@@ -103,8 +103,11 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
 /** The beginning of the namespace of a rehearsal's copy (docs/rehearse.md). */
 export const COPY_PREFIX = "quorum-rehearsal-";
 
+/** Its random part is so long that no other name contains it by chance. */
+export const COPY_NAME = new RegExp(`${COPY_PREFIX}[0-9a-f]{16}`);
+
 export const isRehearsalCopy = ({ namespace }: Pick<Named, "namespace">): boolean =>
-    namespace.startsWith(COPY_PREFIX);
+    COPY_NAME.exec(namespace)?.[0] === namespace;
 
 /**
  * Label and taint of the nodes that are reserved for the members of one database; the value is the name of the database. Node

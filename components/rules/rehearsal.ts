@@ -120,7 +120,13 @@ function hasBegun(reached: Rehearsed, { image, version }: Rehearsed, running: Ru
         Boolean(running.record?.major) &&
         majorOf(version) !== majorOf(reached.version) &&
         restarted.length === running.members.length;
-    return isDataAhead(reached, running) || (restarted.length > 0 && !isBeforeMajor);
+    const { record, members } = running;
+    const isOnItsWay = record?.major
+        ? Number(record.upgrade?.major ?? record.major) === majorOf(version)
+        : members.some((member) => member.version === version);
+    return (
+        (isDataAhead(reached, running) && isOnItsWay) || (restarted.length > 0 && !isBeforeMajor)
+    );
 }
 
 /** What a passed rehearsal lacks for `rehearse: required`, as clauses. */

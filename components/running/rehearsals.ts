@@ -43,7 +43,8 @@ export const readRehearsals = (data: Readonly<Record<string, string>> = {}): Reh
                 const found = JSON.parse(text) as Rehearsal;
                 const numbers = [Date.parse(found.at), found.data.bytes, found.writes.longestGap];
                 const lists = [found.failures, found.queries, found.logged.lines];
-                const isWhole = numbers.every(Number.isFinite) && lists.every(Array.isArray);
+                const isWhole =
+                    numbers.every(Number.isFinite) && lists.every((list) => list.every(Boolean));
                 return isWhole ? [[id, found] as const] : [];
             } catch {
                 return [];

@@ -20,7 +20,9 @@ permissions:
 
 jobs:
   preview:
-    if: github.event_name == 'pull_request'
+    # It finds the results of the rehearsals, so they are in the comment. A change that has broken something is refused there.
+    needs: rehearse
+    if: ${{ !cancelled() && github.event_name == 'pull_request' }}
     runs-on: ubuntu-latest
     steps:
       - &checkout
@@ -40,13 +42,6 @@ jobs:
         uses: pulumi/actions@v6
       - &install
         run: npm ci
-      # A copy costs money, so a label asks for it. The previews find the result, and so it is in the comment. A change that has broken
-      # something is refused there. The exit code 3 means no result, for example without a change, or on platform gke (docs/rehearse.md).
-      - if: contains(github.event.pull_request.labels.*.name, 'rehearse')
-        run: |
-          for stack in staging prod; do
-            node cli/quorum.cjs rehearse --stack "$stack" --yes || echo "::warning::The rehearsal of $stack ended with exit code $?"
-          done
       - id: preview
         # A refused change gets a comment, too. The job fails after that.
         run: |
@@ -62,6 +57,26 @@ jobs:
           PULL_REQUEST: ${{ github.event.pull_request.number }}
       - if: steps.preview.outputs.failed != ''
         run: exit 1
+
+  # A copy costs money and has the real data. So it is made once when a person adds the label, and a reviewer approves it.
+  rehearse:
+    if: github.event.action == 'labeled' && github.event.label.name == 'rehearse'
+    runs-on: ubuntu-latest
+    environment: prod
+    concurrency: database-rehearsal
+    timeout-minutes: 360
+    steps:
+      - *checkout
+      - *node
+      - *login
+      - *gcloud
+      - *pulumi
+      - *install
+      # The exit code 3 means no result, for example without a change, or on platform gke (docs/rehearse.md).
+      - run: |
+          for stack in staging prod; do
+            node cli/quorum.cjs rehearse --stack "$stack" --yes || echo "::warning::The rehearsal of $stack ended with exit code $?"
+          done
 
   staging:
     if: github.event_name == 'push'

@@ -17,11 +17,14 @@ import { findChanges, planned, refusals } from "../../components/rules/changes.j
 import { changeBetween, rehearsalRule, shortHash } from "../../components/rules/rehearsal.js";
 import { readRehearsals, type Rehearsal } from "../../components/running/rehearsals.js";
 import type { Running } from "../../components/running/running.js";
+import { HEARTBEAT } from "../../automation/rehearsal/namespace.js";
+import { Copies } from "../../automation/rehearsal/removal.js";
+import type { Kubernetes } from "../../cli/kubernetes.js";
 import { given } from "./given.js";
 
 const { spec } = given(postgresql);
 const ALL_WELL = { isSet: () => true, completed: true, isReached: true, isFormed: true };
-const PLACE = { namespace: "quorum-rehearsal-0123abcd", diskSize: "20Gi" };
+const PLACE = { namespace: "quorum-rehearsal-0123456789abcdef", diskSize: "20Gi" };
 
 describe("the copy", () => {
     test("has nothing that acts outside of its namespace, before and after the change", () => {
@@ -119,6 +122,26 @@ test("the writer measures the gap, repeats a failed write, and counts each attem
     expect(written).toEqual(written.map((_, at) => at + 1));
 });
 
+test("a namespace is taken for a leftover only if a rehearsal has created it", async () => {
+    const namespaces: Record<string, Record<string, string>> = {
+        [PLACE.namespace]: { [HEARTBEAT]: "2020-01-01T00:00:00Z" },
+        "quorum-rehearsal-fedcba9876543210": {},
+        "quorum-rehearsal-20261231": {},
+    };
+    const kubernetes = {
+        now: Date.now(),
+        listMetadata: (kind: string) =>
+            Promise.resolve(
+                kind === "namespaces" ? Object.keys(namespaces).map((name) => ({ name })) : [],
+            ),
+        find: (_: string, { name }: { name: string }) =>
+            Promise.resolve({ metadata: { annotations: namespaces[name] } }),
+    } as unknown as Kubernetes;
+    expect(await new Copies(kubernetes, "shop").leftOver(() => undefined)).toEqual([
+        PLACE.namespace,
+    ]);
+});
+
 describe("the comparison", () => {
     const run = (digest: string, order = digest, rows = 1): Run => ({
         digest,
@@ -154,6 +177,7 @@ describe("the comparison", () => {
             "the query q fails: no such function",
         ],
         ["SELECT 1 WHERE day < CURRENT_DATE", [A, A, B, B], "unstable"],
+        ["SELECT 1 -- was now()", [A, A, B, B], "changed", "the query q gives another answer"],
         ["SELECT known_now FROM t", [A, A, B, B], "changed", "the query q gives another answer"],
         ["SELECT a FROM t", [A, A, run("a", "x"), run("a", "x")], "equal"],
         ["SELECT a FROM t ORDER BY a", [A, A, run("a", "x"), run("a", "x")], "reordered"],
@@ -262,6 +286,8 @@ describe("the change rule", () => {
                 refusals(judged(keys, rehearsal, [{ ...member, image: old.image }]), []),
             ).toHaveLength(1);
             expect(refusals(judged(keys, rehearsal, [{ ...member, ...NEW }]), [])).toEqual([]);
+            const elsewhere = { ...member, image: "example/postgresql:19", version: "19" };
+            expect(refusals(judged(keys, rehearsal, [elsewhere]), [])).toHaveLength(1);
         },
     );
 
@@ -281,7 +307,7 @@ describe("the change rule", () => {
                 ...{ reached: { specification: from }, claims: [], jobs: [] },
                 // An attempt that was refused has left its version on the StatefulSet.
                 members: [{ name: "orders-a-0", image: from.image, version: "18" }],
-                record: { major, upgrade: step && { step } },
+                record: { major, upgrade: step && { step, major: "18" } },
             } as unknown as Running;
             expect(
                 rehearsalRule(planned(from), planned(to), { ...ALL_WELL, running }),

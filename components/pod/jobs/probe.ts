@@ -72,6 +72,8 @@ export interface Writes {
 /** The pause between two writes, and the time limit of a login and of a write, in seconds. Those of docs/benchmarks.md. */
 const WRITE = { pause: 0.02, limit: 2 };
 const QUERY_SECONDS = 600;
+/** An error may quote a value of any length, and is printed. */
+const ERROR_LENGTH = 150;
 /** A query that reads the clock in whole seconds gives another answer after this pause. */
 const REPEAT_SECONDS = 1.1;
 
@@ -114,7 +116,7 @@ function run(verbs: ProbeVerbs, clock: Clock, text: string): Promise<Run> {
         try {
             await within(QUERY_SECONDS, reading);
         } catch (error) {
-            return { error: messageOf(error) };
+            return { error: messageOf(error).slice(0, ERROR_LENGTH) };
         }
         const { rows } = checksum;
         const seconds = clock.now() - start;

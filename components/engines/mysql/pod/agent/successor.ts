@@ -1,5 +1,6 @@
 // The statements of a handover with asynchronous replication (decide/handover.ts).
 
+import { messageOf } from "../../../../pod/log";
 import type { Sql } from "../connection";
 import { blockersOf, describeBlocker } from "../locks";
 import { ROUND_SECONDS } from "../plans";
@@ -29,10 +30,11 @@ export async function closeForSuccessor(
     own: OwnServer,
     next: Successor & { readonly endsSessions: boolean },
 ): Promise<void> {
+    const { name, pod } = own.member;
     // The successor's agent reads the record more often once it has seen the announcement (rounds.ts).
-    await own.member.pod.clock.sleep(ROUND_SECONDS);
+    await pod.clock.sleep(ROUND_SECONDS);
     // The successor enables every event that is not in the list of disabled ones.
-    await tendEvents(sql, own.member.name, own.member.pod.log);
+    await tendEvents(sql, name, pod.log).catch((error: unknown) => pod.log(messageOf(error)));
     await closeForWrites(sql, CLOSING_SECONDS).catch(async (error: unknown) => {
         if (!next.endsSessions) throw error;
         own.member.log("clients keep the server from closing: they are disconnected");

@@ -5,7 +5,8 @@
 // whose files are. A replica that has stopped at the same checkpoint unpacks that, and links its own files of these relations.
 
 import { closeSync, constants, createWriteStream, existsSync, linkSync } from "node:fs";
-import { lstatSync, mkdirSync, opendirSync, rmSync } from "node:fs";
+import { lstatSync, mkdirSync, rmSync } from "node:fs";
+import { opendir } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 import { openFolder, openShared, readText, writeShared } from "../../../../../pod/shared-files";
@@ -16,16 +17,11 @@ const RELATIONS = "quorum-relations";
 /** A file of a relation: its main fork, its free space map or its visibility map, with the number of the segment. */
 const FILE = /^(base\/\d+\/\d+)(_fsm|_vm)?(\.\d+)?$/;
 
-/** The paths of everything below a folder. Only these are in memory: an agent has little, and a database may have a million files. */
-function* pathsIn(root: string, folder = ""): Generator<string> {
-    const entries = opendirSync(`${root}/${folder}`);
-    try {
-        for (let entry = entries.readSync(); entry; entry = entries.readSync()) {
-            yield folder + entry.name;
-            if (entry.isDirectory()) yield* pathsIn(root, `${folder}${entry.name}/`);
-        }
-    } finally {
-        entries.closeSync();
+/** The paths of everything below a folder. A database may have a million files, so the agent's other work goes on in between. */
+async function* pathsIn(root: string, folder = ""): AsyncGenerator<string> {
+    for await (const entry of await opendir(`${root}/${folder}`)) {
+        yield folder + entry.name;
+        if (entry.isDirectory()) yield* pathsIn(root, `${folder}${entry.name}/`);
     }
 }
 
@@ -37,7 +33,7 @@ const isLinked = (file: string): boolean => {
 /** Packs the primary's new directory. No server may have started there since pg_upgrade. */
 export async function pack(old: string, next: string, file: string): Promise<void> {
     let relations = "";
-    for (const path of pathsIn(next)) {
+    for await (const path of pathsIn(next)) {
         if (!isLinked(`${next}/${path}`)) continue;
         const relation = FILE.exec(path)?.[1];
         if (!relation || lstatSync(`${old}/${path}`).ino !== lstatSync(`${next}/${path}`).ino) {
@@ -48,8 +44,8 @@ export async function pack(old: string, next: string, file: string): Promise<voi
     }
     writeShared(`${next}/${RELATIONS}`, relations);
     // Patroni gives the replicas their slots.
-    function* packed() {
-        for (const path of pathsIn(next)) {
+    async function* packed() {
+        for await (const path of pathsIn(next)) {
             if (!path.startsWith("pg_replslot/") && !isLinked(`${next}/${path}`)) yield `${path}\n`;
         }
     }
@@ -71,7 +67,7 @@ export async function unpack(old: string, next: string, content: AsyncIterable<B
     await Promise.all([succeeded(tar), pipeline(content, createGunzip(), tar.stdin!)]);
     const missing = new Set(readText(`${next}/${RELATIONS}`).split("\n").filter(Boolean));
     const relations = new Set(missing);
-    for (const path of pathsIn(old, "base/")) {
+    for await (const path of pathsIn(old, "base/")) {
         if (!relations.has(FILE.exec(path)?.[1] ?? "")) continue;
         // The folder comes from another pod, and must not be a symbolic link.
         closeSync(openFolder(`${next}/${path.slice(0, path.lastIndexOf("/"))}`));
