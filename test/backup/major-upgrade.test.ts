@@ -131,20 +131,13 @@ test("the upgrade loses no write, and every member has the same data as before",
     }
 });
 
-test("settings, extensions, statistics, unlogged rows and the pooler are right", async () => {
-    const questions = `SHOW work_mem; SELECT count(*) FROM cache;
+test("settings, extensions, statistics and the pooler are right", async () => {
+    const questions = `SHOW work_mem;
         SELECT count(*) FROM pg_available_extensions WHERE installed_version <> default_version;
         SELECT count(*) > 0 FROM pg_stats WHERE tablename = 'ballast';
         SELECT count(*) > 0 FROM pg_stats_ext WHERE statistics_name = 'customers_statistics';
         SELECT count(*) > 0 FROM pg_stat_statements`;
-    expect((await inApp(database, questions)).split("\n")).toEqual([
-        "8MB",
-        "1000",
-        "0",
-        "t",
-        "t",
-        "t",
-    ]);
+    expect((await inApp(database, questions)).split("\n")).toEqual(["8MB", "0", "t", "t", "t"]);
     expect(await database.asSuperuser(MEMBERS[1]!, "SHOW work_mem")).toBe("5MB");
     const host = await database.namespace.serviceIp(`${NAME}-pooler`);
     const pooled = await postgresql.client(await database.password()).connect(host);

@@ -21,17 +21,23 @@ const SHOP = readFileSync(
     // Quorum has an account of that name.
     .replace(/^CREATE ROLE replication .*$/m, "");
 
-/** Rows of a kilobyte with an index, relations that a replica links in another way, and a letter that has a capital only in 18. */
+/** Rows of a kilobyte with an index, relations that a replica links in another way, a letter that has a capital only in 18,
+ * an extension of the application, and statistics that are not UTF-8. */
 const ballast = (megabytes: number) => `
     CREATE TABLE ballast (id int PRIMARY KEY, pad text);
     SELECT format('INSERT INTO ballast SELECT n, repeat(md5(n::text), 32) FROM generate_series(%s, %s) n', first, first + 4499)
         FROM generate_series(1, ${megabytes * 900}, 4500) AS first \\gexec
     CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000) AS id;
     SELECT lo_from_bytea(4711, repeat('large object', 10000)::bytea);
+    SET ROLE app; CREATE EXTENSION ltree; RESET ROLE;
     CREATE TABLE words AS SELECT U&'b\\0264n' AS word;
     CREATE UNIQUE INDEX ON words (upper(word));
     GRANT CONNECT ON DATABASE app TO quorum;
-    VACUUM ANALYZE;`;
+    VACUUM ANALYZE;
+    CREATE DATABASE legacy TEMPLATE template0 ENCODING SQL_ASCII LOCALE_PROVIDER libc LOCALE 'C';
+    \\connect legacy
+    CREATE TABLE names AS SELECT E'M\\xfcller' AS name FROM generate_series(1, 100);
+    ANALYZE names;`;
 
 /** Runs statements as the superuser in the application's database. Default member: the primary. */
 export async function inApp(database: Database, statements: string, member?: string) {
@@ -60,7 +66,9 @@ export async function shopOn(database: Database, member?: string): Promise<strin
         );
     const sequences = /\|[tf]$/;
     const lines = (await contentOf(run)).split("\n").filter((line) => !sequences.test(line));
-    return [...lines, await inApp(database, "SELECT md5(lo_get(4711))", member)];
+    const others = `SELECT md5(lo_get(4711)); SELECT extname, extowner::regrole, (SELECT count(*) FROM pg_shdepend WHERE classid = e.tableoid AND objid = e.oid)
+        FROM pg_extension e WHERE extname = 'ltree'`;
+    return [...lines, await inApp(database, others, member)];
 }
 
 /** Whether an index finds a row whose entry 17 has computed in another way than 18 would. */

@@ -631,7 +631,7 @@ export const postgresql: Engine = {
     upgradeRefusal,
     majorUpgrade: (to) =>
         `pg_upgrade makes the data that of PostgreSQL ${majorOf(to)}, in place. ALL READS AND WRITES STOP meanwhile, for about half a minute ` +
-        "with some hundred tables, whatever their size. A check comes first, and a failure returns to the old version (docs/upgrades.md).",
+        "with some hundred tables, whatever their size. Unlogged tables are emptied, as in a failover. A check comes first, and a failure returns to the old version (docs/upgrades.md).",
     upgradeCheck,
     configuration,
     folder: path.join(__dirname, "pod"),

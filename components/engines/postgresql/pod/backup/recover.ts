@@ -20,7 +20,7 @@ import { SESSION_OPTIONS } from "../session-options";
 import { PATHS } from "../../../../pod/paths";
 import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
-import { type AskNames, finishUpgrade, MARK } from "../upgrade/afterwards";
+import { type AskNames, finishUpgrade, MARK, readOwners } from "../upgrade/afterwards";
 import { createTarget, type Directory, pgUpgrade } from "../upgrade/pg-upgrade";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
@@ -117,8 +117,10 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
         refuseShortReplay(data, replay);
     await settleDrops(runner, kind, stop);
     if (isOlder) {
+        const restoreOwners = await readOwners(askNames(runner));
         await server.stop("INT");
         server = await upgrade(runner, { path: data, major: `${major}` }, kind, needs);
+        await restoreOwners(askNames(runner));
     }
     await finishAnyUpgrade(runner, kind);
     return opened(runner, kind, data, server);

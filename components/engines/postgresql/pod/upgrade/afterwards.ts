@@ -20,6 +20,26 @@ export const MARK = {
     drop: "DROP SCHEMA IF EXISTS quorum_upgrade",
 };
 
+/** pg_upgrade gives every extension to the superuser, and no statement changes the owner of one. OIDs of roles stay the same. */
+const OWNERS = `SELECT format('WITH e AS (UPDATE pg_extension SET extowner = %s WHERE extname = %L RETURNING tableoid, oid, extowner)
+        INSERT INTO pg_shdepend SELECT d.oid, e.tableoid, e.oid, 0, %L::regclass, extowner, %L FROM e, pg_database d WHERE datname = current_database()',
+    extowner, extname, 'pg_authid', 'o') AS name FROM pg_extension WHERE extowner >= 16384`;
+
+/** Asks the old server who owns its extensions. Resolves to a function that gives them back on the new one, before any client is there. */
+export async function readOwners(old: AskNames): Promise<(next: AskNames) => Promise<void>> {
+    const statements: (readonly [database: string, statement: string])[] = [];
+    for (const database of await old("postgres", DATABASES)) {
+        for (const statement of await old(database, OWNERS)) statements.push([database, statement]);
+    }
+    return async (next) => {
+        for (const each of statements) await next(...each);
+    };
+}
+
+/** vacuumdb and autovacuum leave partitioned tables out. */
+const PARENTS = `SELECT format('ANALYZE ONLY %s', oid::regclass) AS name FROM pg_class
+    WHERE relkind = 'p' AND oid IN (SELECT stxrelid FROM pg_statistic_ext)`;
+
 const EXTENSION_UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS name FROM pg_available_extensions
     WHERE installed_version <> default_version`;
 
@@ -70,7 +90,7 @@ export async function finishUpgrade(
                 `some statistics are missing (${messageOf(error)}). Run ANALYZE in each database`,
             ),
         );
-    for (const query of [EXTENSION_UPDATES, REINDEXING, LEFTOVERS]) {
+    for (const query of [PARENTS, EXTENSION_UPDATES, REINDEXING, LEFTOVERS]) {
         for (const database of await ask("postgres", DATABASES)) {
             for (const statement of await ask(database, query)) await attempt(database, statement);
         }

@@ -33,9 +33,12 @@ export const QUIET: ServerSettings = {
 export const optionsOf = (settings: ServerSettings): string[] =>
     Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
 
+/** A dump must have its database's encoding: statistics contain values, and those of SQL_ASCII need not be UTF-8. */
+const OPTIONS = SESSION_OPTIONS.replace("-c client_encoding=UTF8", "");
+
 /** The command line of a program of one major version. Its messages are in English, and no setting of a database's owner reaches it. */
 export const commandOf = (major: string, program: string, ...args: string[]): string[] => [
-    ...["env", "LC_ALL=C.UTF-8", `PGOPTIONS=${SESSION_OPTIONS}`],
+    ...["env", "LC_ALL=C.UTF-8", `PGOPTIONS=${OPTIONS}`],
     `${programsOf(major)}/${program}`,
     ...args,
 ];
@@ -64,6 +67,17 @@ export async function createTarget(tools: Tools, old: Directory, next: Directory
 export function copyConfiguration(old: Directory, next: Directory): void {
     for (const file of CONFIGURATION.filter((each) => existsSync(`${old.path}/${each}`))) {
         writeShared(`${next.path}/${file}`, readBytes(`${old.path}/${file}`));
+    }
+    // From 18 on, subscriptions have a limit of their own. Its default is 10.
+    const slots = /^max_replication_slots = '(\d+)'/m.exec(
+        readTextIfAny(`${old.path}/postgresql.conf`),
+    );
+    const base = `${next.path}/postgresql.base.conf`;
+    if (slots && old.major === "17") {
+        writeShared(
+            base,
+            `${readTextIfAny(base)}\nmax_active_replication_origins = ${slots[1]!}\n`,
+        );
     }
 }
 

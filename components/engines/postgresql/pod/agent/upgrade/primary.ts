@@ -6,14 +6,13 @@ import { without } from "../../../../../pod/record";
 import { CommandError } from "../../../../../pod/runner";
 import { waitFor } from "../../../../../pod/wait";
 import { ARCHIVE_SLOT } from "../../backup/slot";
-import { runEach, withSession } from "../../network";
-import { SQL_PORT } from "../../plans";
-import { named, type Session } from "../../session";
-import { MARK } from "../../upgrade/afterwards";
+import { named } from "../../session";
+import { MARK, readOwners } from "../../upgrade/afterwards";
 import { refuseObstacles } from "../../upgrade/obstacles";
 import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
 import { SILENT_SECONDS } from "../../upgrade/steps";
 import { podOf } from "../../view";
+import { OwnServer } from "../own-server";
 import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
 import { type Attempt, folderOf } from "./attempt";
 import { pack } from "./catalogue";
@@ -34,10 +33,10 @@ export async function leadUpgrade(attempt: Attempt): Promise<void> {
     await awaitReplicas(attempt, "said that it takes part", SILENT_SECONDS);
     await awaitArchive(attempt);
     await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
-    const rights = await server.names("postgres", RIGHTS);
+    const before = await readBefore(server);
     await stop(attempt);
     await convert(attempt, seconds);
-    await confirm(attempt, rights, seconds);
+    await confirm(attempt, before, seconds);
     await commit(attempt);
     member.log(`the upgrade to PostgreSQL ${attempt.next.major} is committed`);
 }
@@ -71,7 +70,7 @@ async function trySchema(attempt: Attempt, tools: Tools): Promise<void> {
     await createTarget(tools, old, trial);
     await run(
         ...["pg_dumpall", context.member.plan.own.sockets, dump, "--no-sync"],
-        ...["--binary-upgrade", "--schema-only", "--quote-all-identifiers"],
+        ...["--binary-upgrade", "--no-data", "--statistics", "--quote-all-identifiers"],
         `--lock-wait-timeout=${STATEMENT_SECONDS * 1000}`,
     );
     const cheap = { listen_addresses: "", fsync: "off", max_wal_size: "64MB", wal_keep_size: "0" };
@@ -161,11 +160,17 @@ const RIGHTS = `SELECT format('%I %s', rolname, right_) AS name FROM pg_roles r,
         UNION SELECT 'IN ROLE ' || roleid::regrole FROM pg_auth_members WHERE member = r.oid
     ) AS rights (right_) WHERE right_ IS NOT NULL AND r.oid >= 16384`;
 
+const readBefore = async (server: OwnServer) => ({
+    rights: await server.names("postgres", RIGHTS),
+    restoreOwners: await readOwners(server.names.bind(server)),
+});
+type Before = Awaited<ReturnType<typeof readBefore>>;
+
 /** It changes only the catalogue, which the old data does not share. */
 const FIRST_WRITE = ["SET synchronous_commit = remote_apply", MARK.create];
 
 /** Runs the new version without clients, until a majority has applied a write and every replica has its new directory. */
-async function confirm(attempt: Attempt, rights: readonly string[], seconds: number) {
+async function confirm(attempt: Attempt, before: Before, seconds: number): Promise<void> {
     const { context, next, sockets, confirming } = attempt;
     const tools = await attempt.tools();
     const names = confirming.map((member) => named(podOf(member))).join();
@@ -176,17 +181,11 @@ async function confirm(attempt: Attempt, rights: readonly string[], seconds: num
     });
     await attempt.change(() => ({ step: "link" }));
     await awaitReplicas(attempt, "made its new data directory", seconds);
-    const login = { host: sockets, port: SQL_PORT, database: "postgres", user: "postgres" };
-    const write = async (session: Session) => {
-        const found = await session.rows<{ name: string }>(RIGHTS);
-        const gained = without(
-            found.map(({ name }) => name),
-            ...rights,
-        );
-        if (gained.length > 0) throw new Refused(`roles have new rights: ${gained.join(", ")}`);
-        await runEach(session, FIRST_WRITE);
-    };
-    await withSession(context.network, { to: "socket", ...login, seconds: SILENT_SECONDS }, write);
+    const server = new OwnServer(context.network, sockets);
+    const gained = without(await server.names("postgres", RIGHTS), ...before.rights);
+    if (gained.length > 0) throw new Refused(`roles have new rights: ${gained.join(", ")}`);
+    await before.restoreOwners((database, text) => server.names(database, text, SILENT_SECONDS));
+    await server.run(SILENT_SECONDS, FIRST_WRITE);
     await attempt.stopPrograms();
 }
 
