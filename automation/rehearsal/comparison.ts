@@ -81,11 +81,13 @@ export function compare(queries: Readonly<Record<string, string>>, before: Surve
     };
 }
 
+/** The last words of the jobs in an update's errors. */
+export const reasonsOfJobs = (errors: readonly string[]): string[] =>
+    [...errors.join("\n").matchAll(/\b(?:REFUSED|FAILED): (.*)/g)].map(([, text]) => text!);
+
 /** Why an update has failed, as a clause: the last words of its jobs, or else Pulumi's first error. */
 export function reasonOf(errors: readonly string[]): string {
-    const said = [...errors.join("\n").matchAll(/\b(?:REFUSED|FAILED): (.*)/g)].map(
-        ([, text]) => text!,
-    );
+    const said = reasonsOfJobs(errors);
     const reason =
         said.length > 0 ? [...new Set(said)].join("; ") : `the update failed: ${errors[0]!}`;
     return reason

@@ -73,8 +73,10 @@ export class Observer {
         const place = { namespace: this.copy.namespace, name: objectNames(this.copy).record };
         await this.await(WRITE_SECONDS, async () => {
             const slice = await this.kubernetes.find("endpointslices", place);
-            const { preferred, primary } = slice ? recordOf(slice) : EMPTY_RECORD;
-            return preferred === "" || preferred === primary;
+            const { preferred, address } = slice ? recordOf(slice) : EMPTY_RECORD;
+            if (preferred === "") return true;
+            const pod = await this.kubernetes.find("pods", { ...place, name: `${preferred}-0` });
+            return pod?.status?.podIP === address;
         });
     }
 
@@ -118,23 +120,27 @@ export class Observer {
 
     private async awaitWrites() {
         const { pod } = this.writer!;
-        let [first, last] = [] as (Writes | undefined)[];
+        // The writer's line of each second. The first one may be older than this call.
+        const lines = new Set<string>();
+        const totals = () => resultsIn([...lines]) as Writes[];
         const isWriting = await this.await(WRITE_SECONDS, async () => {
             if (!(await this.isRunning(pod))) {
                 throw new Failure(
                     "The pod that writes to the copy has ended. Run the rehearsal again.",
                 );
             }
-            const previous = last;
-            last =
-                (resultsIn(await this.logOf(pod, { tailLines: 1 }))[0] as Writes | undefined) ??
-                last;
-            // The line that is there at first may be older than this call.
-            if (previous && last!.acknowledged !== previous.acknowledged) first ??= last;
-            return first !== undefined && last!.acknowledged > first.acknowledged;
+            for (const line of await this.logOf(pod, { tailLines: 1 })) lines.add(line);
+            const [previous, last] = totals().slice(1).slice(-2);
+            return last !== undefined && last.acknowledged > previous!.acknowledged;
         });
-        if (!last) throw new Failure("The log of the pod that writes to the copy cannot be read.");
-        return { ...last, isWriting: isWriting === true };
+        const last = totals().at(-1);
+        // Without new lines, it is unknown whether the copy accepts writes.
+        if (last && (isWriting || totals().length > 2 || last.acknowledged === 0)) {
+            return { ...last, isWriting: isWriting === true };
+        }
+        throw new Failure(
+            "The log of the pod that writes to the copy cannot be read. Run the rehearsal again.",
+        );
     }
 
     private async start(task: ProbeTask) {

@@ -1,8 +1,10 @@
 // The original of a rehearsal: its pending change, and the place of the results.
 
+import { Failure } from "../../cli/failure";
 import { type Kubernetes, unless } from "../../cli/kubernetes";
 import { diskSizesOf } from "../../components/plan/disks";
 import { clusterLabels, objectNames } from "../../components/plan/names";
+import { messageOf } from "../../components/pod/log";
 import { type AcceptedSpec, reviveSpec } from "../../components/rules/accept";
 import { findChanges, planned, refusals } from "../../components/rules/changes";
 import { ChangeRefusedError } from "../../components/rules/guard";
@@ -23,9 +25,14 @@ const KEPT = 20;
 
 const JOBS_OF_UPDATES = ["membership", "upgrade-check", "major-upgrade"];
 
+/** @internal */
 export type Pending = Awaited<ReturnType<typeof pendingChange>>;
 
-/** Finds the change between what the cluster has reached and what is asked, and plans a copy in `namespace` for it. */
+/**
+ * Finds the change between what the cluster has reached and what is asked, and plans a copy in `namespace` for it.
+ *
+ * @internal
+ */
 export async function pendingChange(
     asked: AcceptedSpec,
     settings: ClientSettings,
@@ -35,7 +42,11 @@ export async function pendingChange(
         new NoRehearsalError(`${asked.spec.name} cannot be rehearsed: ${reasons.join("; ")}.`);
     const unfit = whyNoRehearsal(asked.spec, asked.engine);
     if (unfit.length > 0) throw refuse(unfit);
-    const running = await lookAt(settings, asked.spec);
+    const running = await lookAt(settings, asked.spec).catch((error: unknown) => {
+        throw new Failure(
+            `${asked.spec.name} cannot be read from Kubernetes: ${messageOf(error)}. Check the network and the login.`,
+        );
+    });
     if (!running.reached) {
         throw refuse([
             `no update has completed in namespace ${asked.spec.namespace}. Check the context, or run pulumi up`,
@@ -74,7 +85,11 @@ function obstaclesOf(running: Running, reached: CompleteSpec, wanted: CompleteSp
     ].filter((reason) => reason !== false);
 }
 
-/** Stores a result in place of the previous one for the same change. A patch names only its own keys, so it loses no other result. */
+/**
+ * Stores a result in place of the previous one for the same change. A patch names only its own keys, so it loses no other result.
+ *
+ * @internal The types of Kubernetes' client must stay out of the package's declarations.
+ */
 export async function storeResult(
     kubernetes: Kubernetes,
     { reached, change }: Pending,

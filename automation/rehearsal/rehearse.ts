@@ -9,9 +9,9 @@ import type { AcceptedSpec } from "../../components/rules/accept";
 import { describeRehearsal } from "../../components/rules/rehearsal";
 import type { Rehearsal } from "../../components/running/rehearsals";
 import { accept, deploy, type Options, type Request } from "../database";
-import { UpdateFailedError } from "../events";
+import { type Progress, UpdateFailedError } from "../events";
 import type { Workspace } from "../stack";
-import { compare, errorIn, reasonOf } from "./comparison";
+import { compare, errorIn, reasonOf, reasonsOfJobs } from "./comparison";
 import { type Cost, costOf } from "./copy";
 import {
     beat,
@@ -51,7 +51,7 @@ interface Stage extends Pending {
     readonly signal: AbortSignal;
     readonly say: (text: string) => void;
     /** Creates or changes the copy. */
-    readonly apply: (spec: AcceptedSpec) => Promise<unknown>;
+    readonly apply: (spec: AcceptedSpec, listen?: (progress: Progress) => void) => Promise<unknown>;
 }
 
 /**
@@ -87,8 +87,11 @@ export async function rehearse(
     await removeLeftovers(copies, say, signal);
     signal.throwIfAborted();
     const own = throwAway(workspace, namespace);
-    const apply = ({ input: spec }: AcceptedSpec) =>
-        deploy(own, { ...request, stack: "rehearsal", spec }, { signal, onProgress });
+    const apply: Stage["apply"] = ({ input: spec }, listen) => {
+        const tell = (progress: Progress) =>
+            [listen, onProgress].forEach((each) => each?.(progress));
+        return deploy(own, { ...request, stack: "rehearsal", spec }, { signal, onProgress: tell });
+    };
     await createNamespace(kubernetes, namespace, reached);
     const renew = () => void beat(kubernetes, namespace).catch(() => undefined);
     const heartbeat = setInterval(renew, HEARTBEAT_SECONDS.every * 1000);
@@ -100,10 +103,17 @@ export async function rehearse(
         await beat(kubernetes, namespace);
         signal.throwIfAborted();
         await storeResult(kubernetes, pending, result);
+        say(
+            `the rehearsal has ${result.failures.length > 0 ? "failed" : "passed"}, and its result is stored`,
+        );
         return {
             ...result,
             text: asked.wording.say(describeRehearsal(result, kubernetes.now * 1000)),
         };
+    } catch (error) {
+        // Ctrl-C also reaches Pulumi's CLI, which then fails in its own words.
+        signal.throwIfAborted();
+        throw error;
     } finally {
         say("remove the copy");
         await copies.remove(namespace).finally(() => clearInterval(heartbeat));
@@ -130,16 +140,12 @@ const throwAway = ({ environment, pulumi }: Workspace, namespace: string): Works
     environment: { ...environment, PULUMI_CONFIG_PASSPHRASE: randomBytes(24).toString("hex") },
 });
 
-async function makeCopy(
-    { kubernetes, reached, copy, signal, say, apply }: Stage,
-    namespace: string,
-) {
+async function makeCopy({ kubernetes, reached, copy, say, apply }: Stage, namespace: string) {
     say(`copy ${reached.name} into namespace ${namespace}`);
     await mkdir(backendOf(namespace), { mode: 0o700 });
     await closeNetwork(kubernetes, namespace, reached);
     await grantAccess(kubernetes, namespace, reached);
     await apply(copy.before).catch((cause: unknown) => {
-        signal.throwIfAborted();
         const reason =
             cause instanceof UpdateFailedError ? reasonOf(cause.errors) : messageOf(cause);
         throw new Failure(`The copy could not be made: ${reason}.`, { cause });
@@ -147,20 +153,14 @@ async function makeCopy(
 }
 
 async function measure(stage: Stage): Promise<Rehearsal> {
-    const { kubernetes, change, copy, signal, say, apply } = stage;
+    const { kubernetes, change, copy, signal, say } = stage;
     const observer = new Observer(kubernetes, copy.before.spec, signal);
     const before = await surveyBefore(stage, observer);
     await observer.startWrites();
 
     say(`apply ${change.text} to the copy, while a client writes`);
     const [began, start] = [kubernetes.now, performance.now()];
-    const failures = await apply(copy.after).then(
-        (): string[] => [],
-        (error: unknown) => {
-            if (error instanceof UpdateFailedError) return [reasonOf(error.errors)];
-            throw error;
-        },
-    );
+    const failures = await applyChange(stage);
     const seconds = (performance.now() - start) / 1000;
     if (failures.length === 0) {
         failures.push(...(await observer.leftByUpgrade()));
@@ -178,6 +178,23 @@ async function measure(stage: Stage): Promise<Rehearsal> {
         ...{ change: change.text, at: new Date(kubernetes.now).toISOString() },
         ...{ data: { bytes: before.bytes, tables: before.tables, rows }, seconds, writes, logged },
     };
+}
+
+/** Resolves to what broke. An update that fails without a job's reason and before any member, as without an API server, proves nothing. */
+async function applyChange({ copy, apply }: Stage): Promise<string[]> {
+    const stages = new Set<Progress["stage"]>();
+    try {
+        await apply(copy.after, ({ stage }) => stages.add(stage));
+        return [];
+    } catch (cause) {
+        if (!(cause instanceof UpdateFailedError)) throw cause;
+        const reason = reasonOf(cause.errors);
+        if (stages.has("updating") || reasonsOfJobs(cause.errors).length > 0) return [reason];
+        throw new Failure(
+            `There is no result, because the change has not reached the copy: ${reason}.`,
+            { cause },
+        );
+    }
 }
 
 async function surveyBefore({ queries, say }: Stage, observer: Observer): Promise<Survey> {

@@ -99,7 +99,7 @@ function reportOf({
 }: automation.RehearsalResult): string {
     const rows = [
         ["Result", failures.length === 0 ? "passed" : "FAILED"],
-        ["Data", `${formatBytes(data.bytes)}, ${data.rows} rows in ${data.tables} tables`],
+        ["Data", `${formatBytes(data.bytes)}, tables: ${data.tables}, rows: ${data.rows}`],
         ["Duration", `${seconds.toFixed(0)} s`],
         ["Without writes", `${writes.longestGap.toFixed(1)} s`],
         ["Transactions", `${writes.acknowledged} acknowledged, ${writes.failed} failed`],

@@ -33,7 +33,10 @@ export function probeVerbs(pod: Pod): ProbeVerbs {
     };
     const { database: application } = pod.cluster;
     return {
-        connect: async () => sessionOf(await Session.open(login(application, "app", application))),
+        connect: async () =>
+            sessionOf(
+                await Session.open({ ...login(application, "app", application), isPlain: true }),
+            ),
         readTables: async (use) => {
             const databases = await asSuperuser("postgres", (session) =>
                 session.rows<{ name: string; bytes: number }>(DATABASES),
@@ -74,7 +77,7 @@ const sessionOf = (session: Session): ApplicationSession => ({
         ),
     count: (last) => session.value(`SELECT count(*)::int FROM ${WRITES} WHERE id <= ${last}`),
     query: async (text, use) => {
-        await session.run("RESET ALL; BEGIN READ ONLY");
+        await session.run("BEGIN READ ONLY");
         // The query may end with a comment.
         await session.eachRow(`COPY (${text}\n) TO STDOUT`, use);
     },

@@ -20,6 +20,8 @@ export interface Address extends Pick<
     readonly password?: string;
     /** The members' certificate and its key, which a member requires of the superuser. That login also switches event triggers off. */
     readonly identity?: { readonly cert: string; readonly key: string };
+    /** Whether the session keeps all settings of the server, as an application's does. Only for a login without privileges. */
+    readonly isPlain?: true;
 }
 
 /** The time limit of a statement that reads the catalog, in seconds. */
@@ -70,7 +72,9 @@ export class Session {
         };
         const client = new pg.Client({
             ...{ host, port, database, user: username, password, ssl, ...more },
-            options: START_OPTIONS + (identity ? " -c event_triggers=off" : ""),
+            ...(!address.isPlain && {
+                options: START_OPTIONS + (identity ? " -c event_triggers=off" : ""),
+            }),
             application_name: "quorum",
             enableChannelBinding: true,
             connectionTimeoutMillis: 10_000,
@@ -83,7 +87,7 @@ export class Session {
         if (authority === undefined) session.refuseClearText();
         try {
             await client.connect();
-            await session.run(SETTINGS);
+            if (!address.isPlain) await session.run(SETTINGS);
         } catch (error) {
             session.end();
             throw error;
