@@ -513,7 +513,7 @@ export class Guard {
         };
         await this.judge(context.running, (running) =>
             remarksOn(change, { ...context, running }).filter(
-                ({ severity }) => !isQuiet || severity === "error",
+                ({ severity, finding }) => !isQuiet || severity === "error" || finding?.isRepeated,
             ),
         );
     }

@@ -1056,6 +1056,14 @@ Role database-membership-upgrade-role:
       verbs:
         - get
         - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-reports
+      resources:
+        - configmaps
+      verbs:
+        - get
 Service database-a-0-service:
   apiVersion: v1
   kind: Service
@@ -1220,8 +1228,6 @@ StatefulSet database-a-0:
                 value: app
               - name: QUORUM_MEMBER
                 value: orders-a-0
-              - name: QUORUM_PROGRAMS
-                value: /usr/lib/postgresql/18/bin
               - name: LC_ALL
                 value: C.UTF-8
               - name: HOME
@@ -1274,7 +1280,7 @@ StatefulSet database-a-0:
                   - ALL
               readOnlyRootFilesystem: true
             startupProbe:
-              failureThreshold: 300
+              failureThreshold: 10800
               httpGet:
                 path: /liveness
                 port: 8008
@@ -1332,7 +1338,7 @@ StatefulSet database-a-0:
               - name: QUORUM_DATABASE
                 value: app
               - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"major":18,"home":"/run/quorum","sockets":"/run/postgresql"}}'
+                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"home":"/run/quorum","sockets":"/run/postgresql"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:

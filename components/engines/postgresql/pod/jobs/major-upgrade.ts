@@ -90,7 +90,7 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
 async function follow(job: MajorUpgradeJob): Promise<void> {
     const silence = silenceWatch((await job.readRecord()).members, job.pod.clock.now);
     let seen: MajorUpgrade | undefined;
-    await job.await("the upgrade is neither committed nor taken back", async () => {
+    await job.await("the members have not finished this step", async () => {
         const { upgrade } = await job.lookAtRecord();
         if (!isUndecided(upgrade)) return true;
         if (upgrade.step !== seen?.step) await job.step(STEPS[upgrade.step]);
