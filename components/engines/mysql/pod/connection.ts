@@ -166,3 +166,6 @@ export const NETWORK: Network = {
         }
     },
 };
+
+/** A name in a statement. */
+export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;

@@ -1,7 +1,7 @@
 // Scheduled events run on the primary, and nowhere else.
 
 import { type Log, messageOf } from "../../../../pod/log";
-import { errorNumber, type Sql } from "../connection";
+import { errorNumber, quoted, type Sql } from "../connection";
 import { LIST_DISABLED_EVENTS } from "../statements";
 import { originOf } from "./origin";
 
@@ -29,8 +29,6 @@ const LIST_DISABLED = [
 
 /** The membership job has not created the list yet. */
 const NO_SUCH_TABLE = 1146;
-
-const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
 const nameOf = ({ schema, name }: MarkedEvent): string => `${quoted(schema)}.${quoted(name)}`;
 

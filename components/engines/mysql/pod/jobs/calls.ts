@@ -1,7 +1,6 @@
 // The functions that a database's stored code calls. The code is only read as text: nothing of an owner's runs.
 
-import { escapeId } from "mysql2";
-import { errorNumber, literal, type Sql } from "../connection";
+import { errorNumber, literal, quoted, type Sql } from "../connection";
 
 /** The tables of information_schema with expressions: the kind of object, the table, the columns of the name, and the code. */
 const EXPRESSIONS = [
@@ -84,7 +83,7 @@ async function programsOf(sql: Sql): Promise<Code[]> {
     const found: Code[] = [];
     for (const { kind, db, name } of programs) {
         const [row] = await sql<Record<string, string>>(
-            `SHOW CREATE ${kind} ${escapeId(db, true)}.${escapeId(name, true)}`,
+            `SHOW CREATE ${kind} ${quoted(db)}.${quoted(name)}`,
         );
         const [, code] = Object.entries(row!).find(([column]) =>
             /^(Create |SQL Original)/.test(column),
