@@ -70,7 +70,7 @@ CREATE FUNCTION hashed(a TEXT) RETURNS TEXT RETURN SHA1(a);
 CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DO MD5('a');
 CREATE VIEW quoted AS SELECT 'it''s MD5(a)' AS a;
 CREATE FUNCTION twice(a INT) RETURNS INT RETURN 2 * a;
-CREATE TABLE fine (id INT PRIMARY KEY, a CHAR(70) AS (CONCAT('it''s MD5(', SHA2(id, 256))));
+CREATE TABLE fine (id INT PRIMARY KEY, a CHAR(80) AS (CONCAT('it''s MD5(', SHA2(id, 256))));
 CREATE PROCEDURE keeps() INSERT INTO fine (id) SELECT twice(LENGTH('it''s MD5(a)'))`;
 
 test("one refusal names everything that the next series has removed", async () => {
