@@ -17,7 +17,7 @@ const LONGEST_GAP = 3000;
 const test = testUnless(NO_MICROMAMBA);
 const { engine, image, container, config } = mysqlAsync;
 const REMOVED = { mysql_native_password: "ON", innodb_log_files_in_group: "2" };
-const NEXT = { image, version: config!["version"] };
+const NEXT = { image, version: config["version"] };
 const trial = openTrial({
     cluster: "my-series",
     images: [engine, PREVIOUS_MYSQL.image],

@@ -2,7 +2,6 @@
 
 import { about } from "../../../../../pod/backup/migration/source";
 import { isTemporary } from "./relations";
-import { FOLLOWER } from "../../accounts";
 import { literal, named, type Session } from "./session";
 
 /** The roles that Quorum creates. A role of the old server with such a name gets another one. */
