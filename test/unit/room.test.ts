@@ -343,7 +343,7 @@ test("a joining member needs a place too, and a growing disk needs a class that 
     expect(change({ maxUnavailable: 1 })).toBe("");
     // The update may have no job.
     expect(change({}, [{ name: "team", left: { "limits.memory": 100 * MIB } }])).toBe(
-        "orders: ResourceQuota team of namespace orders leaves limits.memory 100Mi, and the jobs of an update need limits.memory 384Mi: " +
+        "orders: ResourceQuota team of namespace orders leaves limits.memory 100Mi, and the jobs of an update need limits.memory 640Mi: " +
             "an update that runs one waits until you raise the quota.",
     );
 });
