@@ -70,21 +70,18 @@ export class Observer {
 
     /** A member that has led during the update may hand back only after its end. That interrupts writes once more. */
     public async awaitPreferredLeader(): Promise<void> {
-        const place = { namespace: this.copy.namespace, name: objectNames(this.copy).record };
+        const { namespace } = this.copy;
         await this.await(WRITE_SECONDS, async () => {
-            const slice = await this.kubernetes.find("endpointslices", place);
-            const { preferred, address } = slice ? recordOf(slice) : EMPTY_RECORD;
+            const { preferred, address } = await this.record();
             if (preferred === "") return true;
-            const pod = await this.kubernetes.find("pods", { ...place, name: `${preferred}-0` });
+            const pod = await this.kubernetes.find("pods", { namespace, name: `${preferred}-0` });
             return pod?.status?.podIP === address;
         });
     }
 
     /** The steps after a major upgrade that have failed. The update succeeds all the same. */
     public async leftByUpgrade(): Promise<readonly string[]> {
-        const place = { namespace: this.copy.namespace, name: objectNames(this.copy).record };
-        const slice = await this.kubernetes.find("endpointslices", place);
-        return (slice && recordOf(slice).upgrade?.notes) ?? [];
+        return (await this.record()).upgrade?.notes ?? [];
     }
 
     /** Waits until one more write is acknowledged, so that the last gap has ended. */
@@ -116,6 +113,12 @@ export class Observer {
             errors.map((text) => [text.replaceAll(/\d+/g, ""), text.slice(0, KEPT.length)]),
         );
         return { errors: errors.length, lines: [...kinds.values()].slice(0, KEPT.lines) };
+    }
+
+    private async record() {
+        const place = { namespace: this.copy.namespace, name: objectNames(this.copy).record };
+        const slice = await this.kubernetes.find("endpointslices", place);
+        return slice ? recordOf(slice) : EMPTY_RECORD;
     }
 
     private async awaitWrites() {

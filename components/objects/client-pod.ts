@@ -1,13 +1,13 @@
 // The pod behind the command `quorum sql`. It is created on demand and ends when its last session ends. Its template is a
 // suspended CronJob, from which the command creates a Job.
 
-import * as k8s from "@pulumi/kubernetes";
+import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { script } from "../engines/engine";
 import { clusterEnvironment } from "../engines/shared";
 import type { Cluster } from "./cluster";
-import { jobPod } from "./job";
+import { jobTemplate } from "./job";
 
 /** Time limit of a session, longer than a working day. A session whose connection was cut may never end by itself. */
 const LONGEST_SESSION_SECONDS = 12 * 3600;
@@ -26,9 +26,6 @@ export class ClientPod extends pulumi.ComponentResource {
         const { engine, facts, spec, named } = database;
         const name = objectNames(spec).client;
         super("quorum:index:ClientPod", named(name), {}, { parent: database.parent });
-        const cluster = database.below(this);
-        const component = "client";
-        const metadata = cluster.metadata(name, component);
         const needs = engine.client(facts);
         const plan = {
             ...needs,
@@ -37,32 +34,16 @@ export class ClientPod extends pulumi.ComponentResource {
             env: { ...clusterEnvironment(facts), ...needs.env },
             resources: RESOURCES,
         };
-        const pod = jobPod(cluster, {
-            component,
+        const pod = {
+            component: "client",
             // Without this annotation, kubectl prints each time which container it has chosen.
             annotations: { "kubectl.kubernetes.io/default-container": plan.name },
             containers: [plan],
+        };
+        this.template = jobTemplate(database.below(this), name, pod, {
+            activeDeadlineSeconds: LONGEST_SESSION_SECONDS,
+            ttlSecondsAfterFinished: 0,
         });
-        this.template = new k8s.batch.v1.CronJob(
-            named(name),
-            {
-                metadata,
-                spec: {
-                    suspend: true,
-                    schedule: "@yearly",
-                    jobTemplate: {
-                        metadata: { labels: metadata.labels },
-                        spec: {
-                            backoffLimit: 0,
-                            activeDeadlineSeconds: LONGEST_SESSION_SECONDS,
-                            ttlSecondsAfterFinished: 0,
-                            template: pod,
-                        },
-                    },
-                },
-            },
-            cluster.options,
-        );
         this.registerOutputs();
     }
 }

@@ -57,6 +57,25 @@ export interface Job extends JobPod {
     readonly hooks?: pulumi.ResourceHookBinding | undefined;
 }
 
+/** A suspended CronJob, from which a command creates a Job when it needs one. That Job is not tried again. */
+export function jobTemplate(
+    cluster: Cluster,
+    name: string,
+    pod: JobPod,
+    limits: Pick<
+        k8s.types.input.batch.v1.JobSpec,
+        "activeDeadlineSeconds" | "ttlSecondsAfterFinished"
+    >,
+): k8s.batch.v1.CronJob {
+    const metadata = cluster.metadata(name, pod.component);
+    const job = {
+        metadata: { labels: metadata.labels },
+        spec: { backoffLimit: 0, ...limits, template: jobPod(cluster, pod) },
+    };
+    const spec = { suspend: true, schedule: "@yearly", jobTemplate: job };
+    return new k8s.batch.v1.CronJob(cluster.named(name), { metadata, spec }, cluster.options);
+}
+
 export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTemplateSpec {
     const { engine, spec, labels } = cluster;
     const { containers, account } = job;

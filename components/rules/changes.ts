@@ -323,7 +323,7 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         const restarts = image.old !== image.new;
         const first = restarts ? `${restartText(wanted)}, with the new image. Then ` : "";
         const reason = `${first}${engine.majorUpgrade(to)}${oneWay}${unchecked}`;
-        return [{ ...version, severity: "announced", reason, restarts, isRepeated: true }];
+        return [{ ...version, severity: "announced", reason, restarts }];
     }
     return [
         {

@@ -513,7 +513,8 @@ export class Guard {
         };
         await this.judge(context.running, (running) =>
             remarksOn(change, { ...context, running }).filter(
-                ({ severity, finding }) => !isQuiet || severity === "error" || finding?.isRepeated,
+                ({ severity, finding }) =>
+                    !isQuiet || severity === "error" || finding?.severity === "announced",
             ),
         );
     }

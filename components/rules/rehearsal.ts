@@ -153,7 +153,7 @@ export const rehearsalRule: Rule = (_, wanted, { running }) => {
     const isUpgrade = reached.version !== wanted.version || reached.image !== wanted.image;
     const isOpen = !isUpgrade || !hasBegun(reached, wanted, running!);
     const finding = (severity: Finding["severity"], reason: string): Finding => ({
-        ...{ severity, path: "", old: undefined, new: undefined, reason, isRepeated: true },
+        ...{ severity, path: "", old: undefined, new: undefined, reason },
         ...(severity === "refused" && { override: allowance("rehearsal", change.id) }),
     });
     if (rehearsal && rehearsal.failures.length > 0) {

@@ -20,8 +20,6 @@ export interface Finding {
     readonly override?: Allowance;
     /** Whether the finding announces that members are restarted. */
     readonly restarts?: boolean;
-    /** Whether it is announced again when a failed update is repeated with the same configuration. */
-    readonly isRepeated?: boolean;
 }
 
 /** A specification as the component's inputs store it, with everything else that is compared. */

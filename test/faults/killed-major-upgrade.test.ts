@@ -1,9 +1,9 @@
-// PostgreSQL's major upgrade on real pods, killed at random moments under writes. QUORUM_UPGRADE_KILLS sets the number of rounds, and
-// QUORUM_UPGRADE_VICTIMS what is killed.
+// PostgreSQL's major upgrade on real pods, killed at random moments under writes and with backups. QUORUM_UPGRADE_KILLS sets the
+// number of rounds, QUORUM_UPGRADE_VICTIMS what is killed, and QUORUM_UPGRADE_MEGABYTES the size of the data.
 import { randomInt } from "node:crypto";
 import { afterAll, beforeAll, expect } from "vitest";
 import { ensureSandbox } from "../../sandbox/index.js";
-import { type Database, Writers } from "../cluster/backup.js";
+import { type Database, WITH_BACKUP, Writers } from "../cluster/backup.js";
 import { eventually } from "../cluster/kubernetes.js";
 import {
     findsByIndex,
@@ -20,11 +20,9 @@ import { postgresql } from "../cluster/subjects.js";
 import { sleep } from "../cluster/workload.js";
 import { NO_MICROMAMBA } from "../lacks.js";
 
-const NAME = "killed-major";
-const MEMBERS = ["a", "b", "c"].map((zone) => `${NAME}-${zone}-0`);
-const STEPS = ["check", "stop", "convert", "link", "committed", "done", "failed"];
-/** The longest time from the beginning of a step to the kill, in milliseconds. Most steps take about that long. */
-const DELAY = 3000;
+/** Step -> the longest time from its beginning to the kill, in seconds. A step takes about that long, the last one until the update ends. */
+const DELAYS = { check: 10, stop: 3, convert: 8, link: 4, committed: 25 };
+const STEPS = [...Object.keys(DELAYS), "done", "failed"];
 
 const NOW = ["--grace-period=0", "--force"];
 const killPod = async ({ namespace }: Database, member: string) => {
@@ -41,7 +39,7 @@ const KILLS: Readonly<Record<string, (database: Database, primary: string) => Pr
             "delete",
             "pods",
             "-l",
-            "app.kubernetes.io/component=major-upgrade",
+            "app.kubernetes.io/component in (major-upgrade, after-upgrade)",
             ...NOW,
         ),
     replica: (database, primary) =>
@@ -50,11 +48,15 @@ const KILLS: Readonly<Record<string, (database: Database, primary: string) => Pr
 };
 const victims = process.env["QUORUM_UPGRADE_VICTIMS"]?.split(",") ?? Object.keys(KILLS);
 const rounds = Number(process.env["QUORUM_UPGRADE_KILLS"] ?? victims.length);
+const MEGABYTES = Number(process.env["QUORUM_UPGRADE_MEGABYTES"] ?? 5);
+/** Runs with other victims can share a sandbox. */
+const NAME = `killed-${victims[0]!}`;
+const MEMBERS = ["a", "b", "c"].map((zone) => `${NAME}-${zone}-0`);
 
 /** A cluster of 17, or none. */
 let shop: { database: Database; content: string[]; writers: Writers } | undefined;
 
-beforeAll(() => ensureSandbox(["postgresql"]));
+beforeAll(() => ensureSandbox(["postgresql", "backup"]));
 afterAll(remove);
 
 async function remove(): Promise<void> {
@@ -75,7 +77,7 @@ async function killedUpgrade(database: Database, victim: string): Promise<string
             const { upgrade } = await recordIn(database);
             if (upgrade && upgrade.attempt !== earlier) step = STEPS.indexOf(upgrade.step);
         }
-        await sleep(randomInt(DELAY));
+        await sleep(randomInt(Object.values(DELAYS)[target]! * 1000));
         const { step, primary } = (await recordIn(database)).upgrade!;
         hit = step;
         await KILLS[victim]!(database, primary);
@@ -92,7 +94,10 @@ for (let round = 0; round < rounds; round++) {
         `${round + 1}: after a kill of the ${victim}, the next update has all rows`,
         async () => {
             if (!shop) {
-                const database = await openShop(NAME, 5, OLD_IN_NEW_IMAGE);
+                const database = await openShop(NAME, MEGABYTES, {
+                    ...OLD_IN_NEW_IMAGE,
+                    ...WITH_BACKUP,
+                });
                 shop = { database, content: await shopOn(database), writers: new Writers() };
             }
             const { database, content, writers } = shop;
@@ -101,7 +106,7 @@ for (let round = 0; round < rounds; round++) {
             const step = await killedUpgrade(database, victim);
             // After an upgrade that has failed, people try again or go back.
             const goesBack =
-                (await recordIn(database)).upgrade!.step === "failed" && randomInt(3) > 0;
+                (await recordIn(database)).upgrade!.step === "failed" && randomInt(4) > 0;
             const version = goesBack ? "17" : "18";
             succeeded(await database.stack.up({ ...database.config, version }));
             const ended = Date.now();
@@ -124,6 +129,7 @@ for (let round = 0; round < rounds; round++) {
                 expect(await shopOn(database, member)).toEqual(content);
                 expect(await findsByIndex(database, member)).toBe(true);
             }
+            await database.archived();
             if (version === "18") await remove();
         },
     );

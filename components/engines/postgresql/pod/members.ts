@@ -4,7 +4,7 @@ import { messageOf } from "../../../pod/log";
 import type { Pod } from "../../../pod/pod";
 import { type ClusterRecord, union, without } from "../../../pod/record";
 import { ADMIN } from "./accounts";
-import { type Network, type RestRequest, withSession } from "./network";
+import { identityOf, type Network, type RestRequest, withSession } from "./network";
 import type { Login, Session } from "./session";
 import { podOf, type Status, View } from "./view";
 
@@ -35,7 +35,7 @@ export const superuserLogin = (pod: Pod, host: string, database = "postgres") =>
         user: "postgres",
         password: pod.password("superuser-password"),
     }),
-    identity: { cert: pod.certificate("node.crt"), key: pod.certificate("node.key") },
+    identity: identityOf(pod),
 });
 
 export class Members {

@@ -50,14 +50,19 @@ export async function runEach(session: Session, statements: readonly string[]): 
     for (const statement of statements) await session.rows(statement);
 }
 
+/** The members' certificate and its key. */
+export const identityOf = (pod: Pod) => ({
+    cert: pod.certificate("node.crt"),
+    key: pod.certificate("node.key"),
+});
+
 /** Every request verifies the server, so only a member gets the password. Patroni requires that and a certificate for every change. */
 async function askPatroni(pod: Pod, { method, host, path, body, seconds }: RestRequest) {
     const sent = request({
         ...{ method, host, port: REST_PORT, path, agent: false },
         ca: pod.certificate("ca.crt"),
         ...(method !== "GET" && {
-            cert: pod.certificate("node.crt"),
-            key: pod.certificate("node.key"),
+            ...identityOf(pod),
             auth: `${ADMIN}:${pod.password("patroni-password")}`,
             headers: { "content-type": "application/json" },
         }),

@@ -40,6 +40,10 @@ export interface Session {
     end(): void;
 }
 
+/** Resolves to the column `name` of a statement's rows. */
+export const namesOf = async (session: Session, statement: string): Promise<string[]> =>
+    (await session.rows<{ name: string }>(statement)).map(({ name }) => name);
+
 export async function openSession(login: Login): Promise<Session> {
     const { host, port = SQL_PORT, database, user, seconds } = login;
     let hasProved = login.to === "socket";

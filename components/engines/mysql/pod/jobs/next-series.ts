@@ -4,7 +4,7 @@
 import type { UpgradeCheckJob } from "../../../../pod/jobs/verbs";
 import { union } from "../../../../pod/record";
 import { compareSeries, seriesOf } from "../../../../specification/series";
-import { errorNumber, literal, type Sql } from "../connection";
+import { errorNumber, literal, quoted, type Sql } from "../connection";
 import { textsOf } from "../queries";
 import type { Servers } from "../servers";
 import { callersOf, isBuiltIn } from "./calls";
@@ -72,7 +72,7 @@ async function removedPlugins(old: Sql, next: Next, member: string): Promise<str
     );
     for (const { name, file } of plugins) {
         await next
-            .sql(`INSTALL PLUGIN \`${name}\` SONAME ${literal(file)}`)
+            .sql(`INSTALL PLUGIN ${quoted(name)} SONAME ${literal(file)}`)
             .catch((error: unknown) => {
                 if (errorNumber(error) === undefined) throw error;
             });

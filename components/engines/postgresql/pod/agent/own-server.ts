@@ -2,7 +2,7 @@
 // the agent, which is the server's own in every container of the pod (pg_hba, `peer`).
 
 import { type Network, runEach, withSession } from "../network";
-import type { Login, Session } from "../session";
+import { type Login, namesOf, type Session } from "../session";
 import { DEFAULT_ACCESS_OPTIONS } from "../session-options";
 
 const QUERY_SECONDS = 5;
@@ -47,14 +47,13 @@ export class OwnServer {
     }
 
     /** Resolves to the column `name` of a statement in any database. */
-    public async names(
+    public names(
         database: string,
         statement: string,
         seconds = CATALOGUE_SECONDS,
     ): Promise<string[]> {
         const login = { ...this.login(seconds), database };
-        const ask = (own: Session) => own.rows<{ name: string }>(statement);
-        return (await withSession(this.network, login, ask)).map(({ name }) => name);
+        return withSession(this.network, login, (own) => namesOf(own, statement));
     }
 
     /** Opens a session that is read-only if the server's default says so. */

@@ -6,6 +6,7 @@ import type { Pod } from "../../../../pod/pod";
 import { storedTables } from "../backup/migration/relations";
 import { checksumOf } from "../backup/migration/rows";
 import { type Address, Session } from "../backup/migration/session";
+import { identityOf } from "../network";
 
 /** In a schema of its own, because the application may have closed or dropped `public`. */
 const WRITES = `${PROBE_TABLE}.writes`;
@@ -27,10 +28,11 @@ export function probeVerbs(pod: Pod): ProbeVerbs {
         tls: "verify",
         authority: pod.certificate("ca.crt"),
     });
-    const asSuperuser = <T>(database: string, work: (session: Session) => Promise<T>) => {
-        const identity = { cert: pod.certificate("node.crt"), key: pod.certificate("node.key") };
-        return Session.with({ ...login("postgres", "superuser", database), identity }, work);
-    };
+    const asSuperuser = <T>(database: string, work: (session: Session) => Promise<T>) =>
+        Session.with(
+            { ...login("postgres", "superuser", database), identity: identityOf(pod) },
+            work,
+        );
     const { database: application } = pod.cluster;
     return {
         connect: async () =>

@@ -10,8 +10,8 @@ import { CommandError } from "../../../../pod/runner";
 import { Members } from "../members";
 import type { Network } from "../network";
 import type { UpgradeCheckPart } from "../plans";
-import type { Session } from "../session";
-import { DATABASES } from "../upgrade/afterwards";
+import { namesOf } from "../session";
+import { type AskNames, DATABASES } from "../upgrade/afterwards";
 import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "../upgrade/libraries";
 import { refuseObstacles } from "../upgrade/obstacles";
 import type { View } from "../view";
@@ -66,21 +66,24 @@ async function refuseOldPatroni(tools: Tools): Promise<void> {
     }
 }
 
+const asking =
+    (members: Members, member: string): AskNames =>
+    (database, query) =>
+        members.withSession(member, (session) => namesOf(session, query), { database });
+
 /** Refuses if a database does not answer. */
 async function librariesInUse(job: Check, members: Members, leader: string): Promise<string[]> {
     const unread: string[] = [];
-    const ask = <Row extends object>(database: string, query: string) =>
-        members
-            .withSession(leader, (session) => session.rows<Row>(query), { database })
-            .catch((error: unknown) => {
-                // A name may have any character, also a line break.
-                unread.push(JSON.stringify(database));
-                job.log(messageOf(error));
-                return [];
-            });
+    const ask = (database: string, query: string) =>
+        asking(members, leader)(database, query).catch((error: unknown) => {
+            // A name may have any character, also a line break.
+            unread.push(JSON.stringify(database));
+            job.log(messageOf(error));
+            return [];
+        });
     const used = new Set<string>();
-    for (const { name } of await ask<{ name: string }>("postgres", DATABASES)) {
-        for (const library of await ask<{ name: string }>(name, LIBRARIES)) used.add(library.name);
+    for (const name of await ask("postgres", DATABASES)) {
+        for (const library of await ask(name, LIBRARIES)) used.add(library);
     }
     if (unread.length === 0 || isAllowed(job.plan.own.mayLack, "unchecked"))
         return [...used].sort();
@@ -95,10 +98,7 @@ async function checkMajorUpgrade(job: Check, members: Members, leader: string): 
     const { pod, record, plan } = job;
     if (record.major === "" || Number(record.major) >= plan.own.major) return;
     const [from, to] = [record.major, `${plan.own.major}`];
-    const ask = async (database: string, query: string) => {
-        const work = (session: Session) => session.rows<{ name: string }>(query);
-        return (await members.withSession(leader, work, { database })).map(({ name }) => name);
-    };
+    const ask = asking(members, leader);
     await refuseObstacles({ pod, ask, members: record.members, from, to }).catch(
         (error: unknown) => {
             // The primary asks as the superuser, whom no database refuses.

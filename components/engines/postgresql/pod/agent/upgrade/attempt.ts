@@ -99,11 +99,10 @@ export class Attempt {
         await work.finally(() => clearInterval(timer));
     }
 
-    /** Waits until the upgrade is in a state. Rejects if it fails, if a member is silent, or after so many seconds. */
+    /** Waits until the upgrade is in a state. Rejects if it fails, if a member is silent, or at the limit. Default: no limit. */
     public async await(
-        what: string,
         holds: (upgrade: MajorUpgrade) => boolean,
-        seconds = Infinity,
+        { seconds = Infinity, otherwise = "" } = {},
     ) {
         const { member, clock } = this.context;
         const silence = silenceWatch(this.members, clock.now);
@@ -116,7 +115,7 @@ export class Attempt {
             if (reason !== undefined) throw new Error(reason);
             return undefined;
         });
-        if (!found) throw new Error(`${what} within ${seconds} s`);
+        if (!found) throw new Error(`${otherwise} within ${seconds} s`);
         return found;
     }
 

@@ -98,7 +98,10 @@ async function awaitReplicas(attempt: Attempt, what: string, seconds: number): P
     const replicas = without(attempt.members, attempt.upgrade.primary);
     const areReady = ({ ready }: { ready: readonly string[] }) =>
         without(replicas, ...ready).length === 0;
-    await attempt.await(`not each of ${replicas.join(", ")} has ${what}`, areReady, seconds);
+    await attempt.await(areReady, {
+        seconds,
+        otherwise: `not each of ${replicas.join(", ")} has ${what}`,
+    });
 }
 
 /** The old WAL is removed with the old directory, so the archive must have it. The receiver moves its slot every 10 s. */

@@ -22,11 +22,9 @@ export async function followUpgrade(attempt: Attempt): Promise<void> {
     await attempt.finishStep("check");
     // It makes the stop shorter.
     await server.run(CHECKPOINT_SECONDS, ["CHECKPOINT"]);
-    const { checkpoint } = await attempt.await("", ({ step }) =>
-        ["convert", "link"].includes(step),
-    );
+    const { checkpoint } = await attempt.await(({ step }) => ["convert", "link"].includes(step));
     await stopAt(attempt, checkpoint!);
-    await attempt.await("", ({ step }) => step === "link");
+    await attempt.await(({ step }) => step === "link");
     const login = superuserLogin(member.pod, member.pod.hostOf(upgrade.primary));
     await withSession(network, login, (session) =>
         unpack(old.path, next.path, chunksOf(session, packOf(attempt))),
@@ -35,7 +33,7 @@ export async function followUpgrade(attempt: Attempt): Promise<void> {
     await data.run(commandOf(next.major, "initdb", "--sync-only", next.path), CHECKPOINT_SECONDS);
     if (attempt.confirming.includes(member.name)) await startStandby(attempt);
     await attempt.finishStep("link");
-    await attempt.await("", (now) => !isUndecided(now));
+    await attempt.await((now) => !isUndecided(now));
     await attempt.stopPrograms();
 }
 
