@@ -15,9 +15,17 @@ const REASON_LENGTH = 1000;
 
 /** The functions of both engines that read the clock. Two runs in a row do not show that an answer depends on the day. */
 const CLOCK =
-    /\b(current_(date|time|timestamp)|localtime(stamp)?|utc_(date|time|timestamp))\b|\b(now|curdate|curtime|sysdate|(clock|statement|transaction)_timestamp)\s*\(|\bunix_timestamp\s*\(\s*\)|'(now|today|yesterday|tomorrow)'/i;
+    /(?<!\.)\b(current_(date|time|timestamp)|localtime(stamp)?|utc_(date|time|timestamp))\b|\b(now|curdate|curtime|sysdate|(clock|statement|transaction)_timestamp)\s*\(|\bunix_timestamp\s*\(\s*\)/i;
 
-const COMMENTS = /--.*|\/\*[^]*?\*\//g;
+/** PostgreSQL's words for the present. Without their type they may be any text. */
+const DAY = "'(?:now|today|yesterday|tomorrow)'";
+const TYPED_DAY = new RegExp(String.raw`\b(date|time\w*)\s*${DAY}|${DAY}\s*::\s*(date|time)`, "gi");
+
+/** Comments, strings and quoted names. `#` is an operator in PostgreSQL; what follows it is then not searched, and the answer is compared. */
+const NO_CODE = /(--|#).*|\/\*[^]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`/g;
+
+const readsClock = (text: string): boolean =>
+    CLOCK.test(text.replaceAll(TYPED_DAY, "now()").replaceAll(NO_CODE, " "));
 
 /** The error of a query; `undefined` if both runs gave an answer. */
 export const errorIn = (runs: Runs): string | undefined =>
@@ -27,8 +35,7 @@ function answerOf(text: string, before: readonly Result[], after: readonly Resul
     const agree = (part: "digest" | "order", runs: readonly Result[]) =>
         runs.every((run) => run[part] === runs[0]![part]);
     if (!agree("digest", before)) return "unstable";
-    if (!agree("digest", [...before, ...after]))
-        return CLOCK.test(text.replaceAll(COMMENTS, "")) ? "unstable" : "changed";
+    if (!agree("digest", [...before, ...after])) return readsClock(text) ? "unstable" : "changed";
     const isOrdered = /\border\s+by\b/i.test(text) && agree("order", before);
     return isOrdered && !agree("order", [...before, ...after]) ? "reordered" : "equal";
 }

@@ -112,21 +112,14 @@ export function isDataAhead({ version }: Rehearsed, { record, members }: Running
 
 /** Whether an update has begun this upgrade. The next one must be able to complete it. */
 function hasBegun(reached: Rehearsed, { image, version }: Rehearsed, running: Running): boolean {
-    const restarted = running.members.filter(
-        (member) => member.image === image && image !== reached.image,
-    );
-    // With the new image on all members and the old version's data, the cluster can stay as it is.
-    const isBeforeMajor =
-        Boolean(running.record?.major) &&
-        majorOf(version) !== majorOf(reached.version) &&
-        restarted.length === running.members.length;
     const { record, members } = running;
+    const hasNewImage = image !== reached.image && members.some((member) => member.image === image);
+    // A new image runs the old version's data, so it does not begin a major upgrade in place.
+    const isMajor = Boolean(record?.major) && majorOf(version) !== majorOf(reached.version);
     const isOnItsWay = record?.major
         ? Number(record.upgrade?.major ?? record.major) === majorOf(version)
         : members.some((member) => member.version === version);
-    return (
-        (isDataAhead(reached, running) && isOnItsWay) || (restarted.length > 0 && !isBeforeMajor)
-    );
+    return (isDataAhead(reached, running) && isOnItsWay) || (hasNewImage && !isMajor);
 }
 
 /** What a passed rehearsal lacks for `rehearse: required`, as clauses. */

@@ -75,18 +75,18 @@ test(`three members of 17 have ${MEGABYTES} MB, backups, a pooler and clients`, 
     writers.start(await database.numberedConnector(), 2, 100);
 });
 
-test("an extension that 18 lacks is refused before any member is touched", async () => {
-    await inApp(database, "CREATE EXTENSION vector");
+test("an extension that 18 lacks and a replication origin are refused before any member is touched", async () => {
+    await inApp(database, "CREATE EXTENSION vector; SELECT pg_replication_origin_create('own')");
     const pods = await database.namespace.uids("pods");
     const { exitCode, output } = await attempt(NEW);
     expect(exitCode).not.toBe(0);
     expect(output).toMatch(
-        /REFUSED: .*18 lacks extensions of database app: vector.*lacks libraries: vector/,
+        /REFUSED: .*18 lacks extensions of database app: vector.*lacks libraries: vector.*replication origins: own/,
     );
     const now = await database.namespace.uids("pods");
     for (const member of MEMBERS) expect(now.get(`${member}-0`)).toBe(pods.get(`${member}-0`));
     expect(writers.failed).toEqual([]);
-    await inApp(database, "DROP EXTENSION vector");
+    await inApp(database, "DROP EXTENSION vector; SELECT pg_replication_origin_drop('own')");
 });
 
 test("a view that 18 cannot create is refused by its name, and the version can be set back", async () => {
@@ -135,9 +135,9 @@ test("settings, extensions, statistics and the pooler are right", async () => {
     const questions = `SHOW work_mem;
         SELECT count(*) FROM pg_available_extensions WHERE installed_version <> default_version;
         SELECT count(*) > 0 FROM pg_stats WHERE tablename = 'ballast';
-        SELECT count(*) > 0 FROM pg_stats_ext WHERE statistics_name = 'customers_statistics';
+        SELECT count(DISTINCT statistics_name) FROM pg_stats_ext;
         SELECT count(*) > 0 FROM pg_stat_statements`;
-    expect((await inApp(database, questions)).split("\n")).toEqual(["8MB", "0", "t", "t", "t"]);
+    expect((await inApp(database, questions)).split("\n")).toEqual(["8MB", "0", "t", "2", "t"]);
     expect(await database.asSuperuser(MEMBERS[1]!, "SHOW work_mem")).toBe("5MB");
     const host = await database.namespace.serviceIp(`${NAME}-pooler`);
     const pooled = await postgresql.client(await database.password()).connect(host);

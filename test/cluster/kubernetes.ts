@@ -306,6 +306,13 @@ export class Namespace {
     public async removeObjects(): Promise<void> {
         const namespaces = [this.name, `${this.name}-storage`];
         await this.anywhere(["delete", "namespace", ...namespaces, "--ignore-not-found"]);
+        // The copy of a rehearsal has the same label, and its claims would keep its volumes.
+        await this.anywhere([
+            "delete",
+            "namespaces",
+            "-l",
+            `quorum.dev/original-namespace=${this.name}`,
+        ]);
         for (const kind of ["persistentvolumes", "storageclass"]) {
             await this.anywhere(["delete", kind, "-l", `app.kubernetes.io/instance=${this.name}`]);
         }

@@ -21,8 +21,10 @@ const SHOP = readFileSync(
     // Quorum has an account of that name.
     .replace(/^CREATE ROLE replication .*$/m, "");
 
+const IS_ONE_LETTER = String.raw`document @? '$.n ? (@ like_regex "^\\w$")'`;
+
 /** Rows of a kilobyte with an index, relations that a replica links in another way, a letter that has a capital only in 18,
- * an extension of the application, and statistics that are not UTF-8. */
+ * an extension of the application, more subscriptions than a server allows by default, and statistics that are not UTF-8. */
 const ballast = (megabytes: number) => `
     CREATE TABLE ballast (id int PRIMARY KEY, pad text);
     SELECT format('INSERT INTO ballast SELECT n, repeat(md5(n::text), 32) FROM generate_series(%s, %s) n', first, first + 4499)
@@ -32,7 +34,17 @@ const ballast = (megabytes: number) => `
     SET ROLE app; CREATE EXTENSION ltree; RESET ROLE;
     CREATE TABLE words AS SELECT U&'b\\0264n' AS word;
     CREATE UNIQUE INDEX ON words (upper(word));
+    CREATE EXTENSION IF NOT EXISTS citext;
+    CREATE TABLE tagged AS SELECT ARRAY[word]::citext[] AS tags, jsonb_build_object('n', word) AS document
+        FROM (SELECT U&'\\0400' || generate_series(1, 2000) UNION SELECT U&'\\A7CB') AS words (word);
+    CREATE INDEX ON tagged USING gin (tags);
+    CREATE INDEX ON tagged ((1)) WHERE ${IS_ONE_LETTER};
     GRANT CONNECT ON DATABASE app TO quorum;
+    CREATE STATISTICS orders_statistics ON customer, state FROM orders;
+    SET client_min_messages = error;
+    SELECT format('CREATE SUBSCRIPTION s%s CONNECTION %L PUBLICATION p WITH (connect = false)', n, 'host=nowhere') FROM generate_series(1, 11) n \\gexec
+    SELECT count(pg_replication_origin_advance(roname, '0/4711')) FROM pg_replication_origin;
+    CHECKPOINT;
     VACUUM ANALYZE;
     CREATE DATABASE legacy TEMPLATE template0 ENCODING SQL_ASCII LOCALE_PROVIDER libc LOCALE 'C';
     \\connect legacy
@@ -66,16 +78,28 @@ export async function shopOn(database: Database, member?: string): Promise<strin
         );
     const sequences = /\|[tf]$/;
     const lines = (await contentOf(run)).split("\n").filter((line) => !sequences.test(line));
-    const others = `SELECT md5(lo_get(4711)); SELECT extname, extowner::regrole, (SELECT count(*) FROM pg_shdepend WHERE classid = e.tableoid AND objid = e.oid)
+    const others = `SELECT md5(lo_get(4711)); SELECT count(*) FROM pg_replication_origin_status WHERE remote_lsn = '0/4711';
+        SELECT extname, extowner::regrole, (SELECT count(*) FROM pg_shdepend WHERE classid = e.tableoid AND objid = e.oid)
         FROM pg_extension e WHERE extname = 'ltree'`;
     return [...lines, await inApp(database, others, member)];
 }
 
-/** Whether an index finds a row whose entry 17 has computed in another way than 18 would. */
+/** Whether indexes find the same rows as scans. 17 has computed their entries in another way than 18 would. */
 export async function findsByIndex(database: Database, member?: string): Promise<boolean> {
-    const query =
-        "SET enable_seqscan = off; SELECT count(*) FROM words WHERE upper(word) = upper(U&'b\\0264n')";
-    return (await inApp(database, query, member)) === "1";
+    const counts = [
+        "words WHERE upper(word) = upper(U&'b\\0264n')",
+        "tagged WHERE tags @> ARRAY[U&'\\A7CB']::citext[]",
+        `tagged WHERE ${IS_ONE_LETTER}`,
+    ]
+        .map((rows) => `SELECT count(*) FROM ${rows};`)
+        .join("");
+    const without = (scans: string[]) =>
+        inApp(
+            database,
+            scans.map((scan) => `SET enable_${scan}scan = off;`).join("") + counts,
+            member,
+        );
+    return (await without(["seq"])) === (await without(["index", "indexonly", "bitmap"]));
 }
 
 export const versionOn = (database: Database, member?: string): Promise<string> =>

@@ -146,6 +146,8 @@ describe("PostgreSQL", () => {
     step(
         "a query whose answer changes is refused by its name, and that run removes what kill -9 has left",
         async () => {
+            // The client that writes to the original runs outside of Kubernetes.
+            await trial.up({ access: {} });
             const change = { settings: { timezone: "Asia/Tokyo" } };
             await (await rehearseUntil(trial, change, "is joining")).signal("SIGKILL");
             expect(await leftovers(trial)).not.toEqual([]);

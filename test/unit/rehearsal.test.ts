@@ -178,7 +178,22 @@ describe("the comparison", () => {
         ],
         ["SELECT 1 WHERE day < CURRENT_DATE", [A, A, B, B], "unstable"],
         ["SELECT 1 -- was now()", [A, A, B, B], "changed", "the query q gives another answer"],
-        ["SELECT known_now FROM t", [A, A, B, B], "changed", "the query q gives another answer"],
+        ["SELECT 1 WHERE day < date 'today'", [A, A, B, B], "unstable"],
+        ["SELECT '--', now()", [A, A, B, B], "unstable"],
+        ...[
+            "known_now",
+            "e.utc_date",
+            "`utc_date`",
+            '"now()"',
+            "'now()'",
+            "1 # was now()",
+            "a = 'tomorrow'",
+        ].map((column): [string, Run[], string, string] => [
+            `SELECT ${column} FROM t`,
+            [A, A, B, B],
+            "changed",
+            "the query q gives another answer",
+        ]),
         ["SELECT a FROM t", [A, A, run("a", "x"), run("a", "x")], "equal"],
         ["SELECT a FROM t ORDER BY a", [A, A, run("a", "x"), run("a", "x")], "reordered"],
     ])("%#: %s", (q, runs, answer, failure) => {
@@ -301,12 +316,16 @@ describe("the change rule", () => {
         (major, step, count) => {
             const [from, to] = [
                 spec({ version: "17" }),
-                spec({ version: "18", rehearse: "required" }),
+                spec({ ...NEW, version: "18", rehearse: "required" }),
             ];
             const running = {
                 ...{ reached: { specification: from }, claims: [], jobs: [] },
                 // An attempt that was refused has left its version on the StatefulSet.
-                members: [{ name: "orders-a-0", image: from.image, version: "18" }],
+                members: [from, to].map(({ image }) => ({
+                    name: "orders-a-0",
+                    image,
+                    version: "18",
+                })),
                 record: { major, upgrade: step && { step, major: "18" } },
             } as unknown as Running;
             expect(

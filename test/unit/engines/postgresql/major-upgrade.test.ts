@@ -148,7 +148,7 @@ describe("an attempt", () => {
             scene.api.setRecord({ upgrade: { ...upgradeAt("link"), beats } });
             return undefined;
         };
-        await expect(attempt.await("", () => false)).rejects.toThrow(
+        await expect(attempt.await(() => false)).rejects.toThrow(
             /^orders-c-0 gave no sign of life/,
         );
     });

@@ -21,7 +21,7 @@ import { PATHS } from "../../../../pod/paths";
 import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
 import { type AskNames, finishUpgrade, MARK, readOwners } from "../upgrade/afterwards";
-import { createTarget, type Directory, pgUpgrade } from "../upgrade/pg-upgrade";
+import { createTarget, type Directory, originLimitOf, pgUpgrade } from "../upgrade/pg-upgrade";
 import { psql, QUERY_SECONDS } from "./clients";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
@@ -79,7 +79,10 @@ export async function startServer(
     more: Settings,
     programs = "",
 ): Promise<Process> {
-    const file = configure(runner, more);
+    const file = configure(runner, {
+        ...originLimitOf(readTextIfAny(`${data}/PG_VERSION`)),
+        ...more,
+    });
     const server = runner.start([`${programs}postgres`, "-D", data, `--config_file=${file}`]);
     const lock = `${data}/postmaster.pid`;
     const isReady = () => /^ready/m.test(readTextIfAny(lock));

@@ -30,6 +30,11 @@ export const QUIET: ServerSettings = {
     shared_buffers: "32MB",
 };
 
+/** A server does not start if its data has the positions of more subscriptions than this limit allows. Its default is 10. */
+export const originLimitOf = (major: string): ServerSettings => ({
+    [Number(major) < 18 ? "max_replication_slots" : "max_active_replication_origins"]: "1024",
+});
+
 export const optionsOf = (settings: ServerSettings): string[] =>
     Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
 
@@ -102,13 +107,14 @@ export interface Run {
 export async function pgUpgrade(tools: Tools, run: Run): Promise<void> {
     const { old, next, sockets, isCheck, seconds } = run;
     // pg_upgrade gives the options to a shell, inside double quotes.
-    const options = optionsOf({ ...QUIET, ...run.settings })
-        .map(shellWord)
-        .join(" ");
+    const options = (major: string) =>
+        optionsOf({ ...QUIET, ...originLimitOf(major), ...run.settings })
+            .map(shellWord)
+            .join(" ");
     const side = (name: string, { major, path }: Directory) => [
         `--${name}-bindir=${programsOf(major)}`,
         `--${name}-datadir=${path}`,
-        `--${name}-options=${options}`,
+        `--${name}-options=${options(major)}`,
     ];
     const command = commandOf(
         ...[next.major, "pg_upgrade", "--link", "--username=postgres", `--socketdir=${sockets}`],
