@@ -43,29 +43,31 @@ const PARENTS = `SELECT format('ANALYZE ONLY %s', oid::regclass) AS name FROM pg
 const EXTENSION_UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS name FROM pg_available_extensions
     WHERE installed_version <> default_version`;
 
+/** The text types of extensions, such as citext, and all types that contain one. */
+const TEXT_TYPES = `WITH RECURSIVE parts (whole, part) AS (
+        SELECT oid, coalesce(nullif(typbasetype, 0), typelem) FROM pg_type WHERE oid >= 16384
+        UNION ALL SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE c.oid >= 16384 AND attnum > 0
+        UNION ALL SELECT unnest(ARRAY[rngtypid, rngmultitypid]), rngsubtype FROM pg_range
+    ), text_types (type) AS (
+        SELECT oid FROM pg_type WHERE oid >= 16384 AND typtype = 'b' AND typcategory = 'S'
+        UNION SELECT whole FROM parts JOIN text_types ON part = type
+    ) SELECT type FROM text_types`;
+
 /**
  * Each major version has newer Unicode tables, and 18 splits text into words by another locale than 17. [Seen: a unique index on upper()
  * accepted a duplicate, and a full-text index missed a row.] A list of the functions that use them is never complete. So an index is rebuilt
  * if it calls any function on text, JSON or XML other than a comparison or the reading of a field, or any function that is not PostgreSQL's.
- * So is one on trigrams, and one on a type that contains a text type of an extension, such as citext.
+ * So is one on trigrams, and one that may read a column of {@link TEXT_TYPES}.
  */
-const REINDEXING = String.raw`WITH RECURSIVE parts (whole, part) AS (
-        SELECT oid, coalesce(nullif(typbasetype, 0), typelem) FROM pg_type WHERE oid >= 16384
-        UNION ALL SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE c.oid >= 16384 AND attnum > 0
-        UNION ALL SELECT unnest(ARRAY[rngtypid, rngmultitypid]), rngsubtype FROM pg_range
-    ), foreign_types (type) AS (
-        SELECT oid FROM pg_type WHERE oid >= 16384 AND typtype = 'b' AND typcategory = 'S'
-        UNION SELECT whole FROM parts JOIN foreign_types ON part = type
-    )
-    SELECT format('REINDEX INDEX %s%s', CASE WHEN NOT indisexclusion THEN 'CONCURRENTLY ' END, c.oid::regclass) AS name
+const REINDEXING = String.raw`SELECT format('REINDEX INDEX %s%s', CASE WHEN NOT indisexclusion THEN 'CONCURRENTLY ' END, c.oid::regclass) AS name
     FROM pg_index i JOIN pg_class c ON c.oid = indexrelid
     WHERE c.oid >= 16384 AND relkind = 'i' AND relpersistence <> 't' AND indisvalid AND (
         EXISTS (SELECT FROM regexp_matches(concat(indexprs, indpred), ':(?:op)?funcid (\d+)', 'g') AS called (id) JOIN pg_proc p ON p.oid = id[1]::oid
             WHERE p.oid >= 16384 OR proname !~ '^(text|bpchar|name)_?(eq|ne|lt|le|gt|ge|cat)$|^jsonb?_(object_field|array_element|extract_path)(_text)?$'
                 AND proargtypes::oid[] && '{text,bpchar,name,json,jsonb,xml}'::regtype[]::oid[])
         OR EXISTS (SELECT FROM pg_opclass o WHERE o.oid = ANY (indclass) AND opcname ~ 'trgm')
-        OR EXISTS (SELECT FROM pg_attribute JOIN foreign_types ON atttypid = type
-            WHERE attrelid = c.oid OR attrelid = indrelid AND (attnum = ANY (indkey) OR indexprs IS NOT NULL OR indpred IS NOT NULL)))
+        OR EXISTS (SELECT FROM pg_attribute WHERE atttypid IN (${TEXT_TYPES})
+            AND (attrelid = c.oid OR attrelid = indrelid AND (attnum = ANY (indkey) OR indexprs IS NOT NULL OR indpred IS NOT NULL))))
     ORDER BY NOT indisunique, relpages`;
 
 /** What REINDEX CONCURRENTLY leaves when it fails or is killed. */
