@@ -46,7 +46,7 @@ const EXTENSION_UPDATES = `SELECT format('ALTER EXTENSION %I UPDATE', name) AS n
 /** The text types of extensions, such as citext, and all types that contain one. */
 const TEXT_TYPES = `WITH RECURSIVE parts (whole, part) AS (
         SELECT oid, coalesce(nullif(typbasetype, 0), typelem) FROM pg_type WHERE oid >= 16384
-        UNION ALL SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE c.oid >= 16384 AND attnum > 0
+        UNION ALL SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE reltype >= 16384 AND attnum > 0
         UNION ALL SELECT unnest(ARRAY[rngtypid, rngmultitypid]), rngsubtype FROM pg_range
     ), text_types (type) AS (
         SELECT oid FROM pg_type WHERE oid >= 16384 AND typtype = 'b' AND typcategory = 'S'
