@@ -117,6 +117,27 @@ test("the primary hands over when its pod is deleted, also while a client holds 
     expect(gap).toBeLessThan(LONGEST_GAP);
 });
 
+test("an XA transaction that the closed primary acknowledges reaches every member", async () => {
+    await gapOf(async () => {
+        const password = await namespace.secret(`${name}-credentials`, "app-password");
+        const client = await openConnection(await namespace.serviceIp(name), password);
+        client.on("error", () => undefined);
+        for (const step of ["XA START 'x'", "INSERT INTO fine (id) VALUES (4711)", "XA END 'x'"])
+            await client.query(step);
+        const deleting = namespace.deletePod(A);
+        const isClosed = async () =>
+            JSON.stringify((await client.query("SELECT @@read_only AS closed"))[0]).includes("1");
+        while (!(await isClosed())) await sleep(20);
+        // Without this transaction, the successor would lead by then.
+        await sleep(500);
+        for (const step of ["XA PREPARE 'x'", "XA COMMIT 'x'"]) await client.query(step);
+        await Promise.all([deleting, leads(B)]);
+    });
+    for (const member of (await namespace.members()).keys()) {
+        expect(await sql(member, "SELECT COUNT(*) FROM app.fine WHERE id = 4711")).toBe("1");
+    }
+});
+
 // Node.js names its process in one of two ways, depending on its release.
 for (const [part, process] of Object.entries({ agent: "node|MainThread", server: "mysqld" })) {
     test(`no acknowledged write is lost when the primary's ${part} is killed in a handover`, async () => {

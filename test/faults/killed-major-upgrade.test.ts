@@ -73,7 +73,7 @@ async function killedUpgrade(database: Database, victim: string): Promise<string
     let hit = "";
     const kill = async () => {
         for (let step = -1; step < target;) {
-            await sleep(200);
+            await sleep(500);
             const { upgrade } = await recordIn(database);
             if (upgrade && upgrade.attempt !== earlier) step = STEPS.indexOf(upgrade.step);
         }

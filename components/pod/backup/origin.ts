@@ -65,14 +65,18 @@ export async function fillDisk(pod: Pod): Promise<void> {
         renameSync(restoredIn(pod), target);
         execFileSync("sync", ["--file-system", MARK]);
         const reached = server.reached === undefined ? "" : `: ${server.reached}`;
-        log(`the first member has its data, after ${formatDuration(now() - start)}${reached}`);
+        // Only the job's last line stays in the update's output.
+        const notes = (server.surprises ?? []).map((note) => `. NOTE: ${note}`).join("");
+        log(
+            `the first member has its data, after ${formatDuration(now() - start)}${reached}${notes}`,
+        );
     }
     rmSync(pod.folder, { recursive: true });
     if (origin.from === "cluster") await giveUpAccess(task.cluster, origin.cluster);
 }
 
-/** `reached` says which writes the data has. */
-type OpenedOrigin = Opened & { readonly reached?: string };
+/** `reached` says which writes the data has, and `surprises` are its notes. */
+type OpenedOrigin = Opened & { readonly reached?: string; readonly surprises?: readonly string[] };
 
 async function openOrigin(pod: Pod, origin: OriginTask): Promise<OpenedOrigin> {
     switch (origin.from) {
@@ -184,10 +188,10 @@ function whyNoWay(url: string, survey: Survey, time: string | undefined): string
     );
 }
 
-async function withNotes(server: Opened): Promise<Opened> {
-    for (const note of await server.notes()) log(`NOTE: ${note}`);
-    return server;
-}
+const withNotes = async (server: Opened): Promise<OpenedOrigin> => ({
+    ...server,
+    surprises: await server.notes(),
+});
 
 /** A name without a UID is enough if only one archive of that name has a backup. A damaged one counts, and one with another key too. */
 export async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {

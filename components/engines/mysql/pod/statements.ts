@@ -1,6 +1,7 @@
 // Statements that both agents and jobs send.
 
 import type { Pod } from "../../../pod/pod";
+import { type Clock, waitFor } from "../../../pod/wait";
 import { APPLIER_USER } from "./accounts";
 import { literal, runAll, type Sql } from "./connection";
 import { SQL_PORT } from "./plans";
@@ -48,6 +49,27 @@ export const makePrimary = (id: string): string =>
 /** The statement waits for open transactions, and new ones wait for the statement. It fails after so many seconds. */
 export const closeForWrites = (sql: Sql, seconds = 10): Promise<void> =>
     runAll(sql, [`SET lock_wait_timeout=${seconds}`, "SET GLOBAL super_read_only=ON"]);
+
+/** The connections with an XA transaction that has changed a table, and is not prepared yet. */
+const OPEN_XA = `SELECT thread_id FROM performance_schema.events_transactions_current WHERE state = 'ACTIVE' AND xa_state IN ('ACTIVE', 'IDLE')
+    AND thread_id IN (SELECT owner_thread_id FROM performance_schema.metadata_locks WHERE lock_type LIKE 'SHARED\\_WRITE%')`;
+
+/** The ids of the prepared XA transactions. */
+export const preparedOf = async (sql: Sql): Promise<string[]> =>
+    (await sql<{ data: string }>("XA RECOVER CONVERT XID")).map(({ data }) => data);
+
+/**
+ * Closes a primary, and resolves when it cannot acknowledge another transaction. A closed server still accepts XA PREPARE and XA COMMIT
+ * [seen: 9.7.4], so this waits for the end of XA transactions too. If it rejects, the server may be closed.
+ */
+export async function endWrites(sql: Sql, clock: Clock, seconds = 10): Promise<void> {
+    await closeForWrites(sql, seconds);
+    // In this order, because a transaction is first open and then prepared.
+    const haveEnded = async () =>
+        (await sql(OPEN_XA)).length === 0 && (await preparedOf(sql)).length === 0;
+    if (!(await waitFor({ seconds, every: 0.05, clock }, haveEnded)))
+        throw new Error("XA transactions are open or prepared (XA RECOVER)");
+}
 
 /** Rejects if the server has not applied these transactions after so many seconds. */
 export async function catchUp(sql: Sql, to: Transactions, seconds: number): Promise<void> {

@@ -110,7 +110,7 @@ export class ServersImitation implements Network {
     }
 
     private answer(member: string, statement: string): object[] {
-        const isQuery = /^(SELECT|SHOW|WITH) (?!group_replication)/.test(statement);
+        const isQuery = /^(SELECT|SHOW|WITH|XA) (?!group_replication)/.test(statement);
         if (!isQuery) this.changes.push(`${member}: ${statement.replaceAll(/\s+/g, " ")}`);
         for (const { member: at, pattern, answer } of this.rules) {
             if (![member, "*"].includes(at) || !pattern.test(statement)) continue;

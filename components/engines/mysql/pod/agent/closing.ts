@@ -8,7 +8,7 @@ import { SETTLING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import type { Servers } from "../servers";
 import { leadsGroup } from "../state";
-import { CLIENTS, closeForWrites, disconnect } from "../statements";
+import { CLIENTS, disconnect, endWrites } from "../statements";
 import { isClosed } from "../transactions";
 import type { OwnServer } from "./own-server";
 
@@ -82,7 +82,7 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
     for (;;) {
         const primary = await replication.primaryOf(servers, record);
         if (primary !== undefined)
-            await closePrimary(servers, primary, record, rounds.say).catch(failed);
+            await closePrimary(own, primary, record, rounds.say).catch(failed);
         const states = await servers.statesOf(record.members);
         const areClosed =
             states.size > 0 && [...states.values()].every(({ executed }) => isClosed(executed));
@@ -106,13 +106,13 @@ export async function closeForGood(own: OwnServer, record: ClusterRecord): Promi
 }
 
 async function closePrimary(
-    servers: Servers,
+    { servers, member }: OwnServer,
     primary: string,
     { closing }: ClusterRecord,
     say: Log,
 ): Promise<void> {
     try {
-        await servers.change(primary, (sql) => closeForWrites(sql, OPEN_SECONDS));
+        await servers.change(primary, (sql) => endWrites(sql, member.pod.clock, OPEN_SECONDS));
     } catch {
         say(`clients have transactions open on ${primary}: they are disconnected`);
         return servers.ask(primary, (sql) => disconnect(sql, CLIENTS));

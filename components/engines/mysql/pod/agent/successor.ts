@@ -1,11 +1,12 @@
 // The statements of a handover with asynchronous replication (decide/handover.ts).
 
 import { messageOf } from "../../../../pod/log";
+import { type Clock, waitFor } from "../../../../pod/wait";
 import type { Sql } from "../connection";
 import { blockersOf, describeBlocker } from "../locks";
 import { ROUND_SECONDS } from "../plans";
 import { importsOf, serverOf } from "../queries";
-import { catchUp, CLIENTS, closeForWrites, disconnect } from "../statements";
+import { catchUp, CLIENTS, disconnect, endWrites, preparedOf } from "../statements";
 import type { Successor } from "./decide/steps";
 import { tendEvents } from "./events";
 import type { OwnServer } from "./own-server";
@@ -19,9 +20,22 @@ export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor):
     if (channel) throw new Error(`the channel ${channel.name} imports data, and would not move`);
     const holders = (await own.servers.ask(next.member, blockersOf)).map(describeBlocker);
     if (holders.length > 0) throw new Error(`${holders.join(", ")} holds locks on ${next.member}`);
+    await refuseLastingXa(sql, own.member.pod.clock);
     // The second wait is only for what was written during the first one, and so is the wait of the closed server.
     await awaitSuccessor(sql, own, next);
     await awaitSuccessor(sql, own, next);
+}
+
+/** Any client may commit a prepared transaction on the closed server, and the successor would not have that commit. */
+async function refuseLastingXa(sql: Sql, clock: Clock): Promise<void> {
+    const prepared = await preparedOf(sql);
+    const haveEnded = async () => !(await preparedOf(sql)).some((id) => prepared.includes(id));
+    if (
+        prepared.length === 0 ||
+        (await waitFor({ seconds: CLOSING_SECONDS, every: 0.1, clock }, haveEnded))
+    )
+        return;
+    throw new Error("an XA transaction stays prepared: end it (XA RECOVER)");
 }
 
 /** Resolves when this server accepts no writes, and the successor has applied all of its transactions. */
@@ -35,11 +49,11 @@ export async function closeForSuccessor(
     await pod.clock.sleep(ROUND_SECONDS);
     // The successor enables every event that is not in the list of disabled ones.
     await tendEvents(sql, name, pod.log).catch((error: unknown) => pod.log(messageOf(error)));
-    await closeForWrites(sql, CLOSING_SECONDS).catch(async (error: unknown) => {
+    await endWrites(sql, pod.clock, CLOSING_SECONDS).catch(async (error: unknown) => {
         if (!next.endsSessions) throw error;
         own.member.log("clients keep the server from closing: they are disconnected");
         await disconnect(sql, CLIENTS);
-        await closeForWrites(sql, CLOSING_SECONDS);
+        await endWrites(sql, pod.clock, CLOSING_SECONDS);
     });
     await awaitSuccessor(sql, own, next);
 }

@@ -10,7 +10,7 @@ import { runAll } from "../connection";
 import { blockersOf, endSessions } from "../locks";
 import { CAUGHT_UP_SECONDS, SETTLING_SECONDS } from "../plans";
 import { serverOf } from "../queries";
-import { CLIENTS, catchUp, closeForWrites, disconnect } from "../statements";
+import { CLIENTS, catchUp, disconnect, endWrites } from "../statements";
 import { includes } from "../transactions";
 import {
     awaitNoLocks,
@@ -174,13 +174,13 @@ async function switchOver(context: Context, old: string): Promise<void> {
     const takeBack = () => job.changeRecord({ switchover: "" });
     await resume(context, primary);
     try {
-        await servers.change(old, closeForWrites, SWITCHOVER_SECONDS);
+        await servers.change(old, (sql) => endWrites(sql, job.pod.clock), SWITCHOVER_SECONDS);
     } catch {
         await takeBack();
         const open = await openTransactionsOf(context, old).catch(() => []);
         throw new Refused(
             `leadership stays with ${old}, which cannot be closed for writes while clients have transactions open` +
-                `${open.length > 0 ? `: ${open.join(", ")}` : ""}. End them (KILL on ${old}), and run pulumi up again.`,
+                `${open.length > 0 ? `: ${open.join(", ")}` : ""}. End them (KILL on ${old}; XA RECOVER lists prepared ones), and run pulumi up again.`,
         );
     }
     try {

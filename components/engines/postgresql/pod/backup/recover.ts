@@ -125,17 +125,19 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
         server = await upgrade(runner, { path: data, major: `${major}` }, kind, needs);
         await restoreOwners(askNames(runner));
     }
-    await finishAnyUpgrade(runner, kind);
-    return opened(runner, kind, data, server);
+    const left = await finishAnyUpgrade(runner, kind);
+    const result = opened(runner, kind, data, server);
+    return { ...result, notes: async () => [...left, ...(await result.notes())] };
 }
 
-/** A base backup may also be from the time in which the original's primary was doing this. */
-async function finishAnyUpgrade(runner: Runner, { version }: DataKind): Promise<void> {
+/** A base backup may also be from the time in which the original's primary was doing this. Resolves to what has failed. */
+async function finishAnyUpgrade(runner: Runner, { version }: DataKind): Promise<string[]> {
     const ask = askNames(runner);
-    if ((await ask("postgres", MARK.find)).length === 0) return;
+    if ((await ask("postgres", MARK.find)).length === 0) return [];
     const on = { major: `${majorOf(version)}`, sockets: FOLDERS.run };
-    for (const note of await finishUpgrade(runner, ask, on)) log(`NOTE: ${note}`);
+    const left = await finishUpgrade(runner, ask, on);
     await ask("postgres", MARK.drop);
+    return left.map((note) => `after the upgrade, ${note}`);
 }
 
 async function olderPrograms(runner: Runner, major: number): Promise<string> {
