@@ -123,6 +123,11 @@ describe("a switchover", () => {
             /REFUSED: leadership stays with orders-b-0.*connection 77, open for 400 s/,
         ],
         [
+            "has a prepared XA transaction, which a client could still commit there",
+            ({ imitation }) => imitation.on(B, /XA RECOVER/, [{ data: "0x78" }]),
+            /REFUSED: leadership stays with orders-b-0.*XA RECOVER/,
+        ],
+        [
             "does not report its transactions",
             ({ imitation }) =>
                 imitation.on(B, /super_read_only=ON/, () => void imitation.set(B, AWAY)),

@@ -76,6 +76,15 @@ describe("a member that stops while the whole database is removed", () => {
         expect(scene.imitation.whoGot(/RESET REPLICA ALL/)).toEqual([A, C]);
     });
 
+    test.each([/XA RECOVER/, /xa_state/])(
+        "writes no mark while %s finds an XA transaction",
+        async (query) => {
+            const scene = new MysqlScene("async", CLOSING);
+            scene.imitation.on(B, query, [{ data: "0x78" }]);
+            expect((await stopIn(scene)).join()).not.toContain("gtid_next");
+        },
+    );
+
     test("stops even if no member answers", async () => {
         const scene = new MysqlScene("async", CLOSING).setAll(AWAY);
         await stopIn(scene);
