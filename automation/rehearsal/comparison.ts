@@ -15,14 +15,14 @@ const REASON_LENGTH = 1000;
 
 /** The functions of both engines that read the clock. Two runs in a row do not show that an answer depends on the day. */
 const CLOCK =
-    /(?<!\.)\b(current_(date|time|timestamp)|localtime(stamp)?|utc_(date|time|timestamp))\b|\b(now|curdate|curtime|sysdate|(clock|statement|transaction)_timestamp)\s*\(|\bunix_timestamp\s*\(\s*\)/i;
+    /(?<!\.)\b((current_(date|time|timestamp)|localtime(stamp)?)\b|(now|curdate|curtime|sysdate|utc_(date|time|timestamp)|(clock|statement|transaction)_timestamp)\s*\(|unix_timestamp\s*\(\s*\))/i;
 
 /** PostgreSQL's words for the present. Without their type they may be any text. */
 const DAY = "'(?:now|today|yesterday|tomorrow)'";
 const TYPED_DAY = new RegExp(String.raw`\b(date|time\w*)\s*${DAY}|${DAY}\s*::\s*(date|time)`, "gi");
 
 /** Comments, strings and quoted names. `#` is an operator in PostgreSQL; what follows it is then not searched, and the answer is compared. */
-const NO_CODE = /(--|#).*|\/\*[^]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`/g;
+const NO_CODE = /(--|#).*|\/\*[^]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`|(\$\w*\$)[^]*?\2/g;
 
 const readsClock = (text: string): boolean =>
     CLOCK.test(text.replaceAll(TYPED_DAY, "now()").replaceAll(NO_CODE, " "));

@@ -21,7 +21,11 @@ const SHOP = readFileSync(
     // Quorum has an account of that name.
     .replace(/^CREATE ROLE replication .*$/m, "");
 
-const IS_ONE_LETTER = String.raw`document @? '$.n ? (@ like_regex "^\\w$")'`;
+const ONE_LETTER = String.raw`'$.n ? (@ like_regex "^\\w$")'`;
+const [IS_ONE_LETTER, HAS_ONE_LETTER] = [
+    `document @? ${ONE_LETTER}`,
+    `json_exists(document, ${ONE_LETTER})`,
+];
 
 /** Rows of a kilobyte with an index, relations that a replica links in another way, a letter that has a capital only in 18,
  * an extension of the application, more subscriptions than a server allows by default, and statistics that are not UTF-8. */
@@ -39,6 +43,9 @@ const ballast = (megabytes: number) => `
         FROM (SELECT U&'\\0400' || generate_series(1, 2000) UNION SELECT U&'\\A7CB') AS words (word);
     CREATE INDEX ON tagged USING gin (tags);
     CREATE INDEX ON tagged ((1)) WHERE ${IS_ONE_LETTER};
+    CREATE INDEX ON tagged ((1)) WHERE ${HAS_ONE_LETTER};
+    CREATE TABLE paths AS SELECT (CASE WHEN n > 3000 THEN U&'top.\\00C9cole.n' ELSE 'a.b' END || n)::ltree AS path FROM generate_series(1, 5000) n;
+    CREATE INDEX ON paths USING gist (path);
     GRANT CONNECT ON DATABASE app TO quorum;
     CREATE STATISTICS orders_statistics ON customer, state FROM orders;
     SET client_min_messages = error;
@@ -90,6 +97,8 @@ export async function findsByIndex(database: Database, member?: string): Promise
         "words WHERE upper(word) = upper(U&'b\\0264n')",
         "tagged WHERE tags @> ARRAY[U&'\\A7CB']::citext[]",
         `tagged WHERE ${IS_ONE_LETTER}`,
+        `tagged WHERE ${HAS_ONE_LETTER}`,
+        "paths WHERE path ~ U&'*.\\00C9cole.*'",
     ]
         .map((rows) => `SELECT count(*) FROM ${rows};`)
         .join("");

@@ -182,7 +182,9 @@ describe("the comparison", () => {
         ["SELECT '--', now()", [A, A, B, B], "unstable"],
         ...[
             "known_now",
-            "e.utc_date",
+            "utc_date",
+            "billing.now()",
+            "$$now()$$",
             "`utc_date`",
             '"now()"',
             "'now()'",

@@ -26,7 +26,8 @@ export const rehearsal: RehearsalPart = {
             ...stops,
         ]);
     },
-    // Every restart ends connections and refuses new ones. Patroni's own lines have only one space after the colon.
+    // Every restart ends connections and refuses new ones. A new primary is read-only at first, and gets its slots later.
+    // Patroni's own lines have only one space after the colon.
     loggedError:
-        /\b(ERROR|FATAL|PANIC): {2}(?!the database system is|terminating \w+( process)? due to administrator|could not (connect to the primary|receive data from WAL|send end-of-streaming)|streaming replication receiver).*/,
+        /\b(ERROR|FATAL|PANIC): {2}(?!the database system is|terminating \w+( process)? due to administrator|could not (connect to the primary|receive data from WAL|send end-of-streaming)|streaming replication receiver|cannot execute INSERT in a read-only|.*replication slot "\w+_0" does not exist).*/,
 };

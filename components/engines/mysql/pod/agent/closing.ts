@@ -113,8 +113,8 @@ async function closePrimary(
 ): Promise<void> {
     try {
         await servers.change(primary, (sql) => endWrites(sql, member.pod.clock, OPEN_SECONDS));
-    } catch {
-        say(`clients have transactions open on ${primary}: they are disconnected`);
+    } catch (error) {
+        say(`clients keep ${primary} from closing, and are disconnected: ${messageOf(error)}`);
         return servers.ask(primary, (sql) => disconnect(sql, CLIENTS));
     }
     const time = /^[1-9]\d*$/.test(closing) ? Number(closing) : Math.floor(Date.now() / 1000);
