@@ -164,7 +164,7 @@ async function measure(stage: Stage): Promise<Rehearsal> {
     const seconds = (performance.now() - start) / 1000;
     if (failures.length === 0) {
         failures.push(...(await observer.leftByUpgrade()));
-        await observer.awaitPreferredLeader();
+        if (copy.after.engine.rehearsal!.handsBack) await observer.awaitPreferredLeader();
     }
     const { isWriting, lastError = "no answer", ...writes } = await observer.stopWrites();
     if (!isWriting) failures.push(`the copy accepts no writes any more: ${lastError}`);

@@ -237,6 +237,8 @@ export interface RehearsalPart {
     readonly closed: (settings: Readonly<Record<string, string>>) => Record<string, string>;
     /** Matches an error in a line of the server's log, without its time. */
     readonly loggedError: RegExp;
+    /** Whether a member that has taken over in a restart hands back by itself, to the one that the record prefers. */
+    readonly handsBack: boolean;
 }
 
 /** A graph on the dashboard. */

@@ -182,17 +182,35 @@ describe("PostgreSQL", () => {
         await admin(`DROP EXTENSION vector`);
     });
 
-    // The first replaces the rehearsal that has failed.
-    for (const change of [
-        { ...NEWER, allowChanges: [] },
-        { image: `${OLD_IN_NEW_IMAGE.image}-r1` },
+    step("the next rehearsal replaces that result, and writes stop as long as announced", () =>
+        stopsAsAnnounced(trial, postgresql, { ...NEWER, allowChanges: [] }),
+    );
+});
+
+describe("PostgreSQL's restarts", () => {
+    const { engine, container, config, image } = postgresql;
+    const trial = openTrial({
+        cluster: "restarted",
+        images: [engine],
+        container,
+        config: {
+            ...config,
+            engine,
+            image,
+            replicas: 2,
+            rehearsalQueries: { tables: "SELECT count(*) FROM pg_tables" },
+        },
+    });
+
+    test("a cluster forms", () => trial.up());
+
+    test.each([
+        { image: `${image}-r1` },
         { resources: { cpu: "100m", memory: "640Mi" } },
         { settings: { max_connections: "120" } },
-    ]) {
-        step(`writes stop as long as announced: ${JSON.stringify(change)}`, () =>
-            stopsAsAnnounced(trial, postgresql, change),
-        );
-    }
+    ])("writes stop as long as announced: %j", (change) =>
+        stopsAsAnnounced(trial, postgresql, change),
+    );
 });
 
 /** The announced time is the one that the update prints. */
@@ -202,7 +220,7 @@ async function stopsAsAnnounced(trial: Trial, subject: Subject, change: Config):
     const { longestGap } = await writing(trial, subject, async () => {
         ({ output } = await trial.up(change));
         const leads = async () => (await subject.leader!(trial.namespace)) === trial.member("a");
-        await eventually("the preferred member to lead again", 60, leads);
+        if (subject === mysqlAsync) await eventually("the primary to lead again", 60, leads);
     });
     const announced = Number(
         /was rehearsed .*: ([\d.]+) s without writes.*1 query gave the same answer/.exec(

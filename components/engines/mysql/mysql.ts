@@ -452,6 +452,7 @@ export const mysql: Engine = {
     rehearsal: {
         closed: (settings) => ({ ...settings, event_scheduler: "OFF" }),
         loggedError: /\[ERROR\].*/,
+        handsBack: true,
     },
     kine,
 };

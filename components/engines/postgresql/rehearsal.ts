@@ -26,6 +26,7 @@ export const rehearsal: RehearsalPart = {
             ...stops,
         ]);
     },
+    handsBack: false,
     // Every restart ends connections and refuses new ones. A new primary is read-only at first, and gets its slots later.
     // Patroni's own lines have only one space after the colon.
     loggedError:
