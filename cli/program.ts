@@ -45,7 +45,8 @@ between the running cluster and the stack's configuration. pulumi preview prints
 Exit codes:
   0  the rehearsal has passed
   1  the change has broken something, and is refused from now on
-  3  there is no result: nothing can be rehearsed, or the copy has failed`;
+  3  there is no result: nothing can be rehearsed, or the copy has failed
+After Ctrl-C it is 130.`;
 
 function wholeNumber(text: string): number {
     if (/^\d+$/.test(text)) return Number(text);

@@ -190,14 +190,18 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
 
 const BASE_MARK = "base.sha256";
 
+function copyProjectFile(): void {
+    mkdirSync(projectDirectory(), { recursive: true });
+    copyFileSync(join(programDirectory, "Pulumi.yaml"), join(projectDirectory(), "Pulumi.yaml"));
+}
+
 /**
  * Writes this machine's copy of the stack's configuration. The checked-in files are never changed. When they change, the copy starts again
  * from them. Until then, it keeps the user's settings.
  */
 function writeConfig(wishes: Wishes): void {
     const project = projectDirectory();
-    mkdirSync(project, { recursive: true });
-    copyFileSync(join(programDirectory, "Pulumi.yaml"), join(project, "Pulumi.yaml"));
+    copyProjectFile();
     const checkedIn = checkedInConfig();
     const hash = createHash("sha256").update(JSON.stringify(checkedIn)).digest("hex");
     const mark = join(project, BASE_MARK);
@@ -363,6 +367,7 @@ export function linkCheckout(folder: string, pulumi: string): void {
  */
 export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
     linkCheckout(projectDirectory(), pulumi);
+    copyProjectFile();
     const commands = join(stackDirectory(), "bin");
     rmSync(commands, { recursive: true, force: true });
     mkdirSync(commands, { recursive: true });

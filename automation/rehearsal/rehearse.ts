@@ -88,8 +88,11 @@ export async function rehearse(
     signal.throwIfAborted();
     const own = throwAway(workspace, namespace);
     const apply: Stage["apply"] = ({ input: spec }, listen) => {
-        const tell = (progress: Progress) =>
-            [listen, onProgress].forEach((each) => each?.(progress));
+        const tell = (progress: Progress) => {
+            listen?.(progress);
+            // The copy's members have the names of the original's.
+            onProgress?.({ ...progress, text: `copy: ${progress.text}` });
+        };
         return deploy(own, { ...request, stack: "rehearsal", spec }, { signal, onProgress: tell });
     };
     await createNamespace(kubernetes, namespace, reached);
@@ -170,13 +173,14 @@ async function measure(stage: Stage): Promise<Rehearsal> {
     if (!isWriting) failures.push(`the copy accepts no writes any more: ${lastError}`);
     const logged = await observer.loggedSince(began, copy.before.engine);
 
-    const rows = before.readings.reduce((sum, each) => sum + each.rows, 0);
+    const tables = before.readings.filter(({ isOther }) => !isOther);
+    const rows = tables.reduce((sum, each) => sum + each.rows, 0);
     return {
         ...(failures.length > 0
             ? { failures, queries: [] }
             : await compareAfter(stage, observer, before, writes.acknowledged)),
         ...{ change: change.text, at: new Date(kubernetes.now).toISOString() },
-        ...{ data: { bytes: before.bytes, tables: before.tables, rows }, seconds, writes, logged },
+        ...{ data: { bytes: before.bytes, tables: tables.length, rows }, seconds, writes, logged },
     };
 }
 

@@ -100,8 +100,16 @@ function reportOf({
     const rows = [
         ["Result", failures.length === 0 ? "passed" : "FAILED"],
         ["Data", `${formatBytes(data.bytes)}, tables: ${data.tables}, rows: ${data.rows}`],
-        ["Duration", `${seconds.toFixed(0)} s`],
-        ["Without writes", `${writes.longestGap.toFixed(1)} s`],
+        ["Update", `${seconds.toFixed(0)} s`],
+        ["Longest stop", `${writes.longestGap.toFixed(1)} s without writes`],
+        ...(writes.stops?.count
+            ? [
+                  [
+                      "Stops over 1 s",
+                      `${writes.stops.count}, ${writes.stops.seconds.toFixed(1)} s together`,
+                  ],
+              ]
+            : []),
         ["Transactions", `${writes.acknowledged} acknowledged, ${writes.failed} failed`],
         ...queries.map(({ name, answer, seconds: { before, after } }) => [
             `Query ${name}`,

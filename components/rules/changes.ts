@@ -321,7 +321,7 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         : "";
     if (engine.majorUpgrade && majorOf(from) !== majorOf(to)) {
         const restarts = image.old !== image.new;
-        const first = restarts ? `${restartText(wanted)}, with the new image. Then ` : "";
+        const first = restarts ? `for the new image, ${restartText(wanted)}. Then ` : "";
         const reason = `${first}${engine.majorUpgrade(to)}${oneWay}${unchecked}`;
         return [{ ...version, severity: "announced", reason, restarts }];
     }

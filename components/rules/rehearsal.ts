@@ -86,6 +86,12 @@ function answersIn({ queries }: Rehearsal): string[] {
     ].filter((clause) => clause !== false);
 }
 
+/** What follows the longest time without writes, if it was not the only one. */
+const otherStops = ({ writes: { stops } }: Pick<Rehearsal, "writes">): string =>
+    stops && stops.count > 1
+        ? ` (the longest of ${stops.count} stops, ${stops.seconds.toFixed(1)} s together)`
+        : "";
+
 /** A rehearsal in one line. */
 export function describeRehearsal(rehearsal: Rehearsal, time = now()): string {
     const { change, at, data, seconds, writes, failures, logged } = rehearsal;
@@ -94,10 +100,10 @@ export function describeRehearsal(rehearsal: Rehearsal, time = now()): string {
         return `the rehearsal of ${change} failed ${when}: ${failures.join("; ")}.`;
     }
     const costs = [
-        `${writes.longestGap.toFixed(1)} s without writes`,
+        `${writes.longestGap.toFixed(1)} s without writes${otherStops(rehearsal)}`,
         counted(writes.failed, "failed transaction"),
         ...(logged.errors > 0 ? [`${counted(logged.errors, "error")} in the servers' logs`] : []),
-        `${formatDuration(seconds * 1e6)} in all`,
+        `an update of ${formatDuration(seconds * 1e6)}`,
     ];
     const results = ["The data stayed equal", ...answersIn(rehearsal)];
     return `${change} was rehearsed ${when}: ${costs.join(", ")}. ${results.join("; ")}.`;

@@ -24,8 +24,10 @@ export interface Rehearsal {
     readonly data: Readonly<Record<"bytes" | "tables" | "rows", number>>;
     /** The duration of the update, in seconds. */
     readonly seconds: number;
-    /** `longestGap` is the longest time without an acknowledged write, in seconds. */
-    readonly writes: Readonly<Record<"acknowledged" | "failed" | "longestGap", number>>;
+    /** `longestGap` is the longest time without an acknowledged write, in seconds. `stops` are all such times of more than a second. */
+    readonly writes: Readonly<Record<"acknowledged" | "failed" | "longestGap", number>> & {
+        readonly stops?: Readonly<Record<"count" | "seconds", number>>;
+    };
     /** Empty if the update has failed. */
     readonly queries: readonly RehearsedQuery[];
     /** The errors that the servers have logged since the change began: their number, and the first different ones. */

@@ -244,7 +244,7 @@ describe("the change rule", () => {
     const passed: Rehearsal = {
         ...{ change: CHANGE, at: hoursAgo(2), failures: [], seconds: 95 },
         data: { bytes: 2 ** 30, tables: 1, rows: 1 },
-        writes: { acknowledged: 1, failed: 3, longestGap: 1.23 },
+        writes: { acknowledged: 1, failed: 3, longestGap: 1.23, stops: { count: 2, seconds: 2.3 } },
         queries: [
             {
                 name: "one",
@@ -276,7 +276,7 @@ describe("the change rule", () => {
         ).toMatchObject([
             {
                 severity: "announced",
-                reason: `${CHANGE} was rehearsed 2 h ago on a copy with 1.0 GiB: 1.2 s without writes, 3 failed transactions, 95 s in all. The data stayed equal; 1 query gave the same answer.`,
+                reason: `${CHANGE} was rehearsed 2 h ago on a copy with 1.0 GiB: 1.2 s without writes (the longest of 2 stops, 2.3 s together), 3 failed transactions, an update of 95 s. The data stayed equal; 1 query gave the same answer.`,
             },
         ]);
         expect(judged({ settings: { work_mem: "8MB" } }, failed)).toEqual([]);

@@ -630,7 +630,7 @@ export const postgresql: Engine = {
         "Patroni elects the leader by a lock in one Kubernetes cluster, which members in others cannot reach: use layout multi-zone",
     upgradeRefusal,
     majorUpgrade: (to) =>
-        `pg_upgrade makes the data that of PostgreSQL ${majorOf(to)}, in place. ALL READS AND WRITES STOP meanwhile, for about half a minute ` +
+        `pg_upgrade converts the data to PostgreSQL ${majorOf(to)}, in place. ALL READS AND WRITES STOP meanwhile, for about half a minute ` +
         "with some hundred tables, whatever their size. Unlogged tables are emptied, as in a failover. A check comes first, and a failure returns to the old version (docs/upgrades.md).",
     upgradeCheck,
     configuration,

@@ -25,7 +25,7 @@ export interface ApplicationSession {
 export interface ProbeVerbs {
     connect(): Promise<ApplicationSession>;
     /** Reads every table of every database, and runs no code of their owners. Resolves to the size of the data in bytes. */
-    readTables(use: (name: string, checksum: Checksum) => void): Promise<number>;
+    readTables(use: (name: string, checksum: Checksum, isOther?: true) => void): Promise<number>;
 }
 
 /** The variable QUORUM_PROBE. */
@@ -42,6 +42,8 @@ export interface TableReading {
     readonly table: string;
     readonly rows: number;
     readonly digest: string;
+    /** Set for data that is in no table of a user, such as sequences. */
+    readonly isOther?: true | undefined;
 }
 
 /** One run of a query. `digest` does not depend on the order of the rows, and `order` does. */
@@ -66,11 +68,14 @@ export interface Writes {
     readonly failed: number;
     /** The longest time between two acknowledged writes, in seconds. A gap that has not ended counts too. */
     readonly longestGap: number;
+    /** The gaps of more than {@link STOP_SECONDS} that have ended: their number, and their seconds together. */
+    readonly stops: Readonly<Record<"count" | "seconds", number>>;
     readonly lastError?: string | undefined;
 }
 
 /** The pause between two writes, and the time limit of a login and of a write, in seconds. Those of docs/benchmarks.md. */
 const WRITE = { pause: 0.02, limit: 2 };
+const STOP_SECONDS = 1;
 const QUERY_SECONDS = 600;
 /** An error may quote a value of any length, and is printed. */
 const ERROR_LENGTH = 150;
@@ -93,9 +98,9 @@ async function survey(
         return session.count(acknowledged);
     });
     let tables = 0;
-    const bytes = await verbs.readTables((table, checksum) => {
+    const bytes = await verbs.readTables((table, checksum, isOther) => {
         tables++;
-        print({ table, rows: checksum.rows, digest: checksum.digest() });
+        print({ table, rows: checksum.rows, digest: checksum.digest(), isOther });
     });
     const answers: Record<string, [Run, Run]> = {};
     for (const [name, text] of Object.entries(queries)) {
@@ -133,6 +138,7 @@ async function inSession<T>(verbs: ProbeVerbs, work: (session: ApplicationSessio
 async function write(verbs: ProbeVerbs, clock: Clock, print: Print): Promise<never> {
     let [acknowledged, failed, longestGap, printedAt] = [0, 0, 0, -Infinity];
     let [writtenAt, lastError]: [number?, string?] = [];
+    let stops = { count: 0, seconds: 0 };
     let opening: Promise<ApplicationSession> | undefined;
     for (;;) {
         const before = acknowledged;
@@ -148,10 +154,15 @@ async function write(verbs: ProbeVerbs, clock: Clock, print: Print): Promise<nev
             opening = undefined;
         }
         const now = clock.now();
-        longestGap = Math.max(longestGap, now - (writtenAt ?? now));
-        if (acknowledged > before) writtenAt = now;
+        const gap = now - (writtenAt ?? now);
+        longestGap = Math.max(longestGap, gap);
+        if (acknowledged > before) {
+            if (gap > STOP_SECONDS)
+                stops = { count: stops.count + 1, seconds: stops.seconds + gap };
+            writtenAt = now;
+        }
         if (now - printedAt >= 1) {
-            print({ acknowledged, failed, longestGap, lastError });
+            print({ acknowledged, failed, longestGap, stops, lastError });
             printedAt = now;
         }
         await clock.sleep(WRITE.pause);

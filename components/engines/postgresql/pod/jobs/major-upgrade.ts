@@ -117,7 +117,7 @@ async function finish(job: MajorUpgradeJob, members: Members): Promise<void> {
     const notes = upgrade?.step === "done" ? upgrade.notes : [];
     job.log(
         notes.length === 0
-            ? "done: nothing is left of an upgrade"
+            ? "done: no statistics, extensions or indexes wait for an update"
             : `THE UPGRADE HAS LEFT THIS TO YOU: ${notes.map((note, at) => `(${at + 1}) ${note}`).join(". ")}`,
     );
 }

@@ -63,7 +63,7 @@ async function readDatabase(
     for (const [name, source] of Object.entries(OTHER_DATA)) {
         const checksum = new Checksum();
         await session.eachRow(`COPY ${source} TO STDOUT`, (row) => checksum.add(row));
-        if (checksum.rows > 0) use(`the ${name} of ${database}`, checksum);
+        if (checksum.rows > 0) use(`the ${name} of ${database}`, checksum, true);
     }
 }
 
