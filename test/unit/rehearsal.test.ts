@@ -119,6 +119,7 @@ test("the writer measures the gap, repeats a failed write, and counts each attem
         lastError: "read-only",
     });
     expect(last!.longestGap).toBeCloseTo(2.02);
+    expect(last!.stops).toEqual({ count: 1, seconds: last!.longestGap });
     expect(written).toEqual(written.map((_, at) => at + 1));
 });
 
