@@ -68,6 +68,8 @@ async function timeBare({ namespace }: Database): Promise<number> {
         "--username=postgres",
         "--auth=trust",
         "--set=huge_pages=off",
+        // The shop has more subscriptions than the default allows.
+        "--set=max_active_replication_origins=64",
         NEW,
     );
     const steps = [
