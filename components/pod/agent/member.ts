@@ -33,6 +33,8 @@ export const markersIn = (folder: string): Markers => ({
 const STOPPING = "stopping";
 
 const WRITE_ATTEMPTS = 5;
+/** In a major upgrade all members write the record. [Seen: on a busy machine, five conflicts in a row ended an attempt.] */
+const CONFLICT_ATTEMPTS = 20;
 
 export class Member<Own = unknown> {
     public readonly name: string;
@@ -92,7 +94,8 @@ export class Member<Own = unknown> {
                     ? record
                     : await this.writeRecord(record, changes);
             } catch (error) {
-                if (attempts === WRITE_ATTEMPTS) throw error;
+                if (attempts >= (isConflict(error) ? CONFLICT_ATTEMPTS : WRITE_ATTEMPTS))
+                    throw error;
                 if (!isConflict(error)) await this.pod.clock.sleep(0.5);
             }
         }

@@ -141,6 +141,19 @@ describe("an attempt", () => {
         expect(scene.api.record.upgrade!.ready).toEqual([]);
     });
 
+    test("goes on when the other members overtake eight writes in a row", async () => {
+        const { scene, attempt } = attemptIn(upgradeAt("link"));
+        scene.api.setRecord({ wantedMajor: "18" });
+        let conflicts = 8;
+        scene.api.before = ({ method }) => {
+            if (method === "PATCH" && conflicts-- > 0)
+                return { status: 409, body: { message: "modified" } };
+            return undefined;
+        };
+        await attempt.finishStep("link");
+        expect(scene.api.record.upgrade!.ready).toEqual([B]);
+    });
+
     test("ends when one replica is silent", async () => {
         const { scene, attempt } = attemptIn(upgradeAt("link"));
         scene.api.before = () => {
