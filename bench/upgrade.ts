@@ -5,7 +5,7 @@ import { LOCAL_STORAGE, succeeded } from "../test/cluster/stack.js";
 import { postgresql } from "../test/cluster/subjects.js";
 import { load, type Section, timed } from "./measure.js";
 
-const GIGABYTES = [4, 1];
+const GIGABYTES = [1, 4];
 
 export const upgrade: Section = {
     name: "upgrade",
