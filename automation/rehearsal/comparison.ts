@@ -25,7 +25,10 @@ const TYPED_DAY = new RegExp(String.raw`\b(date|time\w*)\s*${DAY}|${DAY}\s*::\s*
 const NO_CODE = /(--|#).*|\/\*[^]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`|(\$\w*\$)[^]*?\2/g;
 
 const readsClock = (text: string): boolean =>
-    CLOCK.test(text.replaceAll(TYPED_DAY, "now()").replaceAll(NO_CODE, " "));
+    // Whether a backslash escapes a quote depends on the engine and its settings.
+    [text, text.replaceAll(/\\./g, "")].every((each) =>
+        CLOCK.test(each.replaceAll(TYPED_DAY, "now()").replaceAll(NO_CODE, " ")),
+    );
 
 /** The error of a query; `undefined` if both runs gave an answer. */
 export const errorIn = (runs: Runs): string | undefined =>

@@ -186,6 +186,7 @@ describe("the comparison", () => {
             "utc_date",
             "billing.now()",
             "$$now()$$",
+            String.raw`'don\'t call now()'`,
             "`utc_date`",
             '"now()"',
             "'now()'",

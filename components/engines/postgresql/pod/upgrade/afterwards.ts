@@ -61,7 +61,8 @@ const CLASSES_WITHOUT_TEXT = `SELECT objid FROM pg_depend JOIN pg_extension e ON
  * Each major version has newer Unicode tables, and 18 splits text into words by another locale than 17. [Seen: a unique index on upper()
  * accepted a duplicate, and a full-text index missed a row.] A list of the functions that use them is never complete. So an index is rebuilt
  * if it calls any function on text, JSON or XML other than a comparison or the reading of a field, or any function that is not PostgreSQL's.
- * So is one with an operator class of an extension, as for trigrams and ltree, and one that may read a column of {@link TEXT_TYPES}.
+ * SQL/JSON and the casts to tsvector (3614) and tsquery (3615) count as such functions.
+ * Also rebuilt is one with an operator class of an extension, as for trigrams and ltree, and one that may read a column of {@link TEXT_TYPES}.
  */
 const REINDEXING = String.raw`SELECT format('REINDEX INDEX %s%s', CASE WHEN NOT indisexclusion THEN 'CONCURRENTLY ' END, c.oid::regclass) AS name
     FROM pg_index i JOIN pg_class c ON c.oid = indexrelid
@@ -69,7 +70,7 @@ const REINDEXING = String.raw`SELECT format('REINDEX INDEX %s%s', CASE WHEN NOT 
         EXISTS (SELECT FROM regexp_matches(concat(indexprs, indpred), ':(?:op)?funcid (\d+)', 'g') AS called (id) JOIN pg_proc p ON p.oid = id[1]::oid
             WHERE p.oid >= 16384 OR proname !~ '^(text|bpchar|name)_?(eq|ne|lt|le|gt|ge|cat)$|^jsonb?_(object_field|array_element|extract_path)(_text)?$'
                 AND proargtypes::oid[] && '{text,bpchar,name,json,jsonb,xml}'::regtype[]::oid[])
-        OR concat(indexprs, indpred) ~ 'JSONEXPR'
+        OR concat(indexprs, indpred) ~ 'JSONEXPR|:resulttype 361[45] '
         OR EXISTS (SELECT FROM unnest(indclass) AS class WHERE class >= 16384 AND class NOT IN (${CLASSES_WITHOUT_TEXT}))
         OR EXISTS (SELECT FROM pg_attribute WHERE atttypid IN (${TEXT_TYPES})
             AND (attrelid = c.oid OR attrelid = indrelid AND (attnum = ANY (indkey) OR indexprs IS NOT NULL OR indpred IS NOT NULL))))
