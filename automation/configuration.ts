@@ -42,7 +42,7 @@ export async function requestOfStack({ stack, configFile }: StackPlace): Promise
         throw new Refusal(
             secrets.length > 0
                 ? `Kubernetes would store these secrets in clear: ${secrets.map(({ key }) => prefix + key).join(", ")}. Set them with --plaintext.`
-                : `Stack ${name} has no key ${prefix}engine. If your program has the specification, call rehearse of quorum/automation.`,
+                : `Stack ${name} has no key ${prefix}engine. If your program has the specification, call rehearse of @quorum-db/quorum/automation.`,
         );
     }
     const { kubeconfig, context, clusters } = values;

@@ -30,7 +30,10 @@ function compile(source: string, installation: string): string {
     });
     const runtime = { name: "nodejs", options: { typescript: false } };
     mkdirSync(folder);
-    writeFileSync(join(folder, "index.js"), code.replace('"../../components"', '"quorum"'));
+    writeFileSync(
+        join(folder, "index.js"),
+        code.replace('"../../components"', '"@quorum-db/quorum"'),
+    );
     writeFileSync(join(folder, "Pulumi.yaml"), stringify({ name: "bench", runtime }));
     return folder;
 }

@@ -31,7 +31,7 @@ const { values } = parseArgs({
 for (const folder of ["automation", "cli", "components"]) {
     rmSync(join(values.outDir, folder), { recursive: true, force: true });
 }
-execFileSync("npx", ["tsc", "-p", "tsconfig.build.json", "--outDir", values.outDir], {
+execFileSync("node_modules/.bin/tsc", ["-p", "tsconfig.build.json", "--outDir", values.outDir], {
     stdio: "inherit",
 });
 const spec = join(values.outDir, "components/specification/spec.d.ts");

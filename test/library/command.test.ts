@@ -8,7 +8,7 @@ import type * as automation from "../../automation/index.js";
 import { ApiServer } from "../unit/cli/api-server.js";
 
 test.each(["quorum", "kubectl-quorum"])("the package's %s prints the status", async (name) => {
-    const folder = join(inject("installation"), "node_modules/quorum");
+    const folder = join(inject("installation"), "node_modules/@quorum-db/quorum");
     const { bin } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as {
         bin: Record<string, string>;
     };
@@ -17,9 +17,9 @@ test.each(["quorum", "kubectl-quorum"])("the package's %s prints the status", as
     expect(stdout).toMatch(/^Accepts writes +yes/);
 });
 
-test("quorum/automation judges a running database", async () => {
+test("@quorum-db/quorum/automation judges a running database", async () => {
     const required = createRequire(join(inject("installation"), "service.js"));
-    const { health } = required("quorum/automation") as typeof automation;
+    const { health } = required("@quorum-db/quorum/automation") as typeof automation;
     const api = await ApiServer.start();
     expect(await health({ name: "orders", namespace: "shop" }, api)).toEqual(api.scene.status);
 });

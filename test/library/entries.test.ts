@@ -104,13 +104,13 @@ async function automationOf(name: string) {
     // The Automation API finds the CLI on PATH.
     vi.stubEnv("PATH", environment["PATH"]);
     const { deploy, status } = createRequire(join(inject("installation"), "service.js"))(
-        "quorum/automation",
+        "@quorum-db/quorum/automation",
     ) as typeof automation;
     return { deploy, status, environment };
 }
 
 test.runIf(IS_LONG)(
-    "quorum/automation reports no refusal for an update that has waited for a member, and has failed later",
+    "@quorum-db/quorum/automation reports no refusal for an update that has waited for a member, and has failed later",
     async () => {
         const { deploy, environment } = await automationOf("unused-too");
         const request = { stack: "waited", spec: { engine: "postgresql", zones: ZONES } } as const;
@@ -128,7 +128,7 @@ test.runIf(IS_LONG)(
 );
 
 test.runIf(IS_LONG)(
-    "quorum/automation calls an update complete only after all of its steps",
+    "@quorum-db/quorum/automation calls an update complete only after all of its steps",
     async () => {
         const { deploy, status, environment } = await automationOf("unused-again");
         const spec = { engine: "postgresql", zones: ZONES, replicas: 5 } as const;
@@ -178,12 +178,15 @@ test.runIf(IS_LONG)(
     },
 );
 
-test.runIf(IS_LONG)("quorum/automation refreshes, and so recreates a deleted Service", async () => {
-    const { deploy, environment } = await automationOf("unused");
-    const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
-    await deploy({ environment }, request);
-    await cluster.delete("services", "called", "called-read");
-    const { outputs } = await deploy({ environment }, request, { refresh: true });
-    expect(await cluster.names("services", "called")).toContain("called-read");
-    expect(outputs.readme).toContain("# called");
-});
+test.runIf(IS_LONG)(
+    "@quorum-db/quorum/automation refreshes, and so recreates a deleted Service",
+    async () => {
+        const { deploy, environment } = await automationOf("unused");
+        const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
+        await deploy({ environment }, request);
+        await cluster.delete("services", "called", "called-read");
+        const { outputs } = await deploy({ environment }, request, { refresh: true });
+        expect(await cluster.names("services", "called")).toContain("called-read");
+        expect(outputs.readme).toContain("# called");
+    },
+);

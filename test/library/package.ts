@@ -21,7 +21,7 @@ export async function installPackage(folder: string): Promise<string[]> {
     const [{ filename, files }] = JSON.parse(stdout.slice(stdout.lastIndexOf("\n[") + 1)) as [
         { filename: string; files: { path: string }[] },
     ];
-    const installed = join(folder, "node_modules", "quorum");
+    const installed = join(folder, "node_modules/@quorum-db/quorum");
     mkdirSync(installed, { recursive: true });
     await execa("tar", ["-xzf", join(folder, filename), "--strip-components=1", "-C", installed]);
     // The packages that npm would install, and that of Pulumi's template. Google's package is not among them.

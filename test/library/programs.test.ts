@@ -18,7 +18,7 @@ const create = (name: string, args = {}) =>
 
 function write({ folder }: Stack, body: string): void {
     const head = `const k8s = require("@pulumi/kubernetes"), pulumi = require("@pulumi/pulumi"), random = require("@pulumi/random");
-const { DatabaseCluster } = require("quorum");
+const { DatabaseCluster } = require("@quorum-db/quorum");
 const { args } = JSON.parse(process.env.SCENARIO);`;
     writeFileSync(join(folder, "index.js"), `${head}\n${body}`);
 }
@@ -181,7 +181,7 @@ test("a backend with the deprecated layout has a preview", async () => {
     succeeded(await stack.preview({ environment }));
 });
 
-describe("a service with quorum/automation deletes nothing of another program", () => {
+describe("a service with @quorum-db/quorum/automation deletes nothing of another program", () => {
     let stack: Stack;
     const deploy = async (file: string) => {
         const { exitCode, all } = await execa("node", [file], {
@@ -203,7 +203,7 @@ describe("a service with quorum/automation deletes nothing of another program", 
         mkdirSync(join(stack.folder, "service"));
         writeFileSync(
             join(stack.folder, "service/index.js"),
-            `exports.run = () => require("quorum/automation").deploy({}, { stack: "tenant", spec: { engine: "postgresql", zones: ["a"] } });`,
+            `exports.run = () => require("@quorum-db/quorum/automation").deploy({}, { stack: "tenant", spec: { engine: "postgresql", zones: ["a"] } });`,
         );
         for (const file of ["index.js", "dist/index.js"]) {
             const runner = `run-${file.replace("/", "-")}`;

@@ -65,7 +65,7 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
         ) as Record<string, unknown>;
         writeFileSync(KUBECONFIG, stringify(contexts));
         // `pulumi package add` writes this entry.
-        const packages = { quorum: "../node_modules/quorum" };
+        const packages = { quorum: "../node_modules/@quorum-db/quorum" };
         const project = parse(readFileSync(join(EXAMPLE, "Pulumi.yaml"), "utf8")) as {
             config: object;
         };

@@ -83,7 +83,10 @@ export class Stack {
     ): Promise<Stack> {
         const folder = mkdtempSync(join(inject("installation"), `${name}-`));
         cpSync(join(import.meta.dirname, "fixtures"), folder, { recursive: true });
-        const main = base.entry === "program" ? "../node_modules/quorum/dist/index.js" : "index.js";
+        const main =
+            base.entry === "program"
+                ? "../node_modules/@quorum-db/quorum/dist/index.js"
+                : "index.js";
         const runtime = { name: "nodejs", options: { typescript: false } };
         writeFileSync(join(folder, "Pulumi.yaml"), stringify({ name: "quorum", main, runtime }));
         writeFileSync(join(folder, "package.json"), "{}");

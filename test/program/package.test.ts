@@ -48,12 +48,15 @@ test("the package has what programs need, and neither sources nor tests", () => 
     const kinds = new Set(built.map((path) => /((\.d)?\.)?\w+$/.exec(path)![0]));
     expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".sh", ".sql", ".txt", "passwd"]);
     expect(packed).toContain("dist/components/engines/mysql/pod/scripts/serve.sh");
-    // quorum/automation runs this file.
+    // @quorum-db/quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
 });
 
 test("the package is a plugin and the checkout is not, because `pulumi plugin install` refuses a folder that is also a program", () => {
-    const plugin = readFileSync(join(folder, "node_modules/quorum/PulumiPlugin.yaml"), "utf8");
+    const plugin = readFileSync(
+        join(folder, "node_modules/@quorum-db/quorum/PulumiPlugin.yaml"),
+        "utf8",
+    );
     expect(plugin).toBe(
         'runtime:\n  name: nodejs\n  options:\n    typescript: false\nrequiredPulumiVersion: ">=3.238.0"\n',
     );
@@ -80,13 +83,18 @@ describe.each(["commonjs", "esm"])("a program of ten lines, %s", (kind) => {
     });
 });
 
-test("quorum/automation works in both kinds of programs", { timeout: 5 * MINUTES }, async () => {
-    const run = (...args: string[]) => execa("node", args, { cwd: folder });
-    const required = await run("-p", "typeof require('quorum/automation').deploy");
-    const program = "import { deploy } from 'quorum/automation'; console.log(typeof deploy)";
-    const imported = await run("--input-type=module", "-e", program);
-    expect([required.stdout, imported.stdout]).toEqual(["function", "function"]);
-});
+test(
+    "@quorum-db/quorum/automation works in both kinds of programs",
+    { timeout: 5 * MINUTES },
+    async () => {
+        const run = (...args: string[]) => execa("node", args, { cwd: folder });
+        const required = await run("-p", "typeof require('@quorum-db/quorum/automation').deploy");
+        const program =
+            "import { deploy } from '@quorum-db/quorum/automation'; console.log(typeof deploy)";
+        const imported = await run("--input-type=module", "-e", program);
+        expect([required.stdout, imported.stdout]).toEqual(["function", "function"]);
+    },
+);
 
 /** The first program on a page of the documentation. */
 const exampleIn = (page: string): string =>
@@ -141,7 +149,7 @@ function hoverTexts(file: string, compilerOptions: object): Readonly<Record<stri
     });
     writeFileSync(
         file,
-        `import type { DatabaseClusterArgs } from "quorum";\nexport const all: Required<DatabaseClusterArgs> = ${all};`,
+        `import type { DatabaseClusterArgs } from "@quorum-db/quorum";\nexport const all: Required<DatabaseClusterArgs> = ${all};`,
     );
     const { options } = ts.convertCompilerOptionsFromJson(compilerOptions, folder);
     const service = ts.createLanguageService({

@@ -95,10 +95,13 @@ const PLACES: Record<string, Property> = {
     },
 };
 
+/** The name in type tokens and in generated SDKs. Pulumi allows no scope here, so it is not the name of the npm package. */
+const NAME = "quorum";
+
 export function pluginSchema(): object {
-    const { name, version, description } = JSON.parse(
+    const { version, description } = JSON.parse(
         readFileSync(resolve(ROOT, "package.json"), "utf8"),
-    ) as Record<"name" | "version" | "description", string>;
+    ) as Record<"version" | "description", string>;
     const texts = describeKeys();
     const types: Record<string, object> = {};
 
@@ -117,7 +120,7 @@ export function pluginSchema(): object {
         // Of lists and maps, only the values may be outputs.
         const plain = (isPlain || part.type !== "string") && { plain: true };
         if (part.properties) {
-            const token = `${name}:index:${path.map(capitalised).join("")}`;
+            const token = `${NAME}:index:${path.map(capitalised).join("")}`;
             types[token] = {
                 type: "object",
                 properties: propertiesOf(part, path),
@@ -144,11 +147,11 @@ export function pluginSchema(): object {
     const whole = z.toJSONSchema(specSchema, { io: "input" }) as Part;
     const inputProperties = { ...propertiesOf(whole, []), ...PLACES };
     return {
-        name,
+        name: NAME,
         version,
         description,
         resources: {
-            [`${name}:index:DatabaseCluster`]: {
+            [`${NAME}:index:DatabaseCluster`]: {
                 isComponent: true,
                 description: "A replicated database on Kubernetes, its members spread over zones.",
                 inputProperties,
