@@ -3,8 +3,9 @@ import { execaSync } from "execa";
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { devDependencies, name } from "../../package.json";
+import manifest from "../../package.json" with { type: "json" };
 
+const { devDependencies, name } = manifest;
 const ROOT = resolve(import.meta.dirname, "../..");
 
 /** A command that takes names of packages, and its arguments. */
