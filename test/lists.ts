@@ -32,6 +32,7 @@ export const LISTS: readonly List[] = [
         isSerial: true,
         minutes: 120,
     },
+    { name: "tutorials", folders: ["test/tutorials"], isSerial: true, minutes: 60 },
 ];
 
 /** The sections of `make bench`. A run of all lists ends with one round of each. */
