@@ -13,7 +13,13 @@ import { type Rehearse, rehearse } from "./commands/rehearse";
 import { writeReport } from "./commands/report";
 import { type Restart, restart } from "./commands/restart";
 import { runAdminClient, runClient, type Streams } from "./commands/sql";
-import { EXIT_CODES, showList, showStatus, watchStatus } from "./commands/status";
+import {
+    EXIT_CODES,
+    showList,
+    showStatus,
+    type StatusOptions,
+    watchStatus,
+} from "./commands/status";
 import { Failure } from "./failure";
 import { Kubernetes } from "./kubernetes";
 import { withOptions } from "./status/remedies";
@@ -109,8 +115,13 @@ function addReading(program: Command, invocation: Invocation): void {
         .argument("[cluster]", CLUSTER)
         .option("--json", "print JSON")
         .option("-w, --watch", "keep the status current")
+        .addOption(
+            new Option("--wait <seconds>", "first wait until it is healthy, for so long at most")
+                .argParser(wholeNumber)
+                .conflicts("watch"),
+        )
         .addHelpText("after", STATUS_HELP)
-        .action(async (name: string | undefined, options: { json?: true; watch?: true }) => {
+        .action(async (name: string | undefined, options: StatusOptions) => {
             const { kubernetes, cluster } = await invocation.open(name);
             const show = options.watch ? watchStatus : showStatus;
             invocation.exitCode = await show(

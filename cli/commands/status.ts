@@ -1,6 +1,6 @@
 // `quorum status` and `quorum list`. They only read.
 
-import { sleep } from "../../components/pod/wait";
+import { sleep, waitFor } from "../../components/pod/wait";
 import { type Cluster, listClusters } from "../clusters";
 import { Failure } from "../failure";
 import type { Kubernetes } from "../kubernetes";
@@ -28,14 +28,24 @@ interface Form {
     readonly json?: boolean;
 }
 
+export interface StatusOptions extends Form {
+    readonly watch?: boolean;
+    /** How long a cluster that is not healthy may take to become so, in seconds. */
+    readonly wait?: number;
+}
+
 /** Resolves to the exit code. */
 export async function showStatus(
     kubernetes: Kubernetes,
     cluster: Cluster,
-    { json }: Form,
+    { json, wait = 0 }: StatusOptions,
     { print, paint }: Terminal,
 ): Promise<number> {
-    const status = await readStatus(kubernetes, cluster);
+    let status!: Status;
+    await waitFor({ seconds: wait, every: WATCH_SECONDS }, async () => {
+        status = await readStatus(kubernetes, cluster);
+        return status.verdict === "healthy";
+    });
     print(json ? JSON.stringify(status, undefined, 2) : textOf(status, paint));
     return EXIT_CODES[status.verdict];
 }

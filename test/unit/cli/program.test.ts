@@ -22,6 +22,15 @@ describe("status", () => {
         expect(api.changes).toEqual([]);
     });
 
+    test("waits until the cluster is healthy, or until the time is up", async () => {
+        const api = await ApiServer.start();
+        api.scene.of(B).hasPod = false;
+        const patient = api.quorum("status --wait 60");
+        expect((await api.quorum("status --wait 1")).exitCode).toBe(1);
+        api.scene.of(B).hasPod = true;
+        expect((await patient).exitCode).toBe(0);
+    });
+
     test("prints as JSON what the Automation API returns", async () => {
         const api = await ApiServer.start();
         const returned = await health({ name: "orders", namespace: "shop" }, api);
