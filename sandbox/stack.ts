@@ -3,7 +3,6 @@
 import { execa } from "execa";
 import { createHash } from "node:crypto";
 import {
-    copyFileSync,
     existsSync,
     mkdirSync,
     readFileSync,
@@ -14,7 +13,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { parse, stringify } from "yaml";
+import { parse, parseDocument, stringify } from "yaml";
 import { SANDBOX_STORE } from "./cluster/object-store.js";
 import { CLOUD_ZONES, FIRST, kubeconfigOf } from "./cluster/plan.js";
 import { run } from "./command.js";
@@ -190,9 +189,17 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
 
 const BASE_MARK = "base.sha256";
 
+/** The project file with the sandbox's images for Quorum's own programs, because no stack can pull the default ones here. */
+function sandboxProject(): string {
+    const project = parseDocument(readFileSync(join(programDirectory, "Pulumi.yaml"), "utf8"));
+    for (const [key, value] of Object.entries(HELPER_IMAGES))
+        project.setIn(["config", key], { value });
+    return project.toString();
+}
+
 function copyProjectFile(): void {
     mkdirSync(projectDirectory(), { recursive: true });
-    copyFileSync(join(programDirectory, "Pulumi.yaml"), join(projectDirectory(), "Pulumi.yaml"));
+    writeFileSync(join(projectDirectory(), "Pulumi.yaml"), sandboxProject());
 }
 
 /**
@@ -357,7 +364,8 @@ export function linkCheckout(folder: string, pulumi: string): void {
         }
     };
     linkEntries(".", /^(Pulumi\.|\.|node_modules$)/);
-    linkEntries("node_modules", /^\./);
+    // Without npm's hidden lockfile, `make` would install the packages again.
+    linkEntries("node_modules", /^\.(?!package-lock\.json$)/);
     link(pulumi, "node_modules/.bin/pulumi");
 }
 
@@ -381,6 +389,9 @@ export async function runShell({ pulumi, env }: Toolbox): Promise<void> {
                 ...env,
                 PATH: `${commands}:${dirname(pulumi)}:${env["PATH"]!}`,
                 PULUMI_STACK: undefined,
+                // Otherwise `make` in this shell takes itself for a part of `make shell`, and prints its folder.
+                MAKELEVEL: undefined,
+                MAKEFLAGS: undefined,
             },
             stdio: "inherit",
             reject: false,
