@@ -9,6 +9,7 @@ SHELL := /bin/bash
 export QUORUM_CACHE QUORUM_STATE
 
 PACKAGES := node_modules/.package-lock.json
+SITE_PACKAGES := site/node_modules/.package-lock.json
 SANDBOX := node --import tsx sandbox/cli.ts
 NAMES := $(if $(ENGINE),$(ENGINE)) $(if $(IMAGE),$(IMAGE)) $(if $(ADDON),$(ADDON))
 
@@ -43,6 +44,10 @@ help: ## Print this
 # Runs npm ci if the lockfile is newer than the installed packages.
 $(PACKAGES): package-lock.json
 	npm ci --no-audit --no-fund
+	@touch $@
+
+$(SITE_PACKAGES): site/package-lock.json
+	npm ci --prefix site
 	@touch $@
 
 up: $(PACKAGES)
@@ -84,5 +89,5 @@ verify-gke: $(PACKAGES)
 	@node --import tsx test/verify-gke/main.ts --project='$(PROJECT)' --cloud='$(CLOUD)' --engine='$(ENGINE)' \
 		--region='$(REGION)' --zones='$(ZONES)' --type='$(TYPE)' --yes='$(YES)' --remove='$(REMOVE)'
 
-bench: $(PACKAGES)
+bench: $(PACKAGES) $(SITE_PACKAGES)
 	node --import tsx bench/main.ts $(ARGS)

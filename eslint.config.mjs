@@ -81,7 +81,8 @@ const commandLoadsNoDefinitions = {
 };
 
 export default tseslint.config(
-    { ignores: ["node_modules", "dist", "**/*.mjs"] },
+    // The rules need types, and those of site/ come from its own packages. `make site` checks them.
+    { ignores: ["node_modules", "dist", "site", "**/*.mjs"] },
     ...tseslint.configs.strictTypeChecked,
     {
         // The one of the whole repository: `projectService` would make a program for each of the examples that have their own.

@@ -4,23 +4,28 @@ import { Database, NUMBERED, type Sql, WITH_BACKUP, Writers } from "../test/clus
 import { eventually } from "../test/cluster/kubernetes.js";
 import { OTHER_STORAGE, succeeded } from "../test/cluster/stack.js";
 import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
-import { load, median, type Run, type Section } from "./measure.js";
+import { median, type Run, type Section, subjectOf } from "./measure.js";
 
 const CLIENTS = 4;
 /** The time of one side in a round. It includes two pieces of the log. */
 const LOAD_SECONDS = 20;
 /** The time for which the recovery point is watched: longer than the distance of two pieces. */
-const WATCH_SECONDS = { load: 30, quiet: 70 };
+const WATCH_SECONDS = { "under load": 30, "when quiet": 70 };
 /** The size of the restored table, in thousands of rows of a kilobyte. */
 const MEGABYTES = 1000;
 
+const [WITH, WITHOUT] = ["with the add-on", "without"];
+
+/** A run whose figures are those of one engine. */
+type EngineRun = Run & { readonly subject: string };
+
 export const backup: Section = {
     name: "backup",
-    title: "The add-on backup",
+    title: "Backup",
     includes: [
-        `writes: ${CLIENTS} clients insert rows without a pause, in turn into two clusters of three members, one with the add-on`,
-        "recovery point: the age of the newest reachable time in the status, read every half second",
-        `restore: the origin job of a new stack, for a base with ${MEGABYTES} MB of random text. The store is on this machine`,
+        `Writes: ${CLIENTS} clients insert rows without a pause, alternately into two clusters of three members. One of them has [the add-on](backup.md).`,
+        "Recovery point: the age of the newest time that can be restored, read every half second. While nothing is written, an older recovery point loses nothing.",
+        `Base backup and restore: ${MEGABYTES} MB of random text. The object store is on the same machine.`,
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -41,17 +46,20 @@ export const backup: Section = {
             const [backed, plain] = [await open("backed"), await open("plain")];
             succeeded(await backed.up(WITH_BACKUP));
             succeeded(await plain.up({ storage: OTHER_STORAGE }));
-            run.print(backed.subject.title);
-            await compareWrites(run, backed, plain);
+            const ofEngine = { ...run, subject: subjectOf(run, engine) };
+            await compareWrites(ofEngine, backed, plain);
             await made.pop()!.lose();
-            await watchRecoveryPoint(run, backed);
-            await timeRestore(run, backed, await open("restored"));
+            await watchRecoveryPoint(ofEngine, backed);
+            await timeRestore(ofEngine, backed, await open("restored"));
             await remove();
         }
     },
 };
 
-async function compareWrites({ rounds, print, signal }: Run, ...sides: readonly Database[]) {
+async function compareWrites(
+    { rounds, record, subject, signal }: EngineRun,
+    ...sides: readonly Database[]
+) {
     const rates: number[][] = [[], []];
     const latencies: number[][] = [[], []];
     for (const side of sides) await side.ask(NUMBERED);
@@ -67,35 +75,35 @@ async function compareWrites({ rounds, print, signal }: Run, ...sides: readonly 
             latencies[at]!.push(times.reduce((sum, time) => sum + time, 0) / times.length);
         }
     }
-    for (const [title, values] of [
-        ["writes a second", rates],
-        ["mean latency in ms", latencies],
+    for (const [what, unit, values] of [
+        ["throughput", "writes/s", rates],
+        ["mean latency", "ms", latencies],
     ] as const) {
         const [backed, plain] = values.map(median) as [number, number];
-        print(
-            `  ${title}: with the add-on ${backed.toFixed(1)}, without ${plain.toFixed(1)}, RATIO ${(backed / plain).toFixed(2)}`,
-        );
+        record({ subject, what, unit, values: { [WITH]: backed, [WITHOUT]: plain } });
     }
-    print(`  medians of ${rounds} rounds, load average ${load().toFixed(1)}`);
 }
 
-async function watchRecoveryPoint({ print, signal }: Run, database: Database): Promise<void> {
+/** Records a time that has no counterpart without the add-on. */
+const recordSeconds = ({ record, subject }: EngineRun, what: string, seconds: number): void =>
+    record({ subject, what, unit: "s", values: { [WITH]: seconds } });
+
+async function watchRecoveryPoint(run: EngineRun, database: Database): Promise<void> {
     const watch = async (kind: keyof typeof WATCH_SECONDS) => {
         const ages: number[] = [];
         for (const end = Date.now() + WATCH_SECONDS[kind] * 1000; Date.now() < end;) {
             const { ranges } = (await database.status()).receiver!;
             ages.push(Date.now() / 1000 - ranges.at(-1)!.to / 1e6);
-            await sleep(500, undefined, { signal });
+            await sleep(500, undefined, { signal: run.signal });
         }
-        print(
-            `  recovery point, ${kind}: median ${median(ages).toFixed(1)} s, worst ${Math.max(...ages).toFixed(1)} s`,
-        );
+        recordSeconds(run, `recovery point ${kind}, median`, median(ages));
+        recordSeconds(run, `recovery point ${kind}, worst`, Math.max(...ages));
     };
     const writers = new Writers(-1e9);
     writers.start(await database.numberedConnector(), CLIENTS, 0);
     await database.archived();
-    await watch("load").finally(() => writers.stop());
-    await watch("quiet");
+    await watch("under load").finally(() => writers.stop());
+    await watch("when quiet");
 }
 
 /** Writes the table in transactions that a MySQL group accepts. */
@@ -114,7 +122,7 @@ async function fill(sql: Sql, engine: string): Promise<void> {
     sql.close();
 }
 
-async function timeRestore({ print }: Run, original: Database, restored: Database): Promise<void> {
+async function timeRestore(run: EngineRun, original: Database, restored: Database): Promise<void> {
     await fill(await (await original.connector())(), original.subject.engine);
     await original.archived(600);
     const began = Date.now();
@@ -133,9 +141,9 @@ async function timeRestore({ print }: Run, original: Database, restored: Databas
     const [, count, unit] = /the first member has its data, after (\d+) (s|min)/.exec(
         result.output,
     )!;
-    const perGigabyte = (seconds: number) => ((seconds * 1000) / MEGABYTES).toFixed(0);
-    print(
-        `  seconds for each GB: base ${perGigabyte(taken)}, restore ${perGigabyte(Number(count) * (unit === "s" ? 1 : 60))}; ` +
-            `the whole update of the new stack took ${(result.duration / 1000).toFixed(0)} s`,
-    );
+    const gigabytes = MEGABYTES / 1000;
+    const restoring = Number(count) * (unit === "s" ? 1 : 60);
+    recordSeconds(run, "base backup, for each GB", taken / gigabytes);
+    recordSeconds(run, "restore, for each GB", restoring / gigabytes);
+    recordSeconds(run, "the whole update of a restored member", result.duration / 1000);
 }

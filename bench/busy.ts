@@ -19,12 +19,11 @@ type Group = Contender & { readonly isWhole: () => Promise<boolean> };
 
 export const busy: Section = {
     name: "busy",
-    title: `A MySQL group beside ${PROCESSES} busy processes`,
+    title: "A busy machine",
     includes: [
-        `${PROCESSES} endless loops for ${BUSY_SECONDS} s, with the default priority, outside of the sandbox`,
-        "the loops also slow the control plane and this client, so the gaps are not the database's alone",
-        "both: three members, and a client that writes one row every 20 ms; no person repairs anything",
-        "whole: every member is online in one group, and a write succeeds",
+        `${PROCESSES} endless loops run for ${BUSY_SECONDS} s outside of the sandbox. They also slow the control plane and the client.`,
+        "Both sides are MySQL groups of three members, with a client that writes a row every 20 ms. Nobody repairs anything.",
+        "A group is whole when every member is online and a write succeeds. The benchmark fails if Quorum's group does not become whole, or loses an acknowledged write.",
     ],
     run: async (run, atEnd) => {
         const cluster = await BenchCluster.open("group");
@@ -43,6 +42,15 @@ export const busy: Section = {
             for (const { line, isFailure } of outcomes) {
                 (isFailure ? run.fail : run.print)(`round ${round}: ${line}`);
             }
+            const times = outcomes.flatMap(({ wholeAfter }, at) =>
+                wholeAfter === undefined ? [] : [[pair[at]!.name, wholeAfter / 1000] as const],
+            );
+            run.record({
+                subject: "MySQL, group replication",
+                what: `whole after the loops, round ${round}`,
+                unit: "s",
+                values: Object.fromEntries(times),
+            });
         }
     },
 };
@@ -59,7 +67,7 @@ async function keepBusy({ signal }: Run): Promise<void> {
 async function outcome(
     group: Group,
     ended: Promise<void>,
-): Promise<{ line: string; isFailure: boolean }> {
+): Promise<{ line: string; isFailure: boolean; wholeAfter?: number }> {
     const [client, hosts] = [await group.client(), await group.hosts()];
     const load = Workload.start(client, hosts);
     let after = 0;
@@ -86,5 +94,5 @@ async function outcome(
     }
     const { lost } = await rowsOf(client, hosts.write, ids);
     const line = `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${lost.length} of ${ids.length} writes lost`;
-    return { line, isFailure: isPromised && lost.length > 0 };
+    return { line, isFailure: isPromised && lost.length > 0, wholeAfter: after };
 }

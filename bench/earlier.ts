@@ -3,14 +3,15 @@ import { ensureSandbox } from "../sandbox/index.js";
 import { earlierVersion, WITH_SCRIPTS } from "../test/cluster/earlier.js";
 import { BenchCluster } from "./cluster.js";
 import { compareGaps } from "./gaps.js";
-import { compare, timed, type Run, type Section, type Side } from "./measure.js";
+import { compare, subjectOf, timed, type Section, type Side } from "./measure.js";
 
 export const earlier: Section = {
     name: "earlier",
-    title: `Forming, Pulumi's state and write gaps: this version against commit ${WITH_SCRIPTS}`,
+    title: "Against an earlier version",
     includes: [
-        "both: the cluster of the sections forming and gaps, with the same configuration, side by side in one sandbox",
-        "state: the characters of `pulumi stack export` without indentation, after forming",
+        `This version runs beside commit ${WITH_SCRIPTS}, in which pods ran shell scripts. Both have the same configuration and the same sandbox.`,
+        "Forming and the write gaps are measured as in their own sections.",
+        "Pulumi's state is the output of `pulumi stack export` after forming, without indentation.",
     ],
     run: async (run, atEnd) => {
         const version = await earlierVersion(WITH_SCRIPTS);
@@ -21,9 +22,20 @@ export const earlier: Section = {
                 await BenchCluster.open(run.replication, engine, { name: "earlier", version }),
             ] as const;
             pair.forEach((cluster) => atEnd(() => cluster.remove()));
-            run.print(`${engine}, forming`);
-            await compare(run, forming(pair[0], "now"), forming(pair[1], "earlier"));
-            await compareState(run, ...pair);
+            const subject = subjectOf(run, engine);
+            await compare(
+                run,
+                { subject, what: "forming" },
+                forming(pair[0], "now"),
+                forming(pair[1], "earlier"),
+            );
+            const [now, before] = [await pair[0].stateSize(), await pair[1].stateSize()];
+            run.record({
+                subject,
+                what: "Pulumi's state",
+                unit: "MB",
+                values: { now: now / 1e6, earlier: before / 1e6 },
+            });
             await compareGaps(run, engine, [
                 pair[0].asContender("now"),
                 pair[1].asContender("earlier"),
@@ -41,11 +53,3 @@ const forming = (cluster: BenchCluster, name: string): Side => ({
         return timed(() => cluster.form());
     },
 });
-
-async function compareState(run: Run, now: BenchCluster, before: BenchCluster): Promise<void> {
-    const [ours, theirs] = [await now.stateSize(), await before.stateSize()];
-    const megabytes = (size: number): string => `${(size / 1e6).toFixed(2)} MB`;
-    run.print(
-        `state: now ${megabytes(ours)}, earlier ${megabytes(theirs)}, RATIO ${(ours / theirs).toFixed(2)}`,
-    );
-}

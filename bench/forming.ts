@@ -1,24 +1,21 @@
 // Benchmark: the time to form a database cluster, compared with the time to start the same pods without Quorum.
 import { BenchCluster, type EngineName } from "./cluster.js";
-import { compare, timed, type Section } from "./measure.js";
+import { compare, subjectOf, timed, type Section } from "./measure.js";
 import { manifestFrom, removePlainServers, startPlainServers } from "./plain-servers.js";
 import { rawPatroni } from "./raw-patroni.js";
 import { removeRaw } from "./raw.js";
 
 export const forming: Section = {
     name: "forming",
-    title: "From nothing to a cluster: `pulumi up` against the same pods without Quorum",
+    title: "Forming a cluster",
     includes: [
-        "both: three pods of the same image with the same resources and disks, one per zone, with the images on the nodes",
-        "ours: plan, objects, the first member formed, two filled from it, replicating; ends when `pulumi up` has ended, " +
-            "all members are ready and a row written through the write Service is on each of them",
-        "theirs, MySQL: `kubectl apply` of one StatefulSet (podManagementPolicy: Parallel), no agent; three separate empty " +
-            "servers; ends when all three run and let the administrator log in",
-        "theirs, PostgreSQL: `kubectl apply` of raw Patroni (see gaps); ends when two replicas stream from its leader",
+        "Both sides start three pods, one in each zone, with the same image, resources and disks. The nodes have the images already.",
+        "Quorum: from the start of `pulumi up` until it has ended, all members are ready, and each has a row that was written through the write Service.",
+        "Plain StatefulSet: from `kubectl apply` until three separate empty MySQL servers let the administrator log in. They do not replicate.",
+        "Raw Patroni: from `kubectl apply` until Patroni without Quorum has a leader and two streaming replicas.",
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
-            run.print(engine);
             const cluster = await BenchCluster.open(run.replication, engine);
             atEnd(() => cluster.remove());
             const { name, prepare, remove } = OTHERS[engine];
@@ -36,7 +33,12 @@ export const forming: Section = {
                 await remove();
                 return duration;
             };
-            await compare(run, { name: "Quorum", measure: ours }, { name, measure: theirs });
+            await compare(
+                run,
+                { subject: subjectOf(run, engine), what: "forming" },
+                { name: "Quorum", measure: ours },
+                { name, measure: theirs },
+            );
         }
     },
 };

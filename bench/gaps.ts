@@ -5,7 +5,7 @@ import { signalPod } from "../test/cluster/kubernetes.js";
 import { compare as rowsOf, sleep, Workload } from "../test/cluster/workload.js";
 import { BenchCluster, type EngineName } from "./cluster.js";
 import type { Contender } from "./contender.js";
-import { compare, type Run, type Section, type Side } from "./measure.js";
+import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
 import { rawGroupReplication } from "./raw-group-replication.js";
 import { rawPatroni } from "./raw-patroni.js";
 import { removeRaw } from "./raw.js";
@@ -68,16 +68,13 @@ const RAW: Readonly<Record<EngineName, () => Promise<Contender>>> = {
 
 export const gaps: Section = {
     name: "gaps",
-    title: "Write gaps: Quorum against the same database in the simplest setup that works",
+    title: "Failover time: write gaps",
     includes: [
-        "both: three members over three zones, the same image, resources, disks and time limits; one client, which " +
-            "writes one row every 20 ms; the gap is the longest time between two acknowledged writes",
-        "ours: written through the write Service; the planned switchover is a changed `primary` and `pulumi up`; MySQL " +
-            "as --replication says",
-        "theirs, PostgreSQL: a StatefulSet with Patroni, written through a Service that selects Patroni's label; the " +
-            "switchover is requested through Patroni's API",
-        "theirs, MySQL: a StatefulSet with group replication, written by a client that finds the primary itself; " +
-            "the switchover is group_replication_set_as_primary, in preStop too",
+        "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms. The benchmark fails if Quorum loses an acknowledged write.",
+        "Both sides have three members over three zones, and the same image, resources, disks and time limits.",
+        "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. PostgreSQL's times include the vote before a promotion.",
+        "Raw Patroni: a StatefulSet with quorum commit, and a Service that selects Patroni's label. Patroni's API makes the switchover.",
+        "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop.",
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -108,7 +105,7 @@ export async function compareGaps(
     pair: readonly [Contender, Contender],
 ): Promise<void> {
     for (const disturbance of DISTURBANCES) {
-        run.print(`${engine}, ${disturbance.name}`);
+        const measured = { subject: subjectOf(run, engine), what: disturbance.name };
         const side = (contender: Contender): Side => ({
             name: contender.name,
             measure: async () => {
@@ -117,7 +114,7 @@ export async function compareGaps(
                 return gap(run, contender, disturbance);
             },
         });
-        await compare(run, side(pair[0]), side(pair[1]));
+        await compare(run, measured, side(pair[0]), side(pair[1]));
     }
 }
 

@@ -1,40 +1,34 @@
-// `make bench`: measures the figures of docs/benchmarks.md. Each is a ratio of two things that are measured alternately in one run.
+// `make bench`: measures and records the figures of docs/benchmarks.md. Each compares things that are measured alternately in one run.
 //   make bench                                     all sections
 //   make bench ARGS="preview rest --rounds 5"      some of them
 //   make bench ARGS="--replication async"          with MySQL's asynchronous replication
 //   make bench ARGS="gaps --engine postgresql"     write gaps of one engine
 //   make bench ARGS="gaps --rounds 1 --busy"       on a busy machine: does not wait for other work to end
+import { execa } from "execa";
 import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { describePlugins, preparePulumi } from "../sandbox/index.js";
+import { commit } from "../test/runner/record.js";
 import { backup } from "./backup.js";
 import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
-import { earlier } from "./earlier.js";
-import { forming } from "./forming.js";
-import { gaps } from "./gaps.js";
 import { load, type Run, type Section } from "./measure.js";
-import { migration } from "./migration.js";
 import { monitoring } from "./monitoring.js";
-import { preview } from "./preview.js";
+import { writePage } from "./page.js";
+import {
+    amount,
+    type Figure,
+    range,
+    ratio,
+    readResults,
+    type Result,
+    withResult,
+    writeResults,
+} from "./record.js";
 import { rest } from "./rest.js";
 import { openSandbox } from "./sandbox.js";
-import { upgrade } from "./upgrade.js";
-
-/** All sections, in the order in which they run. */
-const SECTIONS: readonly Section[] = [
-    preview,
-    forming,
-    rest,
-    gaps,
-    earlier,
-    busy,
-    backup,
-    migration,
-    monitoring,
-    upgrade,
-];
+import { SECTIONS } from "./sections.js";
 
 const DEFAULT_ROUNDS = 3;
 /** Time limit for a command to end after Ctrl-C. */
@@ -86,11 +80,10 @@ function wanted(): Wish {
     return { sections: SECTIONS.filter(isWanted), rounds, replication, engines, busy: values.busy };
 }
 
+const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 1024 ** 3)} GiB, Node ${process.versions.node}`;
+
 async function describeMachine(wish: Wish): Promise<void> {
-    print(
-        `${new Date().toISOString().slice(0, 10)}: ${cpus().length} cores, ` +
-            `${Math.round(totalmem() / 1024 ** 3)} GiB, Node ${process.versions.node}, load average ${load().toFixed(1)}`,
-    );
+    print(`${MACHINE}, load average ${load().toFixed(1)}`);
     if (!needsSandbox(wish)) {
         return;
     }
@@ -99,22 +92,53 @@ async function describeMachine(wish: Wish): Promise<void> {
     describePlugins(plugins).forEach(print);
 }
 
-async function runSection(section: Section, wish: Wish): Promise<void> {
+function describe(figure: Figure): string {
+    const sides = Object.keys(figure.values);
+    const values = sides.map((side) => `${side} ${amount(figure.values[side]!, figure.unit)}`);
+    const ratios = sides.slice(1).map((side) => `RATIO ${ratio(figure, sides[0]!, side) ?? "–"}`);
+    return `${figure.subject}, ${figure.what}: ${[...values, ...ratios].join(", ")}`;
+}
+
+async function measure(section: Section, wish: Wish): Promise<Result> {
     print(`\n${section.title}`);
     section.includes.forEach((line) => print(`  ${line}`));
-    const undo: (() => Promise<unknown>)[] = [];
-    const run: Run = {
-        rounds: wish.rounds,
-        replication: wish.replication,
-        engines: wish.engines,
-        busy: wish.busy,
+    const [figures, failures, loads] = [[] as Figure[], [] as string[], [load()]];
+    const measured = await commit();
+    await runSection(section, {
+        ...wish,
         print: (line) => print(`  ${line}`),
+        record: (figure) => {
+            print(`  ${describe(figure)}`);
+            figures.push(figure);
+            loads.push(load());
+        },
         fail: (line) => {
             print(`  FAILED: ${line}`);
+            failures.push(line);
             process.exitCode = 1;
         },
         signal: interruption.signal,
+    });
+    return {
+        date: new Date().toISOString().slice(0, 10),
+        commit: measured,
+        conditions: `${MACHINE}, load average ${range(loads, 1)}, \`--rounds ${wish.rounds}\``,
+        failures,
+        figures,
     };
+}
+
+/** Updates the record, the page and the charts. The charts' library is among the site's packages, which only site/ may import. */
+async function publish({ name }: Section, result: Result, wish: Wish): Promise<void> {
+    const isWhole = wish.engines.length === ENGINES.length && wish.replication === REPLICATIONS[0];
+    const old = readResults();
+    writeResults({ ...old, [name]: withResult(old[name] ?? [], result, isWhole) });
+    await writePage(SECTIONS);
+    await execa("npm", ["--prefix", "site", "run", "charts"]);
+}
+
+async function runSection(section: Section, run: Run): Promise<void> {
+    const undo: (() => Promise<unknown>)[] = [];
     const work = section.run(run, (step) => undo.push(step));
     try {
         await Promise.race([work, interrupted()]);
@@ -184,7 +208,7 @@ async function main(): Promise<void> {
     try {
         await describeMachine(wish);
         for (const section of wish.sections) {
-            await runSection(section, wish);
+            await publish(section, await measure(section, wish), wish);
         }
     } finally {
         await leave();

@@ -3,6 +3,7 @@
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { EngineName, Replication } from "./cluster.js";
+import type { Figure } from "./record.js";
 
 /** Limit of the load average over one minute. A round that begins above it is repeated. */
 const BUSY = 6;
@@ -35,7 +36,10 @@ export interface Run {
     readonly rounds: number;
     /** Whether to accept a busy machine: no round waits for other work, and none is repeated. */
     readonly busy: boolean;
+    /** Prints progress, which is not recorded. */
     readonly print: (line: string) => void;
+    /** Prints a figure, and records it for docs/benchmarks.md. */
+    readonly record: (figure: Figure) => void;
     /** Reports a promise that Quorum has broken. The measurements go on, and the command fails at its end. */
     readonly fail: (line: string) => void;
     /** Aborted when the user wants to stop. */
@@ -45,12 +49,13 @@ export interface Run {
 /** One benchmark: a comparison with its explanation. */
 export interface Section {
     readonly name: string;
+    /** Its heading in docs/benchmarks.md. */
     readonly title: string;
-    /** What each side of the comparison includes, one line each; printed with the figures. */
+    /** What each side of the comparison includes, as sentences in Markdown. They stand above the figures. */
     readonly includes: readonly string[];
     /** Whether the section needs the sandbox's Kubernetes. Default: true. */
     readonly needsSandbox?: boolean;
-    /** Measures and prints. Functions that are passed to `atEnd` also run after a failure or Ctrl-C, in reverse order. */
+    /** Measures and records. Functions that are passed to `atEnd` also run after a failure or Ctrl-C, in reverse order. */
     readonly run: (run: Run, atEnd: (undo: () => Promise<unknown>) => void) => Promise<void>;
 }
 
@@ -68,8 +73,14 @@ export function median(values: readonly number[]): number {
     return (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle) - 1]!) / 2;
 }
 
-/** Measures all sides alternately. Prints every round, the medians, and the ratio of the first side to each other one. */
-export async function compare(run: Run, ours: Side, ...others: readonly Side[]): Promise<void> {
+/** Measures all sides alternately. Prints every round, and records the medians in seconds. */
+export async function compare(
+    run: Run,
+    measured: Pick<Figure, "subject" | "what">,
+    ours: Side,
+    ...others: readonly Side[]
+): Promise<void> {
+    run.print(`${measured.subject}, ${measured.what}`);
     const sides = [ours, ...others];
     const rounds: Round[] = [];
     const isEnough = (): boolean =>
@@ -86,20 +97,20 @@ export async function compare(run: Run, ours: Side, ...others: readonly Side[]):
         run.print(`round ${rounds.length}: ${describe(rounds.at(-1)!, sides)}`);
     }
     const used = quietest(rounds, run.rounds);
-    const medians = sides.map((_, place) => median(used.map(({ times }) => times[place]!)));
-    run.print(
-        `medians of the ${used.length} rounds with the lowest load: ` +
-            sides.map(({ name }, place) => `${name} ${seconds(medians[place]!)}`).join(", "),
-    );
-    others.forEach(({ name }, place) => {
-        const ratios = used.map(({ times }) => times[0]! / times[place + 1]!);
-        const against = others.length > 1 ? ` to ${name}` : "";
-        run.print(
-            `RATIO${against} ${(medians[0]! / medians[place + 1]!).toFixed(2)} (single rounds: ` +
-                `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}; load average ${loads(used)})`,
-        );
+    const medianOf = (place: number) => median(used.map(({ times }) => times[place]!)) / 1000;
+    run.record({
+        ...measured,
+        unit: "s",
+        values: Object.fromEntries(sides.map(({ name }, place) => [name, medianOf(place)])),
+        ratios: used.map(({ times }) => times[0]! / times[1]!),
     });
 }
+
+/** The subject of an engine's figures. */
+export const subjectOf = ({ replication }: Run, engine: EngineName): string =>
+    engine === "postgresql"
+        ? "PostgreSQL"
+        : `MySQL, ${replication === "group" ? "group" : "asynchronous"} replication`;
 
 /** The rounds with the lowest load. They are never chosen by their result. */
 function quietest(rounds: readonly Round[], count: number): Round[] {
@@ -125,8 +136,3 @@ export const seconds = (milliseconds: number): string =>
 const describe = ({ times, load }: Round, sides: readonly Side[]): string =>
     sides.map(({ name }, place) => `${name} ${seconds(times[place]!)}, `).join("") +
     `load average ${load.toFixed(1)}${load > BUSY ? " (busy)" : ""}`;
-
-const loads = (rounds: readonly Round[]): string => {
-    const all = rounds.map((each) => each.load);
-    return `${Math.min(...all).toFixed(1)} to ${Math.max(...all).toFixed(1)}`;
-};

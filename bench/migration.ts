@@ -7,17 +7,19 @@ import { Move as MysqlMove } from "../test/migration/mysql/move.js";
 import { Bench } from "../test/servers/pods.js";
 import { Move as PostgresqlMove } from "../test/migration/postgresql/move.js";
 import { OLD_PASSWORD, Server } from "../test/servers/servers.js";
-import { load, type Run, type Section } from "./measure.js";
+import { type Run, type Section } from "./measure.js";
 
 /** The size of the table, in thousands of rows of a kilobyte. */
 const MEGABYTES = 1000;
 
 const ENGINES = {
     postgresql: {
+        subject: "From PostgreSQL 16",
         release: "postgresql-16",
         dump: "pg_dump --host=/quorum/sockets --username=postgres shop",
     },
     mysql: {
+        subject: "From MySQL 8.0",
         release: "mysql-8.0",
         dump: "mysqldump --no-defaults --socket=/quorum/sockets/mysql.sock --user=root --single-transaction --set-gtid-purged=OFF shop",
     },
@@ -25,11 +27,11 @@ const ENGINES = {
 
 export const migration: Section = {
     name: "migration",
-    title: "A migration from an older server",
+    title: "Migration",
     includes: [
-        `one table of ${MEGABYTES} MB, and three drivers that write. One member, without Kubernetes. It needs micromamba`,
-        "comparison: the cutover's comparison of all rows, on both servers at once",
-        "dump: the vendor's dump of the old server alone, to /dev/null",
+        `An older server has one table of ${MEGABYTES} MB, and three drivers write to it. The new cluster has one member, without Kubernetes. The benchmark needs micromamba, and has one round.`,
+        "Quorum: [the cutover](migrate.md#the-comparison) compares all rows. It reads both servers at once, on the same machine.",
+        "Dump: the vendor's tool reads the old server alone, and writes to /dev/null.",
     ],
     needsSandbox: false,
     run: async (run, atEnd) => {
@@ -42,8 +44,8 @@ export const migration: Section = {
     },
 };
 
-async function measure({ print }: Run, bench: Bench, engine: keyof typeof ENGINES): Promise<void> {
-    const { release, dump } = ENGINES[engine];
+async function measure({ record }: Run, bench: Bench, engine: keyof typeof ENGINES): Promise<void> {
+    const { subject, release, dump } = ENGINES[engine];
     const { ballast, administrator } = new PlainServer(release).dialect;
     const old = await Server.old(bench, release);
     await old.run("CREATE DATABASE shop");
@@ -69,11 +71,19 @@ async function measure({ print }: Run, bench: Bench, engine: keyof typeof ENGINE
         };
         const { at, proof } = (JSON.parse(data.follower) as Progress).done!;
         const comparing = perGigabyte((proof!.ended - proof!.began) / 1000);
-        print(`${release}, load average ${load().toFixed(1)}`);
-        print(
-            `  seconds for each GB: comparison ${comparing.toFixed(1)}, dump ${dumping.toFixed(1)}, RATIO ${(comparing / dumping).toFixed(2)}`,
-        );
-        print(`  time without writes: ${((at - proof!.closedAt) / 1e6).toFixed(1)} s`);
+        const closed = (at - proof!.closedAt) / 1e6;
+        record({
+            subject,
+            what: "reading all rows, for each GB",
+            unit: "s",
+            values: { Quorum: comparing, dump: dumping },
+        });
+        record({
+            subject,
+            what: "time without writes at the cutover",
+            unit: "s",
+            values: { Quorum: closed },
+        });
     } finally {
         await writers.stop();
     }

@@ -6,7 +6,7 @@ import { Database, NUMBERED, Writers } from "../test/cluster/backup.js";
 import { Monitor } from "../test/cluster/monitoring.js";
 import { succeeded } from "../test/cluster/stack.js";
 import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
-import { load, median, type Run, type Section } from "./measure.js";
+import { median, type Run, type Section, subjectOf } from "./measure.js";
 
 const CLIENTS = 4;
 /** The time of one side in a round. It includes two scrapes of each pod. */
@@ -16,11 +16,11 @@ const GOAL = 0.98;
 
 export const monitoring: Section = {
     name: "monitoring",
-    title: "The add-on monitoring",
+    title: "Monitoring",
     includes: [
-        `${CLIENTS} clients insert rows without a pause for ${LOAD_SECONDS} s, into one cluster of three members`,
-        "the add-on is turned on and off between two measurements, and the side that begins a round alternates",
-        "with the add-on: three exporters, the scrapes and the rules. Prometheus runs on this machine in both cases",
+        `${CLIENTS} clients insert rows without a pause for ${LOAD_SECONDS} s, into one cluster of three members.`,
+        "[The add-on](monitoring.md) is turned on and off between two measurements. It adds three exporters, the scrapes and the rules. Prometheus runs on the same machine in both cases.",
+        `The goal is a ratio of at least ${GOAL}. If single rounds differ by more than that allows, the ratio does not prove it.`,
     ],
     run: async (run, atEnd) => {
         atEnd(removePrometheus);
@@ -30,14 +30,13 @@ export const monitoring: Section = {
             const made = [await Database.open(subject, "bench-monitored")];
             const remove = async () => made.pop()?.lose();
             atEnd(remove);
-            run.print(subject.title);
-            await compareWrites(run, made[0]!);
+            await compareWrites(run, subjectOf(run, engine), made[0]!);
             await remove();
         }
     },
 };
 
-async function compareWrites(run: Run, database: Database): Promise<void> {
+async function compareWrites(run: Run, subject: string, database: Database): Promise<void> {
     const monitor = new Monitor(database.name);
     await monitor.start(false);
     succeeded(await database.up());
@@ -55,12 +54,13 @@ async function compareWrites(run: Run, database: Database): Promise<void> {
             rates[side].push(await writesPerSecond(run, database));
         }
     }
-    const [on, off] = [median(rates.with), median(rates.without)];
-    const ratios = rates.with.map((rate, round) => (rate / rates.without[round]!).toFixed(2));
-    run.print(
-        `  writes a second: with the add-on ${on.toFixed(1)}, without ${off.toFixed(1)}, RATIO ${(on / off).toFixed(3)} (goal: at least ${GOAL})`,
-    );
-    run.print(`  single rounds: ${ratios.join(", ")}; load average ${load().toFixed(1)}`);
+    run.record({
+        subject,
+        what: "throughput",
+        unit: "writes/s",
+        values: { "with the add-on": median(rates.with), without: median(rates.without) },
+        ratios: rates.with.map((rate, round) => rate / rates.without[round]!),
+    });
 }
 
 async function writesPerSecond({ signal }: Run, database: Database): Promise<number> {

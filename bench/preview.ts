@@ -78,12 +78,12 @@ const side = (name: string, program: Program, expected: number) => ({
 
 export const preview: Section = {
     name: "preview",
-    title: "Preview: processor time of a program with Quorum's package against a hand-written one",
+    title: "Preview",
     needsSandbox: false,
     includes: [
-        "both: the program's own process, in JavaScript, started as the Pulumi CLI starts it, against the tests' engine; no CLI, no provider",
-        "Quorum: the packed package, new databases of three MySQL members, and the component's look at a real API server",
-        "hand-written: the same resources with the same inputs; no look, no checks, no dependencies between the resources",
+        "The figure is the processor time of the program's own process in a preview, without the CLI and providers. Both programs are JavaScript, and run against the tests' engine.",
+        "Quorum: the packed package plans new databases of three MySQL members. The component looks at a real API server.",
+        "Hand-written: the same resources with the same inputs, but no checks and no dependencies between them. Unlike Quorum, it pays for the stack traces that Pulumi's SDK takes for every property.",
     ],
     run: async (options, atEnd) => {
         const folder = mkdtempSync(join(tmpdir(), "quorum-bench-"));
@@ -104,9 +104,10 @@ export const preview: Section = {
             // Only an update knows all inputs. The tests' engine creates nothing in Kubernetes.
             const resources = resourcesOf(await run(ours, false));
             writeFileSync(file, JSON.stringify(resources));
-            options.print(`databases: ${count}, resources: ${resources.length}`);
+            const what = `${count} database${count > 1 ? "s" : ""}, ${resources.length} resources`;
             await compare(
                 options,
+                { subject: "Processor time", what },
                 side("Quorum", ours, resources.length),
                 side("hand-written", handWritten, resources.length),
             );

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { kubectl } from "../sandbox/index.js";
 import { BenchCluster, CLUSTER } from "./cluster.js";
-import { load, median, type Run, type Section } from "./measure.js";
+import { median, type Run, type Section, subjectOf } from "./measure.js";
 
 /** kubelet measures containers about every 10 s, and quiet ones less often. */
 const INTERVAL_MILLISECONDS = 10_000;
@@ -42,12 +42,10 @@ interface Sample {
 
 export const rest: Section = {
     name: "rest",
-    title: "Memory and processor time that a cluster at rest needs in addition to the database",
+    title: "Memory and processor time at rest",
     includes: [
-        "a formed cluster of three MySQL members without load",
-        "pods: all in the cluster's namespaces or with its label, except the members and pods that have ended",
-        "agent sidecars: the other containers in the members' pods, as kubelet measures their control groups",
-        "database: the container with mysqld in the same pods",
+        "The cluster has three MySQL members and no load. The benchmark fails if any other pod stays running.",
+        "The kubelets measure the containers in the members' pods. The database is the container with mysqld, and the [agent](architecture.md#programs-in-pods) is the rest.",
     ],
     run: async (run, atEnd) => {
         const cluster = await BenchCluster.open(run.replication);
@@ -142,7 +140,8 @@ function millicores(first: Sample, later: readonly Sample[]): number {
     return (1000 * (last.spent - first.spent)) / (last.at - first.at);
 }
 
-function report({ print }: Run, samples: readonly Sample[][]): void {
+function report(run: Run, samples: readonly Sample[][]): void {
+    const subject = subjectOf(run, "mysql");
     const total = (isCounted: (each: Sample) => boolean, kind: "rss" | "workingSet"): number =>
         median(
             samples.map((round) =>
@@ -151,23 +150,18 @@ function report({ print }: Run, samples: readonly Sample[][]): void {
         );
     const isDatabase = ({ container }: Sample): boolean => container === DATABASE;
     const isAgent = (each: Sample): boolean => !isDatabase(each);
-    const counted = samples[0]!.filter(isAgent).length;
-    for (const [kind, title] of [
-        ["rss", "resident (anonymous) memory"],
-        ["workingSet", "working set (with the page cache in use)"],
+    for (const [kind, what] of [
+        ["rss", "anonymous memory of three members"],
+        ["workingSet", "working set of three members"],
     ] as const) {
-        const [agents, database] = [total(isAgent, kind), total(isDatabase, kind)];
-        print(
-            `${title}: ${counted} agent sidecars ${(agents / MIB).toFixed(1)} MiB, ` +
-                `database ${(database / MIB).toFixed(1)} MiB, RATIO ${(agents / database).toFixed(4)}`,
-        );
+        const values = {
+            agent: total(isAgent, kind) / MIB,
+            database: total(isDatabase, kind) / MIB,
+        };
+        run.record({ subject, what, unit: "MiB", values });
     }
-    const [agent, server] = [isAgent, isDatabase].map((isCounted) =>
-        median(samples[0]!.filter(isCounted).map((first) => millicores(first, samples.at(-1)!))),
-    );
-    print(
-        `processor time of one member: agent sidecar ${agent!.toFixed(1)} mCPU, ` +
-            `database ${server!.toFixed(1)} mCPU, RATIO ${(agent! / server!).toFixed(2)}`,
-    );
-    print(`medians of ${samples.length} samples, load average ${load().toFixed(1)}`);
+    const spent = (isCounted: (each: Sample) => boolean): number =>
+        median(samples[0]!.filter(isCounted).map((first) => millicores(first, samples.at(-1)!)));
+    const values = { agent: spent(isAgent), database: spent(isDatabase) };
+    run.record({ subject, what: "processor time of one member", unit: "mCPU", values });
 }

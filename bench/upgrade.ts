@@ -3,19 +3,19 @@ import { type Database, Writers } from "../test/cluster/backup.js";
 import { longestGap, OLD_IN_NEW_IMAGE, openShop } from "../test/cluster/major-upgrade.js";
 import { LOCAL_STORAGE, succeeded } from "../test/cluster/stack.js";
 import { postgresql } from "../test/cluster/subjects.js";
-import { load, type Section, timed } from "./measure.js";
+import { type Section, timed } from "./measure.js";
 
 const GIGABYTES = [1, 4];
 
 export const upgrade: Section = {
     name: "upgrade",
-    title: "PostgreSQL 17 to 18",
+    title: "Major upgrade",
     includes: [
-        "one round for each size: a shop's schema with one large table. It needs micromamba",
-        "Quorum: the longest time between two acknowledged writes while `pulumi up` upgrades three members",
-        "bare: stop, pg_upgrade --link and start of one server without replicas, on a copy in the primary's pod",
+        "The data is a shop's schema with one large table. The benchmark needs micromamba, and has one round for each size.",
+        "Quorum: the longest time between two acknowledged writes while `pulumi up` [upgrades](upgrades.md) three members.",
+        "Bare pg_upgrade: the stop, `pg_upgrade --link` and start of one server without replicas, on a copy in the primary's pod.",
     ],
-    run: async ({ engines, print, fail }, atEnd) => {
+    run: async ({ engines, record, fail }, atEnd) => {
         for (const gigabytes of engines.includes("postgresql") ? GIGABYTES : []) {
             const storage = { ...LOCAL_STORAGE, size: "20Gi" };
             const database = await openShop("bench-major", gigabytes * 1000, {
@@ -33,10 +33,12 @@ export const upgrade: Section = {
             await writers.stop();
             const { lost } = writers.wrongAt(Date.now(), await database.rows());
             if (lost.length > 0) fail(`${lost.length} acknowledged writes are lost`);
-            print(
-                `${gigabytes} GB: Quorum ${ours.toFixed(1)} s, bare ${bare.toFixed(1)} s, ${(ours - bare).toFixed(1)} s more, ` +
-                    `RATIO ${(ours / bare).toFixed(2)}, load average ${load().toFixed(1)}`,
-            );
+            record({
+                subject: "PostgreSQL 17 to 18",
+                what: `time without writes, ${gigabytes} GB`,
+                unit: "s",
+                values: { Quorum: ours, "bare pg_upgrade": bare },
+            });
             await database.lose();
         }
     },

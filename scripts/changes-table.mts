@@ -1,8 +1,10 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
-// and the dashboard of the add-on monitoring.
+// the dashboard of the add-on monitoring, and docs/benchmarks.md from its record.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
+import { writePage } from "../bench/page.js";
+import { SECTIONS } from "../bench/sections.js";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
 import { wholeDashboard } from "./dashboard.js";
@@ -21,3 +23,4 @@ await write(
     "components/addons/monitoring/generated-dashboard.json",
     JSON.stringify(wholeDashboard()),
 );
+await writePage(SECTIONS);

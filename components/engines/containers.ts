@@ -29,7 +29,7 @@ const NODE_OPTIONS = {
     others: ["--no-concurrent-recompilation", "--no-concurrent-sparkplug"],
 };
 
-/** An agent at rest uses less than 10 mCPU and 50 MiB (docs/benchmarks.md). */
+/** An agent at rest uses less than 10 mCPU and 50 MiB (docs/architecture.md). */
 const AGENT_RESOURCES = { cpu: "10m", memory: "96Mi" };
 const JOB_RESOURCES = { cpu: "50m", memory: "128Mi" };
 

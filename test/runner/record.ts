@@ -70,9 +70,9 @@ export function addResult(name: string, result: Result, isWhole: boolean): void 
 const git = async (args: readonly string[], cwd = ROOT): Promise<string> =>
     (await execa("git", args, { cwd, reject: false })).stdout;
 
-/** The last commit that has changed more than the record, followed by `+` if the checkout has further such changes. */
+/** The last commit that has changed more than the records, followed by `+` if the checkout has further such changes. */
 export async function commit(checkout = ROOT): Promise<string> {
-    const tested = ["--", ".", ":!docs/conformance*"];
+    const tested = ["--", ".", ":!docs/conformance*", ":!docs/benchmarks*"];
     const last = await git(["log", "-1", "--format=%h", ...tested], checkout);
     return (await git(["status", "--porcelain", ...tested], checkout)) === "" ? last : `${last}+`;
 }

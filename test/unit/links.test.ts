@@ -1,21 +1,16 @@
 // Links of the documents: each leads to a file, and its anchor to a heading there. So does each page that the code names.
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { execaSync } from "execa";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 
 const ROOT = path.resolve(import.meta.dirname, "../..");
-const NOT_OURS = ["node_modules", "dist", ".git"];
+const LISTING = ["ls-files", "--cached", "--others", "--exclude-standard"];
 
 /** What people wrote: no golden files and no answers of databases. */
-const files = readdirSync(ROOT, { withFileTypes: true })
-    .filter(({ name }) => !NOT_OURS.includes(name))
-    .flatMap((entry) =>
-        entry.isDirectory()
-            ? readdirSync(path.join(ROOT, entry.name), { recursive: true, encoding: "utf8" })
-                  .filter((file) => !/node_modules|golden|transcripts/.test(file))
-                  .map((file) => path.join(entry.name, file))
-            : [entry.name],
-    );
+const files = execaSync("git", LISTING, { cwd: ROOT, lines: true }).stdout.filter(
+    (file) => !/golden|transcripts/.test(file) && existsSync(path.join(ROOT, file)),
+);
 
 const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
 const pages = files.filter((file) => file.endsWith(".md"));

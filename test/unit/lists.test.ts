@@ -1,11 +1,11 @@
-// No test and no benchmark is forgotten by test/lists.ts.
+// No test is forgotten by test/lists.ts.
 import { execa } from "execa";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { JsonTestResults } from "vitest/node";
-import { BENCHMARKS, filesOf, LISTS, ROOT, SHORT } from "../lists.js";
+import { filesOf, LISTS, ROOT, SHORT } from "../lists.js";
 import { unless } from "../cluster/skipped.js";
 import { isLack, lackOf } from "../lacks.js";
 import { hasFailed, outcomesOf, REPORTER } from "../runner/outcome.js";
@@ -28,13 +28,6 @@ test("every file of `make test` exists", () => {
             .flat()
             .filter((file) => !LISTED.includes(file)),
     ).toEqual([]);
-});
-
-test("every benchmark is listed", () => {
-    const [, sections] = /const SECTIONS.*= \[([^\]]+)\]/.exec(
-        readFileSync("bench/main.ts", "utf8"),
-    )!;
-    expect(sections!.match(/\w+/g)).toEqual(BENCHMARKS);
 });
 
 test("a file fails if it has no result, or if vitest fails without a reason", () => {
