@@ -62,7 +62,7 @@ export async function requestOf(asked: Asked) {
     // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
     if (!pulumi.runtime.isDryRun() && (inspection.isLater || unknown.length > 0)) {
         throw new Refusal(
-            `${checked.name}: a resource that the database depends on has failed or was left out, so nothing was changed.`,
+            `${checked.name}: a resource that the database depends on has failed or was left out, so nothing was changed. Correct that, and run the whole update again.`,
         );
     }
     // Rights come first, because the provider's read would fail without them.

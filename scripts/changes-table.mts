@@ -1,5 +1,5 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
-// the dashboard of the add-on monitoring, and docs/benchmarks.md from its record.
+// the dashboard of the add-on monitoring, docs/benchmarks.md from its record, and docs/messages.md from the source.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
@@ -8,6 +8,7 @@ import { SECTIONS } from "../bench/sections.js";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
 import { wholeDashboard } from "./dashboard.js";
+import { messagesPage, readEntries } from "./messages/page.js";
 
 const ROOT = path.resolve(import.meta.dirname, "..");
 
@@ -24,3 +25,5 @@ await write(
     JSON.stringify(wholeDashboard()),
 );
 await writePage(SECTIONS);
+// Prettier would need seconds for this page, in each run of its test too.
+writeFileSync(path.join(ROOT, "docs/messages.md"), messagesPage(readEntries(ROOT).entries));

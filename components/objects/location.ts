@@ -152,7 +152,7 @@ async function checkKubernetes(stored: Stored, provider: string, settings: Clien
     };
     const uid = await read().catch((error: unknown) => {
         throw new Refusal(
-            `${stored.name}: the running database could not be read from Kubernetes with the new kubeconfig or context (${reasonOf(error)}), so nothing was changed.`,
+            `${stored.name}: the running database could not be read from Kubernetes with the new kubeconfig or context (${reasonOf(error)}), so nothing was changed. Check both, and run the update again.`,
         );
     });
     const findings = otherKubernetes(byZone(stored.kubernetes!)[zone]!, uid ?? NO_NAMESPACE, zone);

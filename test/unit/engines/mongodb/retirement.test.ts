@@ -72,7 +72,7 @@ test("a member that has become primary meanwhile does not leave", async () => {
         return undefined;
     };
     expect((await scene.membership()).output).toContain(
-        `REFUSED: ${D} leads: it cannot leave. Nothing was removed.`,
+        `REFUSED: ${D} leads: it cannot leave. Nothing was removed. Run pulumi up again: it moves the leadership first.`,
     );
     expect(scene.set.steps).toEqual([]);
 });

@@ -58,7 +58,7 @@ describe("a record without a cluster", () => {
         const scene = new MysqlScene("group", {}).letLead(A);
         scene.imitation.set(B, STARTED, { cluster: "other" });
         expect((await scene.update()).output).toContain(
-            `REFUSED: ${A} leads cluster ${ID}, and ${B} holds data of another one`,
+            `REFUSED: ${A} leads cluster ${ID}, and ${B} holds data of another one. Save that data if it is needed, and give the member an empty disk.`,
         );
     });
 

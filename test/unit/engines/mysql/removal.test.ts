@@ -193,7 +193,7 @@ describe("a stack that takes over the data of an earlier one", () => {
     test("refuses the data of two clusters", async () => {
         const { leaders, output } = await adopt([OLD, OLD, { cluster: "other" }]);
         expect(output).toContain(
-            `REFUSED: ${C} holds data of cluster other, and another one that of ${ID}`,
+            `REFUSED: ${C} holds data of cluster other, and another one that of ${ID}. Remove the data that is not wanted from the disks.`,
         );
         expect(leaders).toEqual([]);
     });

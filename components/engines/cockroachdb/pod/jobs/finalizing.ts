@@ -22,7 +22,7 @@ export async function checkNoneDead(job: MembershipJob, database: Database): Pro
     const dead = nodes.find(({ state, member }) => state !== "left" && !hasLiveNode(nodes, member));
     if (!dead) return;
     throw new Refused(
-        `${named(dead)} is dead and not decommissioned: an upgrade is finalized only when every node runs the new release. Nothing was changed.`,
+        `${named(dead)} is dead and not decommissioned: an upgrade is finalized only when every node runs the new release. Nothing was changed. Bring it back, and run pulumi up again.`,
     );
 }
 

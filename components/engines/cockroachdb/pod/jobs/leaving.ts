@@ -29,7 +29,7 @@ export class Decommissioning {
         const away = members.find((member) => !hasLiveNode(nodes, member));
         if (away !== undefined) {
             throw new Refused(
-                `${away} is down or not healthy (is_live or is_available is false): no node may leave meanwhile. Nothing was removed.`,
+                `${away} is down or not healthy (is_live or is_available is false): no node may leave meanwhile. Nothing was removed. Bring it back, and run pulumi up again.`,
             );
         }
         const zone = await this.job.retry("the number of replicas could not be read", () =>

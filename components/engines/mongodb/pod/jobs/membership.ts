@@ -110,7 +110,7 @@ async function refuseForeignData(job: SetJob, member: string): Promise<void> {
     if (!found[member] || found[member] === clusterId) return;
     throw new Refused(
         `${member} holds data of cluster ${found[member]}, and this cluster is ${clusterId}. ` +
-            "Its disk is left as it is, and its database does not start. Nothing was removed.",
+            "Its disk is left as it is, and its database does not start. Nothing was removed. Save that data if it is needed, and give the member an empty disk.",
     );
 }
 

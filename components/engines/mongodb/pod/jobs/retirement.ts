@@ -42,7 +42,9 @@ export async function moveAway(
         return;
     }
     if (members.includes(leader))
-        throw new Refused(`${leader} leads: it cannot leave. Nothing was removed.`);
+        throw new Refused(
+            `${leader} leads: it cannot leave. Nothing was removed. Run pulumi up again: it moves the leadership first.`,
+        );
     const leaving = listed.map(nameOf);
     const names = leaving.join(", ");
     await awaitHealthy(job, primary, "not every member that stays is PRIMARY or SECONDARY");

@@ -67,7 +67,7 @@ export function chooseLeader(
     for (const [member, { cluster }] of states) {
         if (cluster === clusterId) continue;
         throw new Refused(
-            `${member} holds data of cluster ${cluster}, and another one that of ${clusterId}`,
+            `${member} holds data of cluster ${cluster}, and another one that of ${clusterId}. Remove the data that is not wanted from the disks.`,
         );
     }
     const all = union([first], [...states.keys()]).filter((member) => states.has(member));

@@ -189,7 +189,7 @@ async function switchOver(context: Context, old: string): Promise<void> {
     } catch {
         await takeBack();
         throw new Refused(
-            `${primary} did not receive every transaction of ${old} within ${SWITCHOVER_SECONDS} s; ${old} goes on leading`,
+            `${primary} did not receive every transaction of ${old} within ${SWITCHOVER_SECONDS} s; ${old} goes on leading. Run pulumi up again when ${primary} has caught up.`,
         );
     }
     await openForWrites(context, primary);

@@ -78,7 +78,7 @@ async function takeRunning(
         if (cluster === clusterId) holders.push(member);
         else if (cluster) {
             throw new Refused(
-                `${leader} leads cluster ${clusterId}, and ${member} holds data of another one`,
+                `${leader} leads cluster ${clusterId}, and ${member} holds data of another one. Save that data if it is needed, and give the member an empty disk.`,
             );
         }
     }

@@ -26,7 +26,9 @@ export function membershipVerbs(context: Context): MembershipVerbs {
         async mayLeave(members) {
             const { primary } = await job.readRecord();
             if (members.includes(primary)) {
-                throw new Refused(`${primary} leads: it cannot leave. Nothing was removed.`);
+                throw new Refused(
+                    `${primary} leads: it cannot leave. Nothing was removed. Run pulumi up again: it moves the leadership first.`,
+                );
             }
         },
         async finish() {

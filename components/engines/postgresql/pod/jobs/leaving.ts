@@ -54,7 +54,9 @@ export async function stopDraining({ job }: Cluster): Promise<void> {
 async function refuseLeader(cluster: Cluster, leaving: readonly string[]): Promise<void> {
     const leader = await cluster.awaitLeader();
     if (leaving.includes(leader)) {
-        throw new Refused(`${leader} leads: it cannot leave. Nothing was removed.`);
+        throw new Refused(
+            `${leader} leads: it cannot leave. Nothing was removed. Run pulumi up again: it moves the leadership first.`,
+        );
     }
 }
 
