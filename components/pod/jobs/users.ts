@@ -71,7 +71,7 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     const results = [
         names.length > 0
             ? `these users have their rights: ${listOf(names)}`
-            : "quorum:users names no user",
+            : "there are no further users to create",
         ...(removed.length > 0 ? [`These are locked: ${listOf(removed)}`] : []),
         ...new Set(accounts.remarks),
     ];

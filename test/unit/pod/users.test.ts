@@ -205,7 +205,7 @@ test("a user is locked while a member is silent, which the last line names, and 
     server.silent.add(B);
     const { output } = await run(server, {});
     expect(output.split("\n").at(-1)).toBe(
-        `done: quorum:users names no user. These are locked: bi. ${B} is down, lags or cannot list its sessions, so it may still serve bi as before: restart it if it runs.`,
+        `done: there are no further users to create. These are locked: bi. ${B} is down, lags or cannot list its sessions, so it may still serve bi as before: restart it if it runs.`,
     );
     expect(new Set(server.sessions.map(({ member }) => member))).toEqual(new Set([B]));
     server.silent.clear();

@@ -96,6 +96,12 @@ test("a cluster that is as planned is not changed", async () => {
     expect([cluster.record, cluster.events, cluster.sent(/CREATE/)]).toEqual([before, [], []]);
 });
 
+test("the job's lines are for people, because updates and rehearsals show them", async () => {
+    const { output } = await new Cluster().run({}, { patroni: { synchronous_mode: "quorum" } });
+    expect(output).toContain("Patroni has its settings");
+    expect(output).not.toMatch(/[{}]/);
+});
+
 test("the progress of the copy to a member is reported", async () => {
     const cluster = new Cluster();
     cluster.servers[C] = undefined;

@@ -155,5 +155,5 @@ async function configurePatroni(cluster: Cluster): Promise<void> {
     await job.await("Patroni does not take its settings", () =>
         job.lookAtRecord().then(() => dcs.configure(patroni)),
     );
-    job.log(`settings: ${JSON.stringify(patroni)}`);
+    job.log("Patroni has its settings");
 }
