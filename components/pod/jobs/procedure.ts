@@ -89,7 +89,7 @@ async function form(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
         await job.step(`form the cluster on ${forming}`);
         await job.changeRecord(formed(await verbs.form(forming)));
     }
-    job.log(`the cluster is ${job.record.clusterId}`);
+    job.log(`the cluster has formed; its ID is ${job.record.clusterId}`);
 }
 
 /**

@@ -63,7 +63,7 @@ describe("an empty record", () => {
     test("names the member that forms a cluster, if none runs", async () => {
         const scene = new MongoScene([], NO_CLUSTER);
         expect((await scene.membership()).output).toContain(
-            `REFUSED: ${A} did not form the cluster within 60 seconds`,
+            `REFUSED: ${A} has not formed the cluster within 60 seconds`,
         );
         expect(scene.api.record.forming).toBe(A);
     });

@@ -488,7 +488,7 @@ describe("a record without a cluster", () => {
             [B]: { is: "streaming", says: { database_system_identifier: "9" } },
         };
         expect((await cluster.run({ timeout: 50, forms: B })).output).toContain(
-            `REFUSED: ${B} did not form the cluster`,
+            `REFUSED: ${B} has not formed the cluster`,
         );
         expect(cluster.record.clusterId).toBe("");
     });

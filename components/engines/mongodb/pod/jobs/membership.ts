@@ -74,7 +74,7 @@ async function findRunning(job: SetJob, primary: Primary): Promise<Formed | unde
 }
 
 async function form(job: SetJob, member: string): Promise<Formed> {
-    const clusterId = await job.await(`${member} did not form the cluster`, async () => {
+    const clusterId = await job.await(`${member} has not formed the cluster`, async () => {
         const record = await job.lookAtRecord();
         return record.clusterId || record.found[member];
     });

@@ -88,14 +88,14 @@ async function findRunning(cluster: Cluster): Promise<Formed | undefined> {
 async function form(cluster: Cluster, member: string): Promise<Formed> {
     const { job, members } = cluster;
     await job.await(
-        `${member} did not form the cluster`,
+        `${member} has not formed the cluster`,
         async () =>
             Boolean((await job.lookAtRecord()).found[member]) ||
             (await cluster.leader()) === member,
     );
     const found = job.record.found[member];
     if (found) {
-        if (job.plan.own.hasOrigin) job.log(`${member} has the data of quorum:origin`);
+        if (job.plan.own.hasOrigin) job.log(`${member} has started with the origin's data`);
         else await refuseUnlessAdopted(job, member, found);
         return { clusterId: found, holders: [member] };
     }

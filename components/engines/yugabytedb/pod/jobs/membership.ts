@@ -121,7 +121,7 @@ async function findRunning(job: Job, universe: Universe): Promise<Formed | undef
 
 /** All masters form the universe together. There is no tserver yet. */
 async function form(job: Job, universe: Universe): Promise<Formed> {
-    await job.await("the masters did not form a universe", async () => {
+    await job.await("the masters have not formed a universe", async () => {
         await refuseForeignDisks(job);
         return without(universe.masters, ...(await universe.alive("master"))).length === 0;
     });
