@@ -1468,7 +1468,7 @@
     - It [compares table …; … % of the data is
     - No comparison has ended yet
     - "these users have their rights: [… / none]"
-    - quorum:users names no user
+    - there are no further users to create
     - "These are locked: [… / none]"
     - "… a month; without price: …"
     - "Cost: [… a month / at least … a month,"
