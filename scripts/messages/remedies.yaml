@@ -702,14 +702,13 @@
     - "node … (…) runs [… / an unknown version]: the"
 
 - remedy:
-    Set `quorum:zones` and `quorum:name` back to the values with which the masters were created. If a master was added by hand, remove
+    Set `quorum:zones` back to the value with which the masters were created. If a master was added by hand, remove
     it with `yb-admin`.
   for:
     - master … is not in the plan, and masters cannot
 
 - remedy:
-    "Check `quorum:kubeconfig` and `quorum:context`, the login, and that Kubernetes answers: `kubectl get namespaces` must work with
-    them. Then run the command again."
+    "Check `quorum:kubeconfig` and `quorum:context`, the login, and that Kubernetes answers: `kubectl version` must reach the server with them. Then run the command again."
   for:
     - this process has no kubeconfig
     - "…: the running database could not be read from Kubernetes"
@@ -896,7 +895,7 @@
   for:
     - is less than … …
 
-- remedy: Choose a shorter `quorum:name` or `quorum:namespace`.
+- remedy: Check `quorum:clusterDomain`, or choose a shorter `quorum:name` or `quorum:namespace`.
   for:
     - "is too long: the address … would have … characters,"
 
@@ -1198,7 +1197,7 @@
   for:
     - "… has lost its disk: it creates no new universe,"
 
-- remedy: Restart the members with `quorum restart`.
+- remedy: Restart each member with `quorum restart MEMBER`, the masters first.
   for:
     - some of the promoted flags work only after a restart
 
