@@ -7,10 +7,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, stringify } from "yaml";
 import { ENGINES } from "../components/engines";
-import { bundleOf, packagedFile } from "../components/engines/bundle";
+import { build, packagedFile } from "../components/engines/bundle";
 import { sourceOf } from "../components/engines/files";
 import { bundleClient, bundleCommand, bundleZod } from "./bundle-libraries";
 import { withComments } from "./describe-keys";
+import { NOTICES, noticesOf } from "./notices";
 
 /** The programs that pods run, and the drivers. */
 const BUNDLED = Object.values(ENGINES).flatMap((engine) => [
@@ -40,13 +41,19 @@ cpSync("components", join(values.outDir, "components"), {
     recursive: true,
     filter: (file) => !file.endsWith(".ts"),
 });
-bundleClient(join(values.outDir, "components", "running"));
-bundleZod(join(values.outDir, "components"));
-void bundleCommand(join(values.outDir, "cli"));
+const bundled = [
+    ...bundleClient(join(values.outDir, "components", "running")),
+    ...bundleZod(join(values.outDir, "components")),
+];
 mkdirSync(join(values.outDir, "components/bundles"));
 for (const source of new Set(BUNDLED)) {
-    writeFileSync(join(values.outDir, packagedFile(source)), JSON.stringify(bundleOf(source)));
+    const { text, hash, sources } = build(source);
+    writeFileSync(join(values.outDir, packagedFile(source)), JSON.stringify({ text, hash }));
+    bundled.push(...sources);
 }
+void bundleCommand(join(values.outDir, "cli")).then((files) => {
+    writeFileSync(join(values.outDir, NOTICES), noticesOf([...bundled, ...files]));
+});
 
 // This file makes the package a Pulumi plugin. It is not checked in, because `pulumi plugin install` refuses a folder that has both
 // Pulumi.yaml and PulumiPlugin.yaml.

@@ -1,10 +1,11 @@
 // Puts two libraries into the package, each as one file. The Kubernetes client is 850 ES modules, and loading them costs every preview more
-// than a second. As one file, zod loads in half of the time (make bench ARGS=preview).
+// than a second. As one file, zod loads in half of the time (make bench ARGS=preview). Each function returns the files that it has bundled.
 
 import { buildSync, transformSync } from "esbuild";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, dirname, join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
+import { NOTICES } from "./notices";
 
 const CLIENT = "@kubernetes/client-node";
 const IMPORT = `import("${CLIENT}")`;
@@ -16,8 +17,8 @@ const USE = new RegExp(
     "g",
 );
 
-/** Writes the bundle and its licences into a folder of compiled files, and makes these files load the bundle. */
-export function bundleClient(folder: string): void {
+/** Writes the bundle into a folder of compiled files, and makes these files load the bundle. */
+export function bundleClient(folder: string): string[] {
     const [names, words] = [new Set<string>(), new Set<string>()];
     for (const file of readdirSync(folder).filter((name) => name.endsWith(".js"))) {
         const code = readFileSync(join(folder, file), "utf8");
@@ -31,7 +32,7 @@ export function bundleClient(folder: string): void {
     }
     names.delete("KubeConfig");
     // The client's index would add WebSockets and tar.
-    writeBundle(
+    return writeBundle(
         join(folder, BUNDLE),
         CLIENT,
         `export { KubeConfig } from "${CLIENT}/dist/config.js";
@@ -49,8 +50,8 @@ function withOnlyRequests(code: string, used: ReadonlySet<string>): string {
     );
 }
 
-/** Writes zod and its licence into a folder, and makes the compiled files in and below that folder load it. */
-export function bundleZod(folder: string): void {
+/** Writes zod into a folder, and makes the compiled files in and below that folder load it. */
+export function bundleZod(folder: string): string[] {
     const bundle = join(folder, "zod.js");
     const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
     for (const file of names
@@ -62,17 +63,17 @@ export function bundleZod(folder: string): void {
             readFileSync(file, "utf8").replace('require("zod")', `require("${path}")`),
         );
     }
-    writeBundle(bundle, "zod", 'export { z } from "zod";');
+    return writeBundle(bundle, "zod", 'export { z } from "zod";');
 }
 
-/** Writes the command `quorum` with its libraries, and their licences, into a folder. */
-export async function bundleCommand(folder: string): Promise<void> {
+/** Writes the command `quorum` with its libraries into a folder. */
+export async function bundleCommand(folder: string): Promise<string[]> {
     const { bundle } = createRequire(__filename)("../cli/bundle.cjs") as {
         bundle: () => Promise<{ code: string; files: string[] }>;
     };
     const { code, files } = await bundle();
     writeFileSync(join(folder, "quorum.js"), code);
-    writeFileSync(join(folder, "quorum-licences.txt"), licencesOf(files));
+    return files;
 }
 
 function writeBundle(
@@ -80,8 +81,7 @@ function writeBundle(
     library: string,
     contents: string,
     prune = (code: string) => code,
-): void {
-    const licences = outfile.replace(/\.js$/, "-licences.txt");
+): string[] {
     const { metafile, outputFiles } = buildSync({
         stdin: { contents, resolveDir: __dirname },
         write: false,
@@ -94,29 +94,10 @@ function writeBundle(
         target: "es2022",
         logLevel: "error",
     });
-    const banner = `// Parts of ${library} and its dependencies, bundled. See ${basename(licences)}.`;
+    const banner = `// Parts of ${library} and its dependencies, bundled. See dist/${NOTICES}.`;
     writeFileSync(
         outfile,
         transformSync(prune(outputFiles[0]!.text), { banner, minifyWhitespace: true }).code,
     );
-    writeFileSync(licences, licencesOf(Object.keys(metafile.inputs)));
-}
-
-/** The licence of each package that one of the files belongs to. */
-function licencesOf(files: readonly string[]): string {
-    const folders = files.flatMap(
-        (file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
-    );
-    const texts = [...new Set(folders)].sort().map((folder) => {
-        const read = (file: string) => readFileSync(join(folder, file), "utf8");
-        const { name, version, license, author } = JSON.parse(read("package.json")) as Record<
-            "name" | "version" | "license",
-            string
-        > & { author?: unknown };
-        const found = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
-        // Some packages name their licence only in package.json.
-        const text = found.map(read).join("\n") || `Author: ${JSON.stringify(author)}\n`;
-        return `==== ${name} ${version} (${license})\n\n${text}`;
-    });
-    return texts.join("\n");
+    return Object.keys(metafile.inputs);
 }

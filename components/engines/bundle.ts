@@ -54,7 +54,7 @@ export function bundleOf(source: string): Bundle {
 }
 
 interface Built extends Bundle {
-    /** Quorum's own files in the bundle, and their hash. */
+    /** The files in the bundle, and the hash of Quorum's own ones. */
     readonly sources: readonly string[];
     readonly key: string;
 }
@@ -62,6 +62,7 @@ interface Built extends Bundle {
 const keyOf = (sources: readonly string[]): string =>
     hashOf(
         ["components/engines/bundle.ts", "package-lock.json", ...sources]
+            .filter((file) => !file.includes("node_modules/"))
             .map((file) => path.join(ROOT, file))
             .map((file) => (existsSync(file) ? readText(file) : ""))
             .join("\0"),
@@ -79,7 +80,8 @@ function keep(file: string, built: Built): Built {
     return built;
 }
 
-function build(source: string): Built {
+/** Bundles a source, also if a result was kept. */
+export function build(source: string): Built {
     const { buildSync } = createRequire(__filename)("esbuild") as typeof esbuild;
     const { outputFiles, metafile } = buildSync({
         absWorkingDir: ROOT,
@@ -99,12 +101,11 @@ function build(source: string): Built {
         write: false,
     });
     if (path.isAbsolute(source)) checkImports(source, metafile);
-    const inputs = Object.keys(metafile.inputs);
-    const packages = inputs.flatMap(
+    const sources = Object.keys(metafile.inputs);
+    const packages = sources.flatMap(
         (file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
     );
     const code = outputFiles[0]!.text + [...new Set(packages)].sort().map(licenceOf).join("");
-    const sources = inputs.filter((file) => !file.includes("node_modules/"));
     return { text: compressed(code), hash: hashOf(code), sources, key: keyOf(sources) };
 }
 

@@ -15,8 +15,10 @@ import { join, resolve } from "node:path";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { z } from "zod";
+import { DRIVERS } from "../../components/engines/bundle.js";
 import { specSchema } from "../../components/specification/spec.js";
 import type { Part } from "../../scripts/describe-keys.js";
+import { NOTICES, packagesIn } from "../../scripts/notices.js";
 import { runProgram } from "../../sandbox/pulumi-engine/index.js";
 import { installPackage } from "../library/package.js";
 
@@ -50,6 +52,17 @@ test("the package has what programs need, and neither sources nor tests", () => 
     expect(packed).toContain("dist/components/engines/mysql/pod/scripts/serve.sh");
     // @quorum-db/quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
+});
+
+test("the package has the licences of what it bundles for previews, for the command and for pods", () => {
+    const notices = readFileSync(
+        join(folder, "node_modules/@quorum-db/quorum/dist", NOTICES),
+        "utf8",
+    );
+    const names = packagesIn(notices).map((each) => each.slice(0, each.lastIndexOf("@")));
+    const some = ["zod", "@kubernetes/client-node", "commander", "@peculiar/asn1-x509", ...DRIVERS];
+    expect(names).toEqual(expect.arrayContaining(some));
+    expect(names).not.toContain("esbuild");
 });
 
 test("the package is a plugin and the checkout is not, because `pulumi plugin install` refuses a folder that is also a program", () => {

@@ -34,10 +34,11 @@ test.each(scripts)(
     },
 );
 
-test.each([".github/workflows/images.yaml", "examples/ci/database.yaml"])(
-    "%s passes actionlint",
-    async (file) => {
-        await ensureTools(["actionlint"], console.log);
-        await execa(binary("actionlint"), [file]);
-    },
-);
+test.each([
+    ".github/workflows/images.yaml",
+    ".github/workflows/release.yaml",
+    "examples/ci/database.yaml",
+])("%s passes actionlint", async (file) => {
+    await ensureTools(["actionlint"], console.log);
+    await execa(binary("actionlint"), [file]);
+});

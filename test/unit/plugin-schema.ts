@@ -1,13 +1,10 @@
 // The schema from which Pulumi generates the component's SDKs for other languages, made from the keys of a specification as they
 // are checked, and from their texts. Pulumi's own analyser reads interfaces only, and a specification's types come from its checks.
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
 import { z } from "zod";
 import { LATE_KEYS } from "../../components/specification/late.js";
 import { specSchema } from "../../components/specification/spec.js";
+import manifest from "../../package.json" with { type: "json" };
 import { describeKeys, type Part } from "../../scripts/describe-keys.js";
-
-const ROOT = resolve(import.meta.dirname, "../..");
 
 /** A property of Pulumi's schema. */
 type Property = Record<string, unknown>;
@@ -98,10 +95,26 @@ const PLACES: Record<string, Property> = {
 /** The name in type tokens and in generated SDKs. Pulumi allows no scope here, so it is not the name of the npm package. */
 const NAME = "quorum";
 
+const REPOSITORY = /github\.com\/(.+)\.git$/.exec(manifest.repository.url)![1]!;
+
+/**
+ * What Pulumi's registry shows (tools/resourcedocsgen/cmd/metadata.go in pulumi/registry). There is no `pluginDownloadURL`, because the plugin
+ * is the npm package and no archive that Pulumi could download.
+ */
+const METADATA = {
+    name: NAME,
+    displayName: "Quorum",
+    version: manifest.version,
+    description: manifest.description,
+    keywords: [...manifest.keywords, "category/database", "kind/component"],
+    homepage: manifest.homepage,
+    license: manifest.license,
+    repository: `https://github.com/${REPOSITORY}`,
+    publisher: "Quorum",
+    logoUrl: `https://raw.githubusercontent.com/${REPOSITORY}/v${manifest.version}/site/public/logo.svg`,
+};
+
 export function pluginSchema(): object {
-    const { version, description } = JSON.parse(
-        readFileSync(resolve(ROOT, "package.json"), "utf8"),
-    ) as Record<"version" | "description", string>;
     const texts = describeKeys();
     const types: Record<string, object> = {};
 
@@ -147,9 +160,7 @@ export function pluginSchema(): object {
     const whole = z.toJSONSchema(specSchema, { io: "input" }) as Part;
     const inputProperties = { ...propertiesOf(whole, []), ...PLACES };
     return {
-        name: NAME,
-        version,
-        description,
+        ...METADATA,
         resources: {
             [`${NAME}:index:DatabaseCluster`]: {
                 isComponent: true,
