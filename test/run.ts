@@ -21,7 +21,9 @@ async function runShort(): Promise<Outcome[]> {
     };
     const outcomes: Outcome[] = [];
     // The checks have no time limit, so they can use the processors whenever the tests wait.
-    const checking = step("format, lint, types", checks).then((each) => outcomes.push(...each));
+    const checking = step("format, lint, types, unused code", checks).then((each) =>
+        outcomes.push(...each),
+    );
     for (const [name, run] of Object.entries(steps)) {
         if (outcomes.some(hasFailed)) console.log(`== ${name}: not run after a failure`);
         else outcomes.push(...(await step(name, run)));

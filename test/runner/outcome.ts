@@ -48,7 +48,7 @@ export async function command(name: string, program: string, ...args: string[]):
 /** They run at the same time, because each of them uses only one processor. Their priority is low, so that tests can run beside them. */
 export const checks = (): Promise<Outcome[]> =>
     Promise.all(
-        ["format:check", "lint", "typecheck"].map((name) =>
+        ["format:check", "lint", "typecheck", "unused"].map((name) =>
             command(name, "nice", "-n", "19", "npm", "run", "--silent", name),
         ),
     );
