@@ -10,7 +10,7 @@ import { Refusal } from "../components/specification/refusal";
 import type { Request } from "./database";
 
 /** A stack as Pulumi's CLI finds it. */
-export interface StackPlace {
+interface StackPlace {
     /** Default: the selected stack. */
     readonly stack?: string | undefined;
     /** Default: the stack's own file. */

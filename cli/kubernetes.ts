@@ -93,7 +93,7 @@ export class ApiError extends Failure {
 }
 
 /** The API server has not answered. */
-export class NoAnswer extends Failure {}
+class NoAnswer extends Failure {}
 
 /** For a wait: resolves to false if the API server does not answer, or has an error of its own. */
 export const falseIfAway = (attempt: Promise<boolean>): Promise<boolean> =>

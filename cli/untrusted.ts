@@ -9,7 +9,7 @@ const printableIfText = (_: string, value: unknown): unknown =>
     typeof value === "string" ? printable(value) : value;
 
 /** Parses JSON, and makes each text in it printable. */
-export const parsePrintable = (json: string): unknown => JSON.parse(json, printableIfText);
+const parsePrintable = (json: string): unknown => JSON.parse(json, printableIfText);
 
 /** A copy of plain data in which each text is printable. */
 export const allPrintable = <T>(value: T): T => parsePrintable(JSON.stringify(value)) as T;

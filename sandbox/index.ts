@@ -23,7 +23,7 @@ import { recipesFor } from "./prepare.js";
 import { toolsFor } from "./images/index.js";
 import { CLUSTER_TOOLS, ensureTools } from "./tools.js";
 
-export { removeSandbox, sandboxStatus, stopSandbox, type PartStatus } from "./cluster/cluster.js";
+export { sandboxStatus, stopSandbox } from "./cluster/cluster.js";
 export { zoneDown, zoneUp } from "./cluster/power.js";
 export { readyNodes } from "./cluster/readiness.js";
 export {

@@ -38,7 +38,7 @@ interface KeyText extends Comment {
 type Texts = ReadonlyMap<string, KeyText>;
 
 /** The effect of changing a key, as its change rule describes it; `undefined` for a key without a rule of its own. */
-export const laterOf = (key: string): string | undefined =>
+const laterOf = (key: string): string | undefined =>
     (RULES as Readonly<Record<string, readonly [string, unknown?]>>)[key]?.[0];
 
 /** Key -> its paragraphs, for documents. */

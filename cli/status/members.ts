@@ -8,7 +8,7 @@ import { descriptionOf, reportOf } from "./reports";
 import { componentOf, conditionOf, secondsSince, type Snapshot } from "./snapshot";
 import type { MemberState } from "./status";
 
-export type Pod = Resource<"pods">;
+type Pod = Resource<"pods">;
 export type ContainerStatus = NonNullable<NonNullable<Pod["status"]>["containerStatuses"]>[number];
 
 /** A snapshot, interpreted. */

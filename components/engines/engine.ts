@@ -79,7 +79,7 @@ export interface Probe {
 }
 
 /** A directory in memory. Its content counts towards the memory limits of the containers that write it. */
-export interface Scratch {
+interface Scratch {
     readonly path: string;
     /** The largest size of its content, as a Kubernetes quantity. */
     readonly size: string;
@@ -214,7 +214,7 @@ export const KINE_DATABASE = "kine";
 export const KINE_USER = "kine";
 
 /** How an engine is backed up and restored: the add-on backup, and `origin`. */
-export interface BackupPart {
+interface BackupPart {
     /** What the container needs in which the backup program runs the database's tools. */
     readonly tools: (facts: PodFacts) => Omit<Needs, "credentials">;
     readonly requests: { readonly cpu: string; readonly memory: string };
@@ -277,7 +277,7 @@ export interface ExporterPart {
 }
 
 /** Certificates that a job of Quorum makes for the members, in the Secret `<cluster>-certificates`. */
-export interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
+interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
     /** Members load a new certificate without a restart. Then a CronJob renews certificates between updates, too. */
     readonly reloaded?: boolean;
     /** The common name of the members' certificate `node.crt`, for servers that require one. Default: the cluster's name. */
@@ -287,7 +287,7 @@ export interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
 }
 
 /** The protocol between clients and the database. */
-export interface Protocol {
+interface Protocol {
     /** The name in URLs and service bindings, by which clients choose their driver. */
     readonly name: "mongodb" | "mysql" | "postgresql";
     /** Parameters in a client's URL. */
@@ -299,7 +299,7 @@ export interface Protocol {
 }
 
 /** The second step of an upgrade: it switches the new features on, and there is no way back. */
-export interface Finalize {
+interface Finalize {
     /** The release series of a version, for example `26.2` of `26.2.3`. */
     readonly series: (version: string) => string;
     /** The effect of finalizing on a running cluster, as a sentence without its full stop. */
@@ -307,7 +307,7 @@ export interface Finalize {
 }
 
 /** Settings of the database server (`quorum:settings`). */
-export interface SettingsPart {
+interface SettingsPart {
     /** Whether the server tells names apart by their case. Default: it does not, and a name must be in lower case. */
     readonly isCaseSensitive?: true;
     /** Why a setting is refused, as a clause; `undefined` when it is accepted. */
@@ -329,7 +329,7 @@ export interface RotationPart {
 }
 
 /** Further users and databases (`quorum:users`, `quorum:databases`). The engine's jobs have the verbs `users`. */
-export interface UsersPart {
+interface UsersPart {
     /** The rights on the whole server that it has. */
     readonly rights: readonly Right[];
     /** The database in the binding of a user without access to any. */

@@ -76,7 +76,7 @@ export function jobTemplate(
     return new k8s.batch.v1.CronJob(cluster.named(name), { metadata, spec }, cluster.options);
 }
 
-export function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTemplateSpec {
+function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTemplateSpec {
     const { engine, spec, labels } = cluster;
     const { containers, account } = job;
     const completed = (each: Container): Container =>

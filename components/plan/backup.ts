@@ -7,7 +7,7 @@ import type { Member } from "./topology";
 type Store = NonNullable<ClusterSpec["backup"]>["store"];
 
 /** Reads `NAMESPACE/NAME`, or `NAME` in a default namespace. */
-export function referenceOf(text: string, standard: string): { namespace: string; name: string } {
+function referenceOf(text: string, standard: string): { namespace: string; name: string } {
     const [name, namespace = standard] = text.split("/").reverse();
     return { namespace, name: name! };
 }

@@ -15,7 +15,7 @@ import { staggeredWindows, readWindow, type Window } from "./gke-maintenance";
 import { MAIN_ROLE, type Member, type Plan } from "./topology";
 
 /** The network that Quorum creates for a database. There is none if the configuration names an existing network. */
-export interface NetworkPlan {
+interface NetworkPlan {
     readonly name: string;
     /** Range of nodes and load balancers. */
     readonly nodes: string;
@@ -24,7 +24,7 @@ export interface NetworkPlan {
 }
 
 /** Addresses of a cluster's pods and Services. */
-export interface ClusterRanges {
+interface ClusterRanges {
     readonly pods: string;
     readonly services: string;
     /** Names of the two ranges in {@link NetworkPlan.secondary}. */

@@ -23,7 +23,7 @@ export interface ExistingClusterArgs {
 }
 
 /** One of several Kubernetes clusters. */
-export interface ExistingZoneArgs extends ExistingClusterArgs {
+interface ExistingZoneArgs extends ExistingClusterArgs {
     /** URL of the API server, for pods in the other Kubernetes clusters, for example `https://10.0.0.2:6443`. */
     readonly server: pulumi.Input<string>;
 }

@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
 
-export interface Metadata {
+interface Metadata {
     readonly uid?: string;
     readonly resourceVersion?: string;
     readonly creationTimestamp?: string;

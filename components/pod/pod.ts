@@ -100,7 +100,7 @@ export function variable(name: string): string {
 }
 
 /** The pod that this process runs in. */
-export function openPod(): Pod {
+function openPod(): Pod {
     const { api, recordAccess, remotes, run } = PATHS;
     const at = (files: string, more?: Partial<Login>) => overHttps({ files, ...more });
     const zones = (existsSync(remotes) ? readdirSync(remotes) : []).flatMap(

@@ -150,7 +150,7 @@ const DEFAULT_MEMORY = "1Gi";
  * Fills in the defaults that depend on the engine. The stored specification then describes what runs, so a later release of
  * this library with other defaults can find the differences. A complete specification stays as it is.
  */
-export function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
+function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
     const version = spec.version ?? engine.defaultVersion;
     return {
         ...spec,

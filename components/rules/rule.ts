@@ -170,7 +170,7 @@ export const restarting =
  * What a later change of a key does, as text for docs/configuration.md, and the rule that describes an actual change. The rule
  * is left out if changes need no message.
  */
-export type KeyRule = readonly [later: string, rule?: Rule];
+type KeyRule = readonly [later: string, rule?: Rule];
 
 /** A rule for every key of a part. */
 export type RulesOf<K extends Key> = Readonly<Record<K, KeyRule>>;

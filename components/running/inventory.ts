@@ -45,7 +45,7 @@ export interface InventoryNode {
     readonly memory: number;
 }
 
-export interface InventoryClass {
+interface InventoryClass {
     readonly name: string;
     readonly isDefault: boolean;
     readonly canGrow: boolean;

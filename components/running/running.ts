@@ -145,7 +145,7 @@ export interface RunningMember {
     readonly editedBy?: string;
 }
 
-export interface RunningClaim {
+interface RunningClaim {
     readonly name: string;
     readonly size: string;
     /**

@@ -39,18 +39,18 @@ export const ENGINE_NAMES = [
 export type EngineName = (typeof ENGINE_NAMES)[number];
 
 /** How members replicate, for engines with a choice. */
-export const REPLICATIONS = ["group", "async"] as const;
+const REPLICATIONS = ["group", "async"] as const;
 export type Replication = (typeof REPLICATIONS)[number];
 
 /** When a write is acknowledged: once it is on the disks of a majority of the members, or on the primary's disk. */
-export const DURABILITIES = ["quorum", "async"] as const;
+const DURABILITIES = ["quorum", "async"] as const;
 export type Durability = (typeof DURABILITIES)[number];
 
 /** Whether members may share a node. */
-export const SPREADS = ["required", "preferred"] as const;
+const SPREADS = ["required", "preferred"] as const;
 
 /** How members are distributed over zones and Kubernetes clusters. */
-export const LAYOUTS = ["single-zone", "multi-zone", "cluster-per-zone"] as const;
+const LAYOUTS = ["single-zone", "multi-zone", "cluster-per-zone"] as const;
 
 /** Where the Kubernetes cluster comes from. */
 export const PLATFORM_NAMES = ["existing", "gke"] as const;

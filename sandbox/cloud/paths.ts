@@ -15,10 +15,6 @@ export function regionalDiskPath(project: string, region: string, name: string):
     return pathOf("projects", project, "regions", region, "disks", name);
 }
 
-export function addressPath(project: string, region: string, name: string): string {
-    return pathOf("projects", project, "regions", region, "addresses", name);
-}
-
 export function clusterPath(project: string, location: string, name: string): string {
     return pathOf("projects", project, "locations", location, "clusters", name);
 }
@@ -42,4 +38,3 @@ export const EVERY_ZONAL_DISK = "projects/*/zones/*/disks/*";
 export const EVERY_REGIONAL_DISK = "projects/*/regions/*/disks/*";
 export const EVERY_ADDRESS = "projects/*/regions/*/addresses/*";
 export const EVERY_MANAGED_ZONE = "projects/*/managedZones/*";
-export const EVERY_RECORD_SET = "projects/*/managedZones/*/recordSets/*";

@@ -106,7 +106,7 @@ export interface Taint {
 }
 
 /** The properties of a node that is a machine of the cloud. */
-export interface Machine {
+interface Machine {
     /** The path of its pool in the cloud. */
     readonly pool: string;
     /** Hash of the configuration that it was created with. If its pool has another hash, the machine is replaced. */

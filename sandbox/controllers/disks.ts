@@ -14,7 +14,7 @@ import { ApiError, Listing, type Api } from "./api.js";
 import { log, type Controller } from "./controller.js";
 import { quantityToBytes } from "./quantity.js";
 
-export const PROVISIONER = "sandbox.quorum.dev/disk";
+const PROVISIONER = "sandbox.quorum.dev/disk";
 
 /** Keeps a volume's object until its folder is deleted. */
 const FINALIZER = "sandbox.quorum.dev/disk";
@@ -40,11 +40,7 @@ function folderOf(sandbox: Sandbox, nodeName: string, volumeName: string): strin
 }
 
 /** The volume to create for a claim on a node. */
-export function volumeFor(
-    claim: V1PersistentVolumeClaim,
-    storageClass: V1StorageClass,
-    node: string,
-) {
+function volumeFor(claim: V1PersistentVolumeClaim, storageClass: V1StorageClass, node: string) {
     const name = `pvc-${claim.metadata!.uid!}`;
     return {
         apiVersion: "v1",

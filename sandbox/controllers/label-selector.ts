@@ -2,7 +2,7 @@
 
 export type Labels = Readonly<Record<string, string>>;
 
-export interface Requirement {
+interface Requirement {
     readonly key: string;
     readonly operator: string;
     readonly values?: readonly string[];

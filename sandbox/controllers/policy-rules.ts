@@ -22,13 +22,13 @@ export interface PolicyView {
     };
 }
 
-export interface Peer {
+interface Peer {
     readonly podSelector?: LabelSelector;
     readonly namespaceSelector?: LabelSelector;
     readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] };
 }
 
-export interface PolicyPort {
+interface PolicyPort {
     readonly protocol?: string;
     /** A number, or the name of a port in the receiving pod. */
     readonly port?: number | string;

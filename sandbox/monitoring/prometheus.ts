@@ -131,7 +131,7 @@ function objectsOf(isHurried: boolean): object[] {
 const APPLY = ["apply", "--server-side", "--force-conflicts"];
 
 /** Installs the CRDs that a tool of the cache has, and waits until Kubernetes serves them. */
-export async function installDefinitions(tool: ToolName): Promise<void> {
+async function installDefinitions(tool: ToolName): Promise<void> {
     const files = filesOf(tool).map((file) => `--filename=${file}`);
     await sandboxKubectl(...APPLY, ...files);
     await sandboxKubectl("wait", "--for=condition=Established", "--timeout=2m", ...files);

@@ -23,27 +23,11 @@ import type { StackIdentity } from "./urn.js";
 import { Asset, ResourceReference, Secret, type PropertyMap, type Value } from "./values.js";
 
 export { textAt, valueAt } from "./property-path.js";
-export type {
-    HookCall,
-    InvokeCall,
-    Message,
-    Registration,
-    RunResult,
-    Severity,
-    StackOutput,
-    Step,
-} from "./registration.js";
+export type { Registration, RunResult } from "./registration.js";
 export { filesLoadedOf } from "./loaded-files.js";
 export { secretsSweep } from "./secrets-sweep.js";
 export { deletionOrderOf, dependsOnTransitively, orderOf } from "./order.js";
-export {
-    Asset,
-    mapWithoutSecrets,
-    ResourceReference,
-    Secret,
-    UNKNOWN,
-    withoutSecrets,
-} from "./values.js";
+export { mapWithoutSecrets, Secret, UNKNOWN, withoutSecrets } from "./values.js";
 export type { PropertyMap, Value } from "./values.js";
 
 /** The repository's own program. */

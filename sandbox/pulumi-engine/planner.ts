@@ -13,7 +13,7 @@ import { urnBelowFormerParent, type StackIdentity } from "./urn.js";
 import { isMap, sameValue, UNKNOWN, withoutSecrets } from "./values.js";
 import type { PropertyMap, Value } from "./values.js";
 
-export const AUTONAMED = "pulumi.com/autonamed";
+const AUTONAMED = "pulumi.com/autonamed";
 
 export interface Decision {
     operation: Exclude<Operation, "delete">;
@@ -51,7 +51,7 @@ export function edgesOf(registration: Registration): string[] {
 }
 
 /** `URN::ID` -> URN. */
-export function urnOfProvider(reference: string): string {
+function urnOfProvider(reference: string): string {
     return reference === "" ? "" : reference.slice(0, reference.lastIndexOf("::"));
 }
 
@@ -348,7 +348,7 @@ export class Planner {
  * Sorts dependents before the resources that they depend on, in the same waves as the engine. Each resource is deleted as late as possible.
  * So disks, which depend on nothing, are deleted after all resources that used one of them.
  */
-export function inDeletionOrder(registrations: readonly Registration[]): Registration[] {
+function inDeletionOrder(registrations: readonly Registration[]): Registration[] {
     let left = [...registrations];
     const waves: Registration[][] = [];
     while (left.length > 0) {
@@ -374,7 +374,7 @@ function generatedName(registration: Registration): string {
     return `${registration.name}-${hashOf(registration).slice(0, 8)}`;
 }
 
-export function isAutonamed(inputs: PropertyMap): boolean {
+function isAutonamed(inputs: PropertyMap): boolean {
     return valueAt(inputs, ["metadata", "annotations", AUTONAMED]) === "true";
 }
 

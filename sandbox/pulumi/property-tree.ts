@@ -34,7 +34,7 @@ export function isUnknown(tree: Tree | undefined): boolean {
     return tree !== undefined && UNKNOWN_MARKS.has(tree);
 }
 
-export function isSecret(tree: Tree | undefined): boolean {
+function isSecret(tree: Tree | undefined): boolean {
     return isObject(tree) && tree[SIGNATURE_KEY] === SECRET_SIGNATURE;
 }
 
@@ -55,12 +55,12 @@ export function containsUnknown(tree: Tree | undefined): boolean {
     return some(tree, isUnknown);
 }
 
-export function containsSecret(tree: Tree | undefined): boolean {
+function containsSecret(tree: Tree | undefined): boolean {
     return some(tree, isSecret);
 }
 
 /** A deep copy without the marks of secrets; unknown values stay marked. */
-export function withoutSecretMarks(tree: Tree): Tree {
+function withoutSecretMarks(tree: Tree): Tree {
     if (Array.isArray(tree)) return tree.map(withoutSecretMarks);
     if (!isObject(tree)) return tree;
     if (isSecret(tree)) return withoutSecretMarks(tree["value"] ?? null);

@@ -73,7 +73,7 @@ export async function connectNumbered(
     };
 }
 
-export const numberedIn = ({ ask, close }: Sql): Numbered => ({
+const numberedIn = ({ ask, close }: Sql): Numbered => ({
     create: () => ask(NUMBERED),
     insert: (id) => ask(`INSERT INTO numbered VALUES (${id}, repeat('x', 200))`),
     deleteAll: () => ask("DELETE FROM numbered"),

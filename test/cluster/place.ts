@@ -10,7 +10,7 @@ import { clear, discard, LOCAL_STORAGE, Stack, succeeded, type Config } from "./
 import { countingHere, type CountingClient } from "./workload.js";
 
 /** The results of one run of the conformance tests. */
-export interface Seen {
+interface Seen {
     readonly suite: Readonly<RunnerTestSuite>;
     readonly rows: readonly Row[];
     /** Whether all tests were to run, and not only the core. */

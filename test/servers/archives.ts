@@ -89,7 +89,7 @@ export class Archived {
 
     public constructor(
         public readonly cluster: LocalCluster,
-        private readonly store: ObjectStore,
+        store: ObjectStore,
         key?: string,
     ) {
         this.folder = join(store.bucket, cluster.spec.name, cluster.record);

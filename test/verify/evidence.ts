@@ -2,7 +2,7 @@
 import type { Kubectl } from "../cluster/kubernetes.js";
 
 /** A node, as the page shows it. */
-export interface NodeFacts {
+interface NodeFacts {
     readonly name: string;
     readonly zone: string;
     readonly cpu: string;

@@ -110,7 +110,7 @@ export function memoryLimit(role: string, containerLimit: string): number {
  * The release of a version: the part before the build. Processes report it as `version_number`. `finalizeUpgrade` names a release and not a
  * series, because an upgrade within a series must be finalized, too (upgrade guide, "Finalize").
  */
-export const releaseOf = (version: string): string => version.split("-")[0]!;
+const releaseOf = (version: string): string => version.split("-")[0]!;
 
 const addresses = (facts: PodFacts): string =>
     facts.pinned.map((master) => `${facts.address(master)}:${MASTER_RPC.port}`).join(",");

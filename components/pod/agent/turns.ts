@@ -12,7 +12,7 @@ import { isEnding } from "./removal";
 import type { TurnVerbs } from "./verbs";
 
 /** The longest wait, in seconds from the order to stop. At least two minutes of the grace period are left for a handover and a clean stop. */
-export const TURN_SECONDS = 180;
+const TURN_SECONDS = 180;
 /** The number of failed requests to the API server after which the wait ends. */
 const MOST_FAILURES = 10;
 

@@ -27,7 +27,7 @@ export interface DataVerbs extends Emptying {
 }
 
 /** For a database that also starts while no cluster is formed. It waits by itself until it is formed or let in. */
-export interface UnformedVerbs extends Emptying {
+interface UnformedVerbs extends Emptying {
     readonly startsUnformed: true;
     /** A further condition. Calls `waitBecause` before it says no. */
     mayStart?(record: ClusterRecord): Promise<boolean>;

@@ -31,10 +31,10 @@ async function ask<T>({ namespace }: Reference, request: (kubernetes: Kubernetes
 export const getObject = <K extends Kind>(kind: K, reference: Reference) =>
     ask(reference, (kubernetes) => kubernetes.get(kind, reference.name));
 
-export const patchObject = (kind: Kind, reference: Reference, patch: object) =>
+export const patchObject = (kind: Kind, reference: Reference, patch: object): Promise<unknown> =>
     ask(reference, (kubernetes) => kubernetes.patch(kind, reference.name, patch));
 
-export const deleteObject = (kind: Kind, reference: Reference) =>
+export const deleteObject = (kind: Kind, reference: Reference): Promise<unknown> =>
     ask(reference, (kubernetes) => kubernetes.delete(kind, reference.name));
 
 const remembered = new Map<string, unknown>();

@@ -26,7 +26,7 @@ const MOST_NAT_MACHINES = 32;
 const FREE = { iops: 3000, throughput: 140 } as const;
 
 /** The kinds of items with monthly costs, in the order in which they are listed. */
-export const COST_KINDS = [
+const COST_KINDS = [
     "node",
     "bootDisk",
     "disk",
@@ -37,7 +37,7 @@ export const COST_KINDS = [
     "dnsZone",
     "secret",
 ] as const;
-export type CostKind = (typeof COST_KINDS)[number];
+type CostKind = (typeof COST_KINDS)[number];
 
 /** The place of an item: a zone, a whole region, or neither. */
 interface Place {
@@ -100,7 +100,7 @@ export interface CostSum {
 }
 
 /** The lines of one place, with their sum. */
-export interface CostOfPlace {
+interface CostOfPlace {
     /** Name of the zone, or else of the region, or else `global`. */
     readonly place: string;
     readonly lines: readonly CostLine[];
@@ -293,7 +293,7 @@ function byUseOf(items: readonly CostItem[], prices: PriceTable): ByUse[] {
 }
 
 /** One line that an update changes. */
-export interface CostChange {
+interface CostChange {
     readonly place: string;
     readonly what: string;
     readonly before: number;

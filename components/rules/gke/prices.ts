@@ -12,8 +12,7 @@ type ConfiguredPrices = NonNullable<ClusterSpec["prices"]>;
 type ConfiguredPrice = NonNullable<ConfiguredPrices["secret"]>;
 
 /** The unit of a price. */
-export type Unit =
-    "hour" | "machine-hour" | "month" | "GiB-month" | "IOPS-month" | "MiB/s-month" | "GiB";
+type Unit = "hour" | "machine-hour" | "month" | "GiB-month" | "IOPS-month" | "MiB/s-month" | "GiB";
 
 /** The price of an item in US dollars for one unit, with its source; or the reason why it is unknown. */
 export type Price = KnownPrice | NoPrice;
@@ -24,7 +23,7 @@ export interface KnownPrice {
     /** Day of the price: `2026-11-30`. Only a configured price may have none. */
     readonly date?: string;
 }
-export interface NoPrice {
+interface NoPrice {
     /** Why there is no price. */
     readonly unknown: string;
 }

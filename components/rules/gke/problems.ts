@@ -176,7 +176,7 @@ function dynamicProblems({ storage }: CompleteSpec, refuse: Refuse): void {
     }
 }
 
-export const isHyperdisk = (type: DiskType): boolean => type.startsWith("hyperdisk");
+const isHyperdisk = (type: DiskType): boolean => type.startsWith("hyperdisk");
 
 function regionalProblems(spec: CompleteSpec, refuse: Refuse): void {
     const replicaZone = spec.storage.disk?.replicaZone;

@@ -6,7 +6,7 @@ import { dnsName, mapValue, QUALIFIED_NAME } from "../schema";
 import { clientNamespace } from "./users";
 
 /** The types of a Service. */
-export const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
+const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
 
 /**
  * A network in CIDR notation. Kubernetes only warns if the address is not the first one of the network. Quorum refuses it,

@@ -9,7 +9,7 @@ export const CHANNELS = ["RAPID", "REGULAR", "STABLE", "EXTENDED"] as const;
 const DAYS = "(MO|TU|WE|TH|FR|SA|SU)";
 const TIME = "([01]\\d|2[0-3]):[0-5]\\d";
 /** Matches a maintenance window, for example `SA,SU 01:00-07:00`. */
-export const WINDOW = new RegExp(`^${DAYS}(,${DAYS})* ${TIME}-${TIME}$`);
+const WINDOW = new RegExp(`^${DAYS}(,${DAYS})* ${TIME}-${TIME}$`);
 
 /** Google's limits for the size of a boot disk, which holds the system and the images. */
 const BOOT_DISK = ["10Gi", "64Ti"] as const;

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { dnsName } from "../schema";
 
 /** Default directory of the disks on the nodes. */
-export const LOCAL_PATH = "/var/lib/quorum";
+const LOCAL_PATH = "/var/lib/quorum";
 const MAX_PATH_LENGTH = 200;
 /** Directories of the node's system. Members must not write there, nor below them. */
 const SYSTEM = "bin|boot|dev|etc|lib|lib32|lib64|proc|root|run|sbin|sys|usr|var/run";

@@ -5,7 +5,7 @@ import { dnsLabel, imageReference } from "../schema";
 import { labelsSchema } from "./pod";
 
 /** The installations of Prometheus for which Quorum makes objects. */
-export const PROMETHEUS_KINDS = ["prometheus-operator", "google"] as const;
+const PROMETHEUS_KINDS = ["prometheus-operator", "google"] as const;
 export type PrometheusKind = (typeof PROMETHEUS_KINDS)[number];
 
 /** The alerts. addons/monitoring/alerts.ts defines them, and docs/alerts.md has their runbooks. */

@@ -15,7 +15,7 @@ export const REGIONAL_DISK_TYPES = [
 export type RegionalDiskType = (typeof REGIONAL_DISK_TYPES)[number];
 
 /** The uses of an address. */
-export const ADDRESS_USES = ["internal", "loadBalancer", "nat", "unused"] as const;
+const ADDRESS_USES = ["internal", "loadBalancer", "nat", "unused"] as const;
 export type AddressUse = (typeof ADDRESS_USES)[number];
 
 const priceSchema = z.strictObject({

@@ -34,7 +34,7 @@ function isBoundTo(claim: V1PersistentVolumeClaim, volume: V1PersistentVolume): 
 }
 
 /** True if the next step of a claim's growth is the controller's. False if it is the node's, or if the growth is finished. */
-export function wantsGrowth(claim: V1PersistentVolumeClaim, volume: V1PersistentVolume): boolean {
+function wantsGrowth(claim: V1PersistentVolumeClaim, volume: V1PersistentVolume): boolean {
     const { status } = claim;
     if (status?.phase !== "Bound" || !isBoundTo(claim, volume)) return false;
     const wanted = quantityToBytes(requestOf(claim));

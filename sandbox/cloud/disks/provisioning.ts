@@ -38,7 +38,7 @@ function allowedZones({ allowedTopologies }: V1StorageClass): string[] | undefin
 }
 
 /** The volume to create for a claim and its disk. Pure. */
-export function volumeFor(
+function volumeFor(
     claim: V1PersistentVolumeClaim,
     storageClass: V1StorageClass,
     disk: { readonly handle: string; readonly zone: string; readonly size: number },

@@ -11,10 +11,15 @@ import { plainObject, type TreeObject } from "../../pulumi/property-tree.js";
 import type { ProjectRules } from "../../pulumi/resource-gcp/project.js";
 import { gcpService } from "../../pulumi/resource-gcp/service.js";
 import { textAt } from "../../pulumi/resource-gcp/values.js";
-import { startProvider, urnOf, type ProviderUnderTest } from "../provider-client.js";
+import {
+    type PlannedDiff,
+    startProvider,
+    urnOf,
+    type ProviderUnderTest,
+} from "../provider-client.js";
 
 export const PROJECT = "acme";
-export const ZONES = ["sandbox-a", "sandbox-b", "sandbox-c"];
+const ZONES = ["sandbox-a", "sandbox-b", "sandbox-c"];
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
@@ -159,7 +164,7 @@ export class Bench {
         return { urn, id, inputs, state: properties };
     }
 
-    async plan(made: Made, args: TreeObject, ignoreChanges: string[] = []) {
+    async plan(made: Made, args: TreeObject, ignoreChanges: string[] = []): Promise<PlannedDiff> {
         const news = await this.provider.check(made.urn, args, made.inputs);
         return this.provider.diff(made.urn, made.state, news, {
             oldInputs: made.inputs,

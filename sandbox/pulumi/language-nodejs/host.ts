@@ -21,7 +21,7 @@ import { parseOptions } from "./options.js";
 import { programDependencies, requiredPlugins } from "./packages.js";
 import type { ProgramRunner } from "./program.js";
 
-export const NAMED_STAND_IN =
+const NAMED_STAND_IN =
     "This is the sandbox's stand-in for Pulumi's Node.js language host (sandbox/pulumi/README.md), not the real one.";
 
 function optionsOf(info: ProgramInfo | undefined): TreeObject {

@@ -3,7 +3,7 @@
 import { Refusal, type Store } from "../shared/index.js";
 import type { Dialect } from "./dialect.js";
 
-export type Membership = "active" | "decommissioning" | "decommissioned";
+type Membership = "active" | "decommissioning" | "decommissioned";
 
 /** A node in the cluster's state. */
 export interface NodeRecord {
@@ -32,7 +32,7 @@ export interface NodeStatus extends NodeRecord, Liveness {
 }
 
 /** A node without a heartbeat for this time is not live. Real: 9 s (liveness.go). */
-export const LIVE_MS = 6000;
+const LIVE_MS = 6000;
 export const HEARTBEAT_MS = 1000;
 /** How long gossip remembers a silent node. Real: 2 h (NodeDescriptorTTL in gossip.go). */
 const FORGOTTEN_MS = 30_000;

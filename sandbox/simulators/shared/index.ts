@@ -29,7 +29,7 @@
 
 export { CommandError, commandLine, log, run, standardInput, type CommandLine } from "./command.js";
 export { atomicJson, readJson } from "./identity.js";
-export { anyOf, http, listen, otherwise, toStore, type Protocol } from "./peer-port.js";
+export { listen, otherwise, toStore } from "./peer-port.js";
 export { done, rowsOf, runStatement, type Table } from "./rows.js";
 export {
     ask,
@@ -42,12 +42,4 @@ export {
     type Destination,
     type Routes,
 } from "./server.js";
-export {
-    NoQuorumError,
-    Store,
-    StoreError,
-    type Entry,
-    type Grant,
-    type StoreMember,
-    type StoreOptions,
-} from "./store.js";
+export { NoQuorumError, Store, type Entry, type Grant, type StoreOptions } from "./store.js";

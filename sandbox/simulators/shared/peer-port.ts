@@ -13,7 +13,6 @@ export interface Protocol {
 
 /** Requests between the etcds of two members (etcd's source, `etcdserver/api/etcdhttp/peer.go`). */
 const STORE_REQUEST = /^(GET|POST) \/(raft|members|version|downgrade|lease)\b/;
-const HTTP_REQUEST = /^(GET|POST) \//;
 
 /** Forwards connections to the store of this member, which listens on the loopback interface. */
 export function toStore(storePort = 2380): Protocol {
@@ -26,17 +25,13 @@ export function toStore(storePort = 2380): Protocol {
     return { begins: (bytes) => STORE_REQUEST.test(bytes), server };
 }
 
-export function http(server: Server): Protocol {
-    return { begins: (bytes) => HTTP_REQUEST.test(bytes), server };
-}
-
 /** Accepts every connection. It must be the last protocol of a port. */
 export function otherwise(server: Server): Protocol {
     return { begins: () => true, server };
 }
 
 /** Passes each connection to the first protocol that matches its first bytes. The server does not listen yet. */
-export function anyOf(...protocols: readonly Protocol[]): Server {
+function anyOf(...protocols: readonly Protocol[]): Server {
     return createServer((socket: Socket) => {
         const gone = (): void => void socket.destroy();
         socket.on("error", gone);

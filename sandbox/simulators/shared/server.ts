@@ -38,7 +38,7 @@ export interface Call<Body = unknown> {
 
 /** Answers a request. A string is sent as plain text, and any other result as JSON. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the body is what the caller sends
-export type Handler = (call: Call<any>) => unknown;
+type Handler = (call: Call<any>) => unknown;
 
 /** `METHOD /path` -> handler. */
 export type Routes = Readonly<Record<string, Handler>>;

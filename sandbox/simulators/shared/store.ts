@@ -70,7 +70,7 @@ export class NoQuorumError extends Error {
 }
 
 /** Thrown if etcd refuses a request, with etcd's message. */
-export class StoreError extends Error {}
+class StoreError extends Error {}
 
 const encode = (text: string): string => Buffer.from(text).toString("base64");
 const decode = (text: string): string => Buffer.from(text, "base64").toString();

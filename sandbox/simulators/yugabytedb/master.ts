@@ -41,7 +41,7 @@ const TABLETS = 6;
 const CATALOGUE = "0".repeat(32);
 
 /** A tserver in the state of the masters. */
-export interface Tserver {
+interface Tserver {
     readonly uuid: string;
     readonly host: string;
     readonly port: number;
@@ -50,7 +50,7 @@ export interface Tserver {
 }
 
 /** The heartbeat of a tserver. The leader replies with a {@link HeartbeatAnswer}. */
-export type Heartbeat = Tserver & {
+type Heartbeat = Tserver & {
     readonly universe: string | undefined;
     /** Whether its copies are up to date. */
     readonly isCaughtUp: boolean;

@@ -13,10 +13,10 @@ import {
 } from "../shared/index.js";
 
 /** The version of the image's tag, for example `2026.1.0.1-b1`. */
-export const VERSION = process.env["SIMULATED_VERSION"] ?? "0.0.0.0-b0";
+const VERSION = process.env["SIMULATED_VERSION"] ?? "0.0.0.0-b0";
 
 /** The release of a version, without its build. Each release has its own AutoFlags, even within a series. */
-export const releaseOf = (version: string): string => version.split("-")[0]!;
+const releaseOf = (version: string): string => version.split("-")[0]!;
 export const RELEASE = releaseOf(VERSION);
 
 export const isOlder = (one: string, other: string): boolean => {

@@ -44,7 +44,7 @@ const CATCH_UP_MS = 3000;
 const YSQL_PORT = 5433;
 
 /** A request to the SQL port. */
-export interface SqlRequest {
+interface SqlRequest {
     readonly user: string;
     readonly password: string;
     readonly statement: string;

@@ -7,7 +7,7 @@ import { cloudDirectory } from "../../places.js";
 import { eventually } from "./world.js";
 
 export const PROJECT = "quorum-sandbox";
-export const CLUSTER = clusterPath(PROJECT, "sandbox", "trial");
+const CLUSTER = clusterPath(PROJECT, "sandbox", "trial");
 
 const PATIENCE_SECONDS = 120;
 

@@ -26,7 +26,7 @@ export interface SetConfig {
 }
 
 /** One reconfiguration. */
-export interface Step {
+interface Step {
     /** A line for the log. */
     readonly text: string;
     readonly members: readonly SetMember[];

@@ -13,18 +13,20 @@ const SWITCHOVER_SECONDS = 60;
 /** The time limit of a statement, in seconds. A commit may have to wait until a replica has started. */
 const STATEMENT_SECONDS = 120;
 
+type MemberLogin = Extract<Login, { to: "member" }>;
+
 /** A login by which the client verifies the server. */
 export const verifiedLogin = (
     pod: Pod,
     login: { host: string; database: string; user: string; password: string },
-): Extract<Login, { to: "member" }> => ({
+): MemberLogin => ({
     to: "member",
     authority: pod.certificate("ca.crt"),
     seconds: STATEMENT_SECONDS,
     ...login,
 });
 
-export const adminLogin = (pod: Pod, host: string, database = "postgres") =>
+export const adminLogin = (pod: Pod, host: string, database = "postgres"): MemberLogin =>
     verifiedLogin(pod, { host, database, user: ADMIN, password: pod.password("admin-password") });
 
 /** The superuser also needs the members' certificate. */

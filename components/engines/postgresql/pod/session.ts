@@ -8,7 +8,7 @@ export const { escapeIdentifier: named, escapeLiteral: literal } = pg;
 
 const CONNECT_SECONDS = 5;
 
-export interface Target {
+interface Target {
     /** A host name, an address, or the folder of a socket. */
     readonly host: string;
     readonly port?: number;

@@ -29,7 +29,7 @@ export interface Status {
 /** Patroni, its slots and its streams have the names of pods. */
 export const podOf = (member: string): string => `${member}-0`;
 export const memberOf = (pod: string): string => pod.replace(/-[^-]*$/, "");
-export const nameOf = (status: Status): string => memberOf(status.patroni.name);
+const nameOf = (status: Status): string => memberOf(status.patroni.name);
 
 /** The end of the WAL that a member has written. 0 while its server does not run. */
 export const endOfWal = ({ xlog = {} }: Status): number =>

@@ -27,7 +27,7 @@ export interface Progress {
     readonly done?: Done;
 }
 
-export interface Compared {
+interface Compared {
     readonly at: Time;
     readonly seconds: number;
     readonly tables: number;
@@ -39,7 +39,7 @@ export interface Compared {
     readonly notes: readonly string[];
 }
 
-export interface Done {
+interface Done {
     /** When the new cluster took writes. */
     readonly at: Time;
     /** Left out if the status was lost. */

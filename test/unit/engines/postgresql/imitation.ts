@@ -16,7 +16,7 @@ import type { RecordValues } from "../../pod/api.js";
 import type { Tools } from "../../../../components/pod/pod.js";
 
 export const IDENTITY = "7380000000000000001";
-export const END_OF_WAL = 200_000_000;
+const END_OF_WAL = 200_000_000;
 export const passwordOf = (account: string): string => `password-of-${account}`;
 
 export interface Server {

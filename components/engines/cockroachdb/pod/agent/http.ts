@@ -9,7 +9,7 @@ import { versionOf } from "../releases";
 
 const REQUEST_SECONDS = 2;
 
-export interface Answer {
+interface Answer {
     readonly status: number;
     readonly text: string;
 }

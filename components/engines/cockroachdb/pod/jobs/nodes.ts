@@ -4,7 +4,7 @@ import { memberAt } from "../../../../pod/pod";
 import { versionOf } from "../releases";
 
 /** `live`: both is_live and is_available. `sick`: one of them. `dead`: neither. `left`: out for good. */
-export type State = "live" | "sick" | "dead" | "left";
+type State = "live" | "sick" | "dead" | "left";
 
 /** The program prints NULL for what gossip has forgotten: after a node was down for two hours, or when all others have restarted. */
 export interface Node {

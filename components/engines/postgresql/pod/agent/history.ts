@@ -24,8 +24,7 @@ const WAL_SECONDS = 1800;
 /** The birth of a timeline whose first record is gone. */
 export const UNKNOWN = "unknown";
 
-export const eightDigits = (number: number): string =>
-    number.toString(16).toUpperCase().padStart(8, "0");
+const eightDigits = (number: number): string => number.toString(16).toUpperCase().padStart(8, "0");
 
 const halvesOf = (lsn: string): number[] => lsn.split("/").map((half) => parseInt(half, 16));
 

@@ -30,7 +30,7 @@ import * as wal from "./wal";
 /** Patroni's configuration for a new cluster (postgresql.ts). */
 export const FORM = `${PATHS.configuration}/form.yml`;
 
-export const socketOf = (database: string): string =>
+const socketOf = (database: string): string =>
     `host=${FOLDERS.run} user=postgres dbname=${database}`;
 
 export type Settings = Readonly<Record<string, string | number>>;

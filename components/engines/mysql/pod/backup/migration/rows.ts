@@ -110,7 +110,7 @@ function encodingsOf(column: Column): string[] {
     });
 }
 
-export interface Summary {
+interface Summary {
     readonly checksum: Checksum;
     /** The size of the large values of the largest row. */
     readonly largestRow: number;
