@@ -30,11 +30,7 @@ export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor):
 async function refuseLastingXa(sql: Sql, clock: Clock): Promise<void> {
     const prepared = await preparedOf(sql);
     const haveEnded = async () => !(await preparedOf(sql)).some((id) => prepared.includes(id));
-    if (
-        prepared.length === 0 ||
-        (await waitFor({ seconds: CLOSING_SECONDS, every: 0.1, clock }, haveEnded))
-    )
-        return;
+    if (await waitFor({ seconds: CLOSING_SECONDS, every: 0.1, clock }, haveEnded)) return;
     throw new Error("an XA transaction stays prepared: end it (XA RECOVER)");
 }
 
