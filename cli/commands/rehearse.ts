@@ -102,7 +102,7 @@ function reportOf({
         ["Data", `${formatBytes(data.bytes)}, tables: ${data.tables}, rows: ${data.rows}`],
         ["Update", `${seconds.toFixed(0)} s`],
         ["Longest stop", `${writes.longestGap.toFixed(1)} s without writes`],
-        ...(writes.stops?.count
+        ...(writes.stops.count > 0
             ? [
                   [
                       "Stops over 1 s",

@@ -88,7 +88,7 @@ function answersIn({ queries }: Rehearsal): string[] {
 
 /** What follows the longest time without writes, if it was not the only one. */
 const otherStops = ({ writes: { stops } }: Pick<Rehearsal, "writes">): string =>
-    stops && stops.count > 1
+    stops.count > 1
         ? ` (the longest of ${stops.count} stops, ${stops.seconds.toFixed(1)} s together)`
         : "";
 

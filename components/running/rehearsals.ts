@@ -26,7 +26,7 @@ export interface Rehearsal {
     readonly seconds: number;
     /** `longestGap` is the longest time without an acknowledged write, in seconds. `stops` are all such times of more than a second. */
     readonly writes: Readonly<Record<"acknowledged" | "failed" | "longestGap", number>> & {
-        readonly stops?: Readonly<Record<"count" | "seconds", number>>;
+        readonly stops: Readonly<Record<"count" | "seconds", number>>;
     };
     /** Empty if the update has failed. */
     readonly queries: readonly RehearsedQuery[];
@@ -43,7 +43,8 @@ export const readRehearsals = (data: Readonly<Record<string, string>> = {}): Reh
         Object.entries(data).flatMap(([id, text]) => {
             try {
                 const found = JSON.parse(text) as Rehearsal;
-                const numbers = [Date.parse(found.at), found.data.bytes, found.writes.longestGap];
+                const { longestGap, stops } = found.writes;
+                const numbers = [Date.parse(found.at), found.data.bytes, longestGap, stops.count];
                 const lists = [found.failures, found.queries, found.logged.lines];
                 const isWhole =
                     numbers.every(Number.isFinite) && lists.every((list) => list.every(Boolean));
