@@ -79,7 +79,7 @@ export interface Plan {
      */
     readonly first: Member;
     /**
-     * The member that forms the cluster, and leads when all members are well: `primary`, or by default the first member of the
+     * The member that forms the cluster, and to which the membership job moves leadership: `primary`, or by default the first member of the
      * main role by name.
      */
     readonly primary: Member;

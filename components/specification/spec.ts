@@ -332,7 +332,8 @@ export const specSchema = z.strictObject({
      */
     settings: serverSettings.optional(),
     /**
-     * The preferred leader: the member that leads when all members are well.
+     * The preferred leader. The job that forms or scales the cluster moves leadership to this member. PostgreSQL and MongoDB do not
+     * move it back by themselves after a failover or a restart.
      *
      * @default the first member by name
      * @example orders-b-0
