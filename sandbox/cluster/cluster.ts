@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:f
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { closeLoops } from "../cloud/disks/loop.js";
-import { succeeds } from "../command.js";
+import { run, succeeds } from "../command.js";
 import { SandboxError } from "../failure.js";
 import { ensureImages, isMade } from "../images.js";
 import { backup } from "../images/backup.js";
@@ -81,22 +81,22 @@ async function tearDown(sandbox: Sandbox): Promise<void> {
     if (!others.some(isStarted)) restoreKernelSettings();
 }
 
-function removeState(sandbox: Sandbox): void {
-    for (const name of [
+async function removeState(sandbox: Sandbox): Promise<void> {
+    const names = [
         ...["nodes", "nodes.json", "hub", "kine", "object-store", "pki"],
         ...["kubeconfigs", "kubeconfig", "kubeadm.yaml", "dark"],
         // These describe objects of a cluster that no longer exists.
         ...["pulumi", "cloud", "machines", "started.json"],
-    ]) {
-        rmSync(join(sandbox.directory, name), { recursive: true, force: true });
-    }
+    ];
+    // Each node has a link to every file of its images. Node.js 20 needs far longer than rm for so many.
+    await run("rm", ["-rf", "--", ...names.map((name) => join(sandbox.directory, name))]);
 }
 
 async function startNew(form: Form, recipes: readonly ImageRecipe[], step: Step): Promise<void> {
     const sandbox = sandboxNumbered(form.number);
     step("clean up after earlier runs");
     await tearDown(sandbox);
-    removeState(sandbox);
+    await removeState(sandbox);
     mkdirSync(sandbox.directory, { recursive: true, mode: 0o711 });
     step("build the networks");
     await refuseForeignRoutes(Object.values(sandbox.networks));
@@ -211,7 +211,7 @@ export async function stopSandbox(step: Step = () => undefined): Promise<void> {
             const wasThere = existsSync(sandbox.directory);
             if (wasThere) await guardNetworks(Object.values(sandbox.networks));
             await tearDown(sandbox);
-            removeState(sandbox);
+            await removeState(sandbox);
         }
         await removeSwitch();
         rmSync(stateDirectory("sandboxes"), { recursive: true, force: true });
