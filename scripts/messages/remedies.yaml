@@ -707,8 +707,7 @@
   for:
     - master … is not in the plan, and masters cannot
 
-- remedy:
-    "Check `quorum:kubeconfig` and `quorum:context`, the login, and that Kubernetes answers: `kubectl version` must reach the server with them. Then run the command again."
+- remedy: "Check `quorum:kubeconfig` and `quorum:context`, the login, and that Kubernetes answers: `kubectl version` must reach the server with them. Then run the command again."
   for:
     - this process has no kubeconfig
     - "…: the running database could not be read from Kubernetes"

@@ -3,7 +3,7 @@
 /** A subject, and a pattern for the paths of its files. */
 type Subject = readonly [title: string, files: RegExp];
 
-export interface Place {
+interface Place {
     readonly title: string;
     readonly introduction: string;
     readonly subjects: readonly Subject[];
