@@ -24,6 +24,9 @@ export interface Selection {
 /** The time between two searches for new containers, in seconds. */
 const SEARCH_SECONDS = 2;
 
+/** Agents and jobs begin their lines with the time, which the prefix has already. */
+const OWN_TIME = /^\d\d:\d\d:\d\d /;
+
 /** @throws Failure if neither a member nor a pod has this name. */
 async function checkName(kubernetes: Kubernetes, cluster: Cluster, wanted: string): Promise<void> {
     const situation = situationOf(await readSnapshot(kubernetes, cluster));
@@ -47,7 +50,8 @@ export async function showLogs(
         const pods = await kubernetes.list("pods", { namespace: cluster.namespace }, query);
         return sourcesOf(pods.filter(isChosen), previous);
     };
-    const show = (line: Line) => print(`${paint("dim", prefixOf(line))} ${line.text}`);
+    const show = (line: Line) =>
+        print(`${paint("dim", prefixOf(line))} ${line.text.replace(OWN_TIME, "")}`);
     const sources = await search();
     if (sources.length === 0 && member !== undefined) await checkName(kubernetes, cluster, member);
     if (sources.length === 0 && !follow) {

@@ -172,7 +172,7 @@ test("logs are merged by time and made printable, also if one cannot be read", a
     const api = await ApiServer.start();
     const logs: Record<string, string | number> = {
         [`${A}-0/log postgresql`]: at(1, "one") + at(3, "\x1b[2Jthree"),
-        [`${B}-0/log agent`]: at(2, "two"),
+        [`${B}-0/log agent`]: at(2, "11:00:02 two"),
         [`${C}-0/log agent`]: 500,
     };
     api.answer = ({ pathname, searchParams }) =>
