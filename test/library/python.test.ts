@@ -1,7 +1,7 @@
 // examples/python, with the packed package as a plugin and a generated SDK. The kubelets are an imitation (kubelets.ts). The program runs
 // inline, so this does not test Pulumi's language host for Python, or `pulumi package add`.
 import { execa } from "execa";
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { parse, stringify } from "yaml";
@@ -64,8 +64,10 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
             cluster.plane.kubeconfig,
         ) as Record<string, unknown>;
         writeFileSync(KUBECONFIG, stringify(contexts));
-        // `pulumi package add` writes this entry.
-        const packages = { quorum: "../node_modules/@quorum-db/quorum" };
+        // `pulumi package add` writes this entry. As in the example, the path has an alias in place of the scope.
+        const packages = { quorum: "./plugin/node_modules/quorum" };
+        const original = join(cwd, "../node_modules/@quorum-db/quorum");
+        cpSync(original, join(cwd, packages.quorum), { recursive: true });
         const project = parse(readFileSync(join(EXAMPLE, "Pulumi.yaml"), "utf8")) as {
             config: object;
         };

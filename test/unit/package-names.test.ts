@@ -46,7 +46,7 @@ test.each([
     "npx pulumi config set quorum:replicas 1",
     `npm install ${name}`,
     "npm install ./quorum-db-quorum-*.tgz",
-    `pulumi package add ./node_modules/${name}`,
+    "pulumi package add ./plugin/node_modules/quorum",
 ])("`%s` is allowed", (command) => {
     expect(riskyCommands(command)).toEqual([]);
 });
