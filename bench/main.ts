@@ -13,6 +13,7 @@ import { commit } from "../test/runner/record.js";
 import { backup } from "./backup.js";
 import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
+import { kine } from "./kine.js";
 import { load, type Run, type Section } from "./measure.js";
 import { monitoring } from "./monitoring.js";
 import { writePage } from "./page.js";
@@ -196,6 +197,7 @@ async function prepare(wish: Wish): Promise<() => Promise<void>> {
     const images = [rest, busy].some((ofMysql) => wish.sections.includes(ofMysql)) ? ["mysql"] : [];
     if (wish.sections.includes(backup)) images.push("backup");
     if (wish.sections.includes(monitoring)) images.push("monitoring");
+    if (wish.sections.includes(kine)) images.push("kine");
     return openSandbox([...new Set([...images, ...wish.engines])], print);
 }
 

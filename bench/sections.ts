@@ -4,6 +4,7 @@ import { busy } from "./busy.js";
 import { earlier } from "./earlier.js";
 import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
+import { kine } from "./kine.js";
 import type { Section } from "./measure.js";
 import { migration } from "./migration.js";
 import { monitoring } from "./monitoring.js";
@@ -22,4 +23,5 @@ export const SECTIONS: readonly Section[] = [
     migration,
     monitoring,
     upgrade,
+    kine,
 ];

@@ -16,7 +16,7 @@ import { zoneDown, zoneNames, zoneUp } from "./cluster/power.js";
 import { readyNodes, sandboxKubectl } from "./cluster/readiness.js";
 import { hasMicromamba } from "./conda.js";
 import { SandboxError } from "./failure.js";
-import { apiServerOnKine, KINE_API_PORT, kineOutput, stopKineApiServer } from "./kine.js";
+import { KINE_CONTEXT, kineOutput, startKubernetesOnKine, stopKubernetesOnKine } from "./kine.js";
 import { addonFor, isSimulator, RECIPES, toolsFor } from "./images/index.js";
 import { ensureImages } from "./images.js";
 import { awaitPrometheus, installPrometheus } from "./monitoring/prometheus.js";
@@ -25,6 +25,7 @@ import { cacheDirectory, cloudDirectory } from "./places.js";
 import { announcementOf, recipesFor, sandboxSteps } from "./prepare.js";
 import { runSteps } from "./progress.js";
 import { describePlugins, preparePlugins } from "./pulumi/home.js";
+import { awaitShop, deployShop, SHOP_URL } from "./shop/shop.js";
 import {
     bringUp,
     configuredAddons,
@@ -139,24 +140,22 @@ function printSimulator(): void {
     );
 }
 
-/** Starts the second API server of `make up ADDON=kine`, if the stack has Kine. */
-async function bringUpApiServerOnKine(outputs: Record<string, unknown>): Promise<void> {
+/** Starts the second Kubernetes and its application if the stack has Kine. Otherwise stops them. */
+async function bringUpKubernetesOnKine(outputs: Record<string, unknown>): Promise<void> {
     const kine = kineOutput(outputs);
-    if (kine === undefined) return;
-    const cluster = String(outputs["cluster"]);
-    let kubeconfig = "";
+    if (kine === undefined) return stopKubernetesOnKine();
+    console.log();
     await runSteps([
+        { title: "Kubernetes on Kine", work: (report) => startKubernetesOnKine(kine, report) },
         {
-            title: "A second API server, on Kine",
-            work: async () => {
-                ({ kubeconfig } = await apiServerOnKine(cluster, kine, KINE_API_PORT));
-            },
+            title: "Sample application",
+            work: async () => void (await deployShop().then(awaitShop)),
         },
     ]);
     console.log(
-        `\nIt stores everything in the database of ${cluster}. Try in "make shell":\n` +
-            `  kubectl --kubeconfig ${kubeconfig} create configmap hello --from-literal=where=kine\n` +
-            `  kubectl --kubeconfig ${kubeconfig} get configmap hello -o yaml`,
+        `\nA second Kubernetes stores its objects in the database ${String(outputs["cluster"])}, and runs a shop. Try:\n` +
+            `  curl ${SHOP_URL}\n` +
+            `  kubectl --context ${KINE_CONTEXT} get pods --namespace shop    # in "make shell"`,
     );
 }
 
@@ -208,7 +207,7 @@ program
         await bringUp(tools);
         const outputs = await stackOutputs(tools);
         console.log(NEXT_STEPS);
-        await bringUpApiServerOnKine(outputs);
+        await bringUpKubernetesOnKine(outputs);
         if (addons.includes("monitoring")) await printPrometheus();
         printSimulator();
     });
@@ -253,11 +252,9 @@ program
     .action(async () => {
         const tools = await requireStack();
         await openStack(tools, {});
-        // The API server that stores its data in the database stops first.
-        const { cluster } = await stackOutputs(tools);
-        if (typeof cluster === "string") await stopKineApiServer(cluster);
         // With a preview, which refuses protected resources before anything is deleted.
         await runPulumi(tools, ["destroy", "--yes"]);
+        await stopKubernetesOnKine();
     });
 
 program

@@ -47,6 +47,7 @@ export const BENCHMARKS = [
     "migration",
     "monitoring",
     "upgrade",
+    "kine",
 ];
 
 /** What a whole list sets: every engine and every case. It repeats no case; CONTRIBUTING.md says how to get more rounds. */

@@ -46,6 +46,35 @@ jobs:
           name: logs-${{ matrix.engine }}-${{ matrix.runner }}
           path: logs
 
+  k3s:
+    strategy:
+      fail-fast: false
+      matrix:
+        engine: [postgresql, yugabytedb]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - *checkout
+      - *node
+      - *kind
+      - run: kind create cluster --wait 5m
+      - if: matrix.engine == 'yugabytedb'
+        run: |
+          docker build --tag localhost/kine-yugabytedb:workflow components/engines/yugabytedb/kine
+          kind load docker-image localhost/kine-yugabytedb:workflow
+      - run: npm ci
+      - run: npx pulumi login --local
+      - run: node --import tsx test/workflow/main.ts k3s ${{ matrix.engine }}
+      - if: failure() || cancelled()
+        run: |
+          kind export logs logs
+          journalctl --unit k3s --no-pager > logs/k3s.log
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-k3s-${{ matrix.engine }}
+          path: logs
+
   verify:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     strategy:

@@ -26,6 +26,7 @@ import {
     registerInstances,
     registerService,
 } from "./instances";
+import { hasKineExporter, registerKineExporter } from "./monitoring/kine-exporter";
 
 /** etcd's client port. */
 const PORT = 2379;
@@ -62,10 +63,10 @@ export interface KineOutput {
     /** For `kube-apiserver --etcd-servers`. */
     endpoint: pulumi.Output<string>;
     /**
-     * Options for K3s, which contains a Kine of its own: the database with its password and, where members have a CA, the file with the
-     * CA's certificate. K3s' Kine does not support YugabyteDB; there the option names {@link endpoint}. A secret.
+     * Lines for K3s' file /etc/rancher/k3s/config.yaml. K3s has a Kine of its own, so they name the database with its password. That Kine
+     * does not support YugabyteDB; there they name {@link endpoint}. A secret.
      */
-    datastoreEndpoint: pulumi.Output<string>;
+    k3sConfig: pulumi.Output<string>;
     /** Name of the Secret with ca.crt, client.crt and client.key, for clients. */
     certificates: pulumi.Output<string>;
 }
@@ -123,19 +124,35 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         volumes: [certificatesVolume(kine), ...authorityOf(kine).volumes],
         after: [account.secret, database, certificates],
     });
+    if (hasKineExporter(spec, engine)) {
+        registerKineExporter(cluster, namesOf(spec).database, [account.secret, database]);
+    }
     const endpoint = `https://${serviceAddress(spec, kine.name)}:${PORT}`;
     const settled = <T>(value: pulumi.Input<T>): pulumi.Output<T> =>
         pulumi.all([deployment.id, value]).apply(([, known]) => known as T);
     return {
         endpoint: settled(endpoint),
-        datastoreEndpoint: settled(
+        k3sConfig: settled(
             part.plainRefusal === undefined
-                ? pulumi.interpolate`--datastore-endpoint='${account.endpoint}' --datastore-cafile=ca.crt`
-                : pulumi.output(`--datastore-endpoint='${endpoint}'`),
+                ? account.endpoint.apply((url) => k3sConfigOf(url, { cafile: "ca.crt" }))
+                : k3sConfigOf(endpoint, {
+                      cafile: "ca.crt",
+                      certfile: "client.crt",
+                      keyfile: "client.key",
+                  }),
         ),
         certificates: settled(certificatesOf(kine)),
     };
 }
+
+/** A file and not options, because every user of a machine can read the options of a process. */
+const k3sConfigOf = (endpoint: string, files: Readonly<Record<string, string>>): string =>
+    [
+        `datastore-endpoint: ${JSON.stringify(endpoint)}`,
+        ...Object.entries(files).map(
+            ([key, file]) => `datastore-${key}: /etc/rancher/k3s/datastore/${file}`,
+        ),
+    ].join("\n");
 
 /** Registers a database user that only Kine uses. Its Secret is the only place with the password. */
 function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): {

@@ -18,7 +18,7 @@ export const ADDON_OUTPUTS: {
     [K in keyof AddonOutputs]-?: readonly (keyof NonNullable<AddonOutputs[K]>)[];
 } = {
     backup: ["archive", "url"],
-    kine: ["endpoint", "datastoreEndpoint", "certificates"],
+    kine: ["endpoint", "k3sConfig", "certificates"],
     monitoring: ["dashboard"],
     pooler: ["write", "read", "certificates"],
 };

@@ -1,8 +1,8 @@
-// The metrics that agents and the backup's receiver serve, and Prometheus' text format. docs/monitoring.md lists them. All are gauges that
+// The metrics that agents, the backup's receiver and Kine's exporter serve, and Prometheus' text format. docs/monitoring.md lists them. All are gauges that
 // are computed for each request, so a client library would only make the programs larger.
 // https://prometheus.io/docs/instrumenting/exposition_formats/
 
-import type { ServerResponse } from "node:http";
+import { createServer, type Server, type ServerResponse } from "node:http";
 import { type Log, messageOf } from "./log";
 import { AGENT_PORT } from "./plans";
 import type { Clock } from "./wait";
@@ -42,6 +42,8 @@ export const METRICS = {
         "From when the next verification is overdue",
     quorum_backup_verification_failed: "1 if the last verification has failed",
     quorum_backup_size_bytes: "The size of the archive",
+    quorum_kine_revision: "The newest revision in Kine's table. Each write adds one",
+    quorum_kine_compacted_revision: "The revision up to which old rows are deleted",
 } as const;
 
 export type Sample = readonly [
@@ -94,3 +96,10 @@ export function answerScrapes(
         response.writeHead(body === undefined ? 503 : 200, headers).end(body);
     };
 }
+
+/** Listens at {@link METRICS_PORT}, in a pod that serves nothing else there. */
+export const metricsServer = (answer: ReturnType<typeof answerScrapes>): Server =>
+    createServer(({ url }, response) => {
+        if (url === "/metrics") void answer(response);
+        else response.writeHead(404).end();
+    }).listen(METRICS_PORT.port);

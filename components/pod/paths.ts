@@ -19,7 +19,7 @@ export const PATHS = {
     remotes: "/quorum/remotes",
     /** Only in the pooler: user -> its password. */
     userPasswords: "/quorum/user-passwords",
-    /** Only in the job of the add-on Kine. */
+    /** Only in the job and the exporter of the add-on Kine. */
     kinePassword: "/quorum/kine-password",
     /** The token of the service account, where every Kubernetes client looks for it. Patroni looks nowhere else. */
     api: "/var/run/secrets/kubernetes.io/serviceaccount",

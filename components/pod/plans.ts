@@ -98,9 +98,12 @@ export interface UsersPlan<Own = unknown> extends JobPlan<Own> {
     readonly databases: readonly Database[];
 }
 
-export interface KinePlan<Own = unknown> extends JobPlan<Own> {
+export interface KineAccount {
     readonly database: string;
     readonly user: string;
+}
+
+export interface KinePlan<Own = unknown> extends JobPlan<Own>, KineAccount {
     /** The statements that create Kine's tables where they are missing. */
     readonly schema: string;
 }

@@ -24,7 +24,6 @@ import {
     startControlPlane,
     waitForApiServer,
 } from "./control-plane.js";
-import { kineApiServers, stopKineApiServers } from "./kine-api-server.js";
 import { changeKernelSettings, restoreKernelSettings } from "./kernel-settings.js";
 import {
     imagesOf,
@@ -48,8 +47,10 @@ import { bringImages } from "./node-images.js";
 import { objectStoreRuns, startObjectStore, stopObjectStore } from "./object-store.js";
 import {
     FIRST,
+    isOnKine,
     kubeconfigOf,
     nodeOf,
+    ON_KINE,
     sandboxNumbered,
     SANDBOXES,
     THREE_ZONES,
@@ -65,9 +66,9 @@ import { removeLockFolder, underLock, type Step } from "./turn.js";
 /** Stops a sandbox and deletes everything except its directory and the guard on its networks. */
 async function tearDown(sandbox: Sandbox): Promise<void> {
     // The cloud stops first, because it would create new nodes.
-    await stopCloud();
+    if (!isOnKine(sandbox)) await stopCloud();
     if (sandbox.number === FIRST.number) {
-        await stopKineApiServers();
+        await removeSandboxOnKine();
         await stopObjectStore();
     }
     for (const node of nodesOf(sandbox)) await powerOffPart(node);
@@ -83,7 +84,7 @@ async function tearDown(sandbox: Sandbox): Promise<void> {
 
 async function removeState(sandbox: Sandbox): Promise<void> {
     const names = [
-        ...["nodes", "nodes.json", "hub", "kine", "object-store", "pki"],
+        ...["nodes", "nodes.json", "hub", "object-store", "pki"],
         ...["kubeconfigs", "kubeconfig", "kubeadm.yaml", "dark"],
         // These describe objects of a cluster that no longer exists.
         ...["pulumi", "cloud", "machines", "started.json"],
@@ -91,6 +92,15 @@ async function removeState(sandbox: Sandbox): Promise<void> {
     // Each node has a link to every file of its images. Node.js 20 needs far longer than rm for so many.
     await run("rm", ["-rf", "--", ...names.map((name) => join(sandbox.directory, name))]);
 }
+
+async function removeSandboxOnKine(): Promise<void> {
+    await tearDown(ON_KINE);
+    await removeState(ON_KINE);
+    rmSync(ON_KINE.directory, { recursive: true, force: true });
+}
+
+/** Stops the sandbox on Kine, and deletes its files. */
+export const stopSandboxOnKine = (): Promise<void> => underLock(removeSandboxOnKine);
 
 async function startNew(form: Form, recipes: readonly ImageRecipe[], step: Step): Promise<void> {
     const sandbox = sandboxNumbered(form.number);
@@ -118,10 +128,12 @@ async function startNew(form: Form, recipes: readonly ImageRecipe[], step: Step)
     await waitForApiServer(sandbox);
     await bootstrapCluster(sandbox, form.machines);
     if (nodes.length > 0) step(`start ${nodes.length} nodes`);
+    // A datastore outside of the sandbox still has the last reports of the previous nodes.
+    const since = new Date();
     await Promise.all(nodes.map(powerOnNode));
-    await waitForNodes(sandbox, nodes);
+    await waitForNodes(sandbox, nodes, since);
     writeMark(sandbox, form, recipes);
-    await runCloud();
+    if (!cloudIsRunning()) await runCloud();
 }
 
 /** Starts the cloud's process, if the machines of a sandbox come from the cloud. */
@@ -242,7 +254,8 @@ export interface PartStatus {
 /** The state of all parts, without a request to Kubernetes. If no sandbox is started, the parts are those of `make up`. */
 export async function sandboxStatus(): Promise<PartStatus[]> {
     const started = startedSandboxes();
-    const parts = await Promise.all((started.length > 0 ? started : [FIRST]).map(partsOf));
+    const all = [...(started.length > 0 ? started : [FIRST]), ...[ON_KINE].filter(isStarted)];
+    const parts = await Promise.all(all.map(partsOf));
     const hasCloud = sandboxesOnCloud().length > 0;
     const store = objectStoreRuns();
     const state = (runs: boolean): PartStatus["state"] => (runs ? "running" : "dead");
@@ -250,16 +263,13 @@ export async function sandboxStatus(): Promise<PartStatus[]> {
         ...parts.flat(),
         ...(hasCloud ? [{ name: "cloud", state: state(cloudIsRunning()) }] : []),
         ...(store === undefined ? [] : [{ name: "object store", state: state(store) }]),
-        ...kineApiServers().map(({ cluster, runs }) => ({
-            name: `Kine ${cluster}`,
-            state: state(runs),
-        })),
     ];
 }
 
 async function partsOf(sandbox: Sandbox): Promise<PartStatus[]> {
     const form = runningForm(sandbox);
-    const suffix = form?.isJoined === true ? ` of ${sandbox.name}` : "";
+    const onKine = isOnKine(sandbox) ? " on Kine" : "";
+    const suffix = form?.isJoined === true ? ` of ${sandbox.name}` : onKine;
     const alive = (runs: boolean): PartStatus["state"] => {
         if (isDark(sandbox)) return "switched off";
         return runs ? "running" : form === undefined ? "absent" : "dead";
@@ -272,7 +282,7 @@ async function partsOf(sandbox: Sandbox): Promise<PartStatus[]> {
         { name: `networks${suffix}`, state: alive(await hubNetworkStands(sandbox)) },
         { name: `control plane${suffix}`, state: alive(isRunning(sandbox.hub)) },
         ...nodes.map((node) => ({
-            name: `node ${node.name}`,
+            name: `node ${node.name}${onKine}`,
             state: isSwitchedOff(node) ? ("switched off" as const) : alive(nodeIsRunning(node)),
         })),
     ];

@@ -10,8 +10,9 @@ import { SandboxError } from "../failure.js";
 import { programDirectory, stateDirectory } from "../places.js";
 import { binary } from "../tools.js";
 import { clusterNameOf, kubeconfigDirectory, pkiDirectory } from "./certificates.js";
+import { datastoreArguments } from "./datastore.js";
 import { kubeProxyConfiguration } from "./kube-proxy.js";
-import { zoneFilesOf, type Form, type Sandbox } from "./plan.js";
+import { isOnKine, zoneFilesOf, type Form, type Sandbox } from "./plan.js";
 import { type Part, powerOnPart } from "./processes.js";
 import { nodesOf } from "./registry.js";
 
@@ -61,7 +62,7 @@ function apiServerArguments(sandbox: Sandbox): string[] {
     return [
         `--advertise-address=${sandbox.hub.address}`,
         "--secure-port=6443",
-        "--etcd-servers=http://127.0.0.1:2379",
+        ...(isOnKine(sandbox) ? datastoreArguments() : ["--etcd-servers=http://127.0.0.1:2379"]),
         `--service-cluster-ip-range=${sandbox.networks.services}`,
         `--client-ca-file=${pki("ca.crt")}`,
         `--tls-cert-file=${pki("apiserver.crt")}`,
@@ -87,12 +88,20 @@ function apiServerArguments(sandbox: Sandbox): string[] {
     ];
 }
 
+/** The control plane on Kine keeps Kubernetes' defaults, because they decide what an outage of its database does. */
+const unlessOnKine = (sandbox: Sandbox, ...options: string[]): string[] =>
+    isOnKine(sandbox) ? [] : options;
+
 function controllerManagerArguments(sandbox: Sandbox): string[] {
     const { pki, kubeconfig } = filesOf(sandbox);
     return [
         `--kubeconfig=${kubeconfig("controller-manager.conf")}`,
         "--bind-address=127.0.0.1",
-        "--leader-elect=false",
+        ...unlessOnKine(
+            sandbox,
+            "--leader-elect=false",
+            `--node-monitor-grace-period=${NODE_GRACE_SECONDS}s`,
+        ),
         "--use-service-account-credentials=true",
         `--service-account-private-key-file=${pki("sa.key")}`,
         `--root-ca-file=${pki("ca.crt")}`,
@@ -100,7 +109,6 @@ function controllerManagerArguments(sandbox: Sandbox): string[] {
         `--cluster-signing-key-file=${pki("ca.key")}`,
         // A node's pod network follows from its number; see plan.ts.
         "--allocate-node-cidrs=false",
-        `--node-monitor-grace-period=${NODE_GRACE_SECONDS}s`,
         "--profiling=false",
         "--v=0",
     ];
@@ -110,7 +118,7 @@ function schedulerArguments(sandbox: Sandbox): string[] {
     return [
         `--kubeconfig=${filesOf(sandbox).kubeconfig("scheduler.conf")}`,
         "--bind-address=127.0.0.1",
-        "--leader-elect=false",
+        ...unlessOnKine(sandbox, "--leader-elect=false"),
         "--profiling=false",
         "--v=0",
     ];
@@ -170,7 +178,7 @@ export function configureControlPlane(sandbox: Sandbox): void {
     writeFileSync(conf("kube-proxy.yaml"), stringify(proxy));
     writeFileSync(conf("Corefile"), corefile(sandbox));
     const programs: Record<string, string[]> = {
-        etcd: etcdArguments(sandbox),
+        ...(!isOnKine(sandbox) && { etcd: etcdArguments(sandbox) }),
         "kube-apiserver": apiServerArguments(sandbox),
         "kube-controller-manager": controllerManagerArguments(sandbox),
         "kube-scheduler": schedulerArguments(sandbox),

@@ -32,7 +32,7 @@ api_server_is_ready() {
 
 hostname quorum-hub
 # In this order, each program finds those that it needs, and need not retry.
-begin etcd
+[[ ! -e $RUN_DIRECTORY/conf/etcd.arguments ]] || begin etcd
 begin kube-apiserver
 wait_until 120 api_server_is_ready
 log "API server is ready"

@@ -15,7 +15,7 @@ import {
     removeNamespaceFolder,
     runIn,
 } from "./namespaces.js";
-import { FIRST, SANDBOXES, type Sandbox, type SandboxNode } from "./plan.js";
+import { FIRST, isOnKine, SANDBOXES, type Sandbox, type SandboxNode } from "./plan.js";
 import { nodesOf } from "./registry.js";
 
 /** The bridge inside the hub. */
@@ -95,10 +95,29 @@ export async function buildHubNetwork({ number, networks, hub, host }: Sandbox):
         `link set ${host.link} up`,
         `route replace ${networks.nodes} dev ${host.link} ${ours}`,
         `route replace ${networks.services} via ${hub.address} ${ours}`,
-        // All sandboxes share this network. between.ts has the route to it if there are several.
-        ...(number === FIRST.number
+        // Sandboxes side by side share this network, and between.ts has the route to it.
+        ...(number === FIRST.number || isOnKine({ number })
             ? [`route replace ${networks.loadBalancers} via ${hub.address} ${ours}`]
             : []),
+    ]);
+    if (isOnKine({ number })) await linkToFirst(hub.namespace);
+}
+
+/** Connects a hub to the node network of the first sandbox, so that it reaches the Services there. */
+async function linkToFirst(namespace: string): Promise<void> {
+    const { hub, networks } = FIRST;
+    const [link, address] = ["datastore", networks.nodes.replace("0/", "253/")];
+    // The kernel deletes the link of a previous hub only some time after its namespace.
+    await succeeds("ip", ["-n", hub.namespace, "link", "delete", link]);
+    await ip(
+        ...["-n", hub.namespace, "link", "add", link, "type", "veth", "peer", "name", link],
+        ...["address", hardwareAddress(address.split("/")[0]!), "netns", namespace],
+    );
+    await ipBatch(hub.namespace, [`link set ${link} master ${BRIDGE}`, `link set ${link} up`]);
+    await ipBatch(namespace, [
+        `addr add ${address} dev ${link}`,
+        `link set ${link} up`,
+        `route add ${networks.services} via ${hub.address}`,
     ]);
 }
 

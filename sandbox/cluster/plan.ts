@@ -3,12 +3,12 @@
 import { join } from "node:path";
 import { stateDirectory } from "../places.js";
 
-/** Each sandbox is a separate Kubernetes cluster. Number 0 is the sandbox of `make up`. */
-export type SandboxNumber = 0 | 1 | 2;
+/** Each sandbox is a separate Kubernetes cluster. Number 0 is the sandbox of `make up`, and number 3 is {@link ON_KINE}. */
+export type SandboxNumber = 0 | 1 | 2 | 3;
 
 /**
- * The differences between sandboxes. Their ranges do not overlap, except for the load balancers' network, which all of them share: an
- * address belongs to no sandbox before a Service has it.
+ * The differences between sandboxes. Their ranges do not overlap, except for the load balancers' network, which those side by side
+ * share: an address belongs to no sandbox before a Service has it.
  */
 export interface Sandbox {
     readonly number: SandboxNumber;
@@ -55,7 +55,7 @@ export function sandboxNumbered(number: SandboxNumber): Sandbox {
         namespacePrefix,
         networks: {
             nodes: `${nodes}.0/24`,
-            loadBalancers: LOAD_BALANCER_NETWORK,
+            loadBalancers: number === 3 ? "172.30.38.0/24" : LOAD_BALANCER_NETWORK,
             pods: `10.${244 + number}.0.0/16`,
             services: `10.${96 + number}.0.0/16`,
         },
@@ -69,10 +69,16 @@ export function sandboxNumbered(number: SandboxNumber): Sandbox {
     };
 }
 
+/** The sandboxes that can run side by side. */
 export const SANDBOXES: readonly Sandbox[] = ([0, 1, 2] as const).map(sandboxNumbered);
 
 /** The sandbox of `make up`. */
 export const FIRST = sandboxNumbered(0);
+
+/** The sandbox without etcd. Its API server stores everything in Kine, which runs in the first sandbox. */
+export const ON_KINE = sandboxNumbered(3);
+
+export const isOnKine = ({ number }: Pick<Sandbox, "number">): boolean => number === ON_KINE.number;
 
 export const REGION = "sandbox";
 
@@ -86,7 +92,7 @@ const ADDRESSES_HANDED_OUT = 50;
 
 /** Addresses for Services that request none. They differ between sandboxes. */
 export function loadBalancerAddresses({ number, networks }: Sandbox): string[] {
-    const first = 100 + number * ADDRESSES_HANDED_OUT;
+    const first = 100 + (number % SANDBOXES.length) * ADDRESSES_HANDED_OUT;
     return Array.from(
         { length: ADDRESSES_HANDED_OUT },
         (_, index) => `${prefixOf(networks.loadBalancers)}${first + index}`,
@@ -94,8 +100,8 @@ export function loadBalancerAddresses({ number, networks }: Sandbox): string[] {
 }
 
 /** True for an address of the load balancers' network. */
-export function isLoadBalancerAddress(address: string): boolean {
-    return address.startsWith(prefixOf(LOAD_BALANCER_NETWORK));
+export function isLoadBalancerAddress({ networks }: Sandbox, address: string): boolean {
+    return address.startsWith(prefixOf(networks.loadBalancers));
 }
 
 /** A taint as kubelet registers it. */
@@ -208,12 +214,20 @@ export const nodesIn = (...zones: readonly string[]): Form => ({
 });
 
 /** Three clusters side by side, each with one node in a zone of its own. */
-export const ONE_ZONE_EACH: readonly Form[] = SANDBOXES.map(({ number }) => ({
-    number,
+export const ONE_ZONE_EACH: readonly Form[] = ZONES.map((zone, at) => ({
+    number: SANDBOXES[at]!.number,
     machines: "own",
     isJoined: true,
-    nodes: [{ name: `${ZONES[number]}1`, zone: ZONES[number], number: 1 }],
+    nodes: [{ name: `${zone}1`, zone, number: 1 }],
 }));
+
+/** The form of {@link ON_KINE}. */
+export const ONE_NODE_ON_KINE: Form = {
+    number: ON_KINE.number,
+    machines: "own",
+    isJoined: false,
+    nodes: [{ name: "node1", zone: "", number: 1 }],
+};
 
 /** The form of `make up PLATFORM=gke`, with the stand-in for Google Cloud. */
 export const ON_CLOUD: Form = { number: 0, machines: "cloud", isJoined: false, nodes: [] };

@@ -61,7 +61,7 @@ export function assignAddresses(
     for (const service of ours) {
         const wish = service.spec?.loadBalancerIP;
         if (wish !== undefined && wish !== "") {
-            take(service, isLoadBalancerAddress(wish) ? wish : undefined);
+            take(service, isLoadBalancerAddress(sandbox, wish) ? wish : undefined);
         }
     }
     const others = ours.filter((service) => !assigned.has(service));

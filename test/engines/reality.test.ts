@@ -1,19 +1,18 @@
-// One MySQL cluster, first as the datastore of a control plane (kine.ts), then changed by hand. With the real CLI, the program asks
+// One MySQL cluster, changed by hand. With the real CLI, the program asks
 // Kubernetes what runs before it plans anything. test/unit/reality.test.ts shows its conclusion from each answer.
 import { afterAll, describe, expect, test } from "vitest";
 import { kubeconfigPath } from "../../sandbox/index.js";
 import { changedByHand } from "../cluster/by-hand.js";
 import { status } from "../cluster/command.js";
-import { carriesKine, WITH_KINE } from "../cluster/kine.js";
-import { Stack, succeeded } from "../cluster/stack.js";
-import { openConnection, primaryOfRecord } from "../cluster/mysql-client.js";
+import { LOCAL_STORAGE, Stack, succeeded } from "../cluster/stack.js";
+import { openConnection } from "../cluster/mysql-client.js";
 import { mysqlGroup } from "../cluster/subjects.js";
 import { openTrial } from "../cluster/trial.js";
 
 const { engine, image, container } = mysqlGroup;
 const settings = { default_time_zone: "+01:00" };
-const config = { ...mysqlGroup.config, ...WITH_KINE, engine, image, settings };
-const trial = openTrial({ cluster: "real", images: [engine, "kine"], container, config });
+const config = { ...mysqlGroup.config, storage: LOCAL_STORAGE, engine, image, settings };
+const trial = openTrial({ cluster: "real", images: [engine], container, config });
 
 test("every member of a new cluster runs with quorum:settings", async () => {
     await trial.up();
@@ -29,13 +28,6 @@ test("every member of a new cluster runs with quorum:settings", async () => {
     await expect
         .poll(() => status(trial.namespace), { timeout: 30_000 })
         .toMatch(/^Needs a person +no$/m);
-});
-
-carriesKine(trial, {
-    title: "Kine on MySQL, group replication",
-    port: 7445,
-    container,
-    leader: primaryOfRecord,
 });
 
 test("an application can use named time zones, triggers, functions, and tables without a primary key", async () => {

@@ -11,7 +11,7 @@ import { binary, ensureTools } from "../../sandbox/tools.js";
 
 const { spec, engine } = acceptSpec({
     ...{ name: "orders", namespace: "shop", engine: "postgresql", zones: ["a", "b", "c"] },
-    addons: ["backup", "monitoring"],
+    addons: ["backup", "kine", "monitoring"],
     backup: { store: { bucket: "backups" } },
 });
 const GROUP = ruleGroupOf(spec, engine);
@@ -45,6 +45,9 @@ const HEALTHY: Scenario = {
     ...{ ...replica("a"), ...replica("b"), ...replica("c"), "a/quorum_member_writable": 1 },
     'a/pg_database_wraparound_age_datfrozenxid_seconds{datname="app"}': 400e6,
     "a/pg_settings_autovacuum_freeze_max_age": 200e6,
+    'kine/up{component="monitoring"}': 1,
+    "kine/quorum_kine_revision": (minute) => 600 * minute,
+    "kine/quorum_kine_compacted_revision": (minute) => 600 * Math.max(0, minute - (minute % 5) - 5),
     "/quorum_backup_alarms": 0,
     "/quorum_backup_recovery_point_timestamp_seconds": (minute) => 60 * minute - 60,
     "/quorum_backup_base_overdue_timestamp_seconds": YEAR,
@@ -201,6 +204,19 @@ const FAULTS: readonly (readonly [string, Scenario, number, ...`${AlertName}${st
         10,
         "QuorumTransactionIdWraparound",
     ],
+    [
+        "Kine's table is not compacted",
+        { "kine/quorum_kine_compacted_revision": 0 },
+        37,
+        "QuorumKineCompactionBehind",
+    ],
+    [
+        "Kine's table grows faster than it is compacted",
+        { "kine/quorum_kine_compacted_revision": (minute) => 200 * minute },
+        53,
+        "QuorumKineCompactionBehind",
+    ],
+    ["Kine's exporter is gone", away("kine/"), 10, "QuorumExporterDown"],
     ["the backup has an alarm", { "/quorum_backup_alarms": 1 }, 10, "QuorumBackupAlarm"],
     ["the receiver is gone", away("/"), 10, "QuorumBackupSilent"],
     [
@@ -250,6 +266,17 @@ test.each<[string, Scenario]>([
             ...replica("d"),
             ...{ "d/quorum_member_ready": 0, "d/quorum_member_lag_seconds": 900, "d/pg_up": 0 },
             'd/quorum_member_counts{process="member"}': 0,
+        },
+    ],
+    [
+        "for Kine's table without a control plane",
+        { "kine/quorum_kine_revision": 9000, "kine/quorum_kine_compacted_revision": 3000 },
+    ],
+    [
+        "for the revisions that Kine always keeps",
+        {
+            "kine/quorum_kine_revision": (minute) => 10 * minute,
+            "kine/quorum_kine_compacted_revision": 0,
         },
     ],
     [

@@ -1,6 +1,7 @@
 // The add-on Kine in the whole program, on a fake engine: its resources, their rights, and the secrecy of its password and endpoint.
 // The tests do not prove that a control plane works with it: test/cluster/kine.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import {
     dependsOnTransitively,
     runProgram,
@@ -196,12 +197,12 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
 
     test("shows the etcd endpoint and the Secret, and hides the line for K3s", () => {
         const { kine } = result.outputs["addons"] as { kine: PropertyMap };
-        const { datastoreEndpoint, ...shown } = kine;
+        const { k3sConfig, ...shown } = kine;
         expect(shown).toEqual({
             endpoint: "https://orders-kine.orders.svc.cluster.local:2379",
             certificates: "orders-kine-certificates",
         });
-        expect(datastoreEndpoint).toHaveProperty("secret");
+        expect(k3sConfig).toHaveProperty("secret");
     });
 
     test("has the same resources in preview, if nothing is known yet", async () => {
@@ -266,9 +267,12 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     );
     expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
     const { kine } = result.outputs["addons"] as { kine: PropertyMap };
-    expect(withoutSecrets(kine["datastoreEndpoint"]!)).toBe(
-        "--datastore-endpoint='https://orders-kine.orders.svc.cluster.local:2379'",
-    );
+    expect(parse(withoutSecrets(kine["k3sConfig"]!) as string)).toEqual({
+        "datastore-endpoint": "https://orders-kine.orders.svc.cluster.local:2379",
+        "datastore-cafile": "/etc/rancher/k3s/datastore/ca.crt",
+        "datastore-certfile": "/etc/rancher/k3s/datastore/client.crt",
+        "datastore-keyfile": "/etc/rancher/k3s/datastore/client.key",
+    });
     const pod = inputOf(result, "Deployment database-kine", "spec.template.spec") as PropertyMap;
     expect(valueAt(pod, "containers[0].args")).toContain("--ca-file=/etc/kine/database/ca.crt");
     expect(valueAt(pod, "containers[0].volumeMounts[1]")).toEqual({

@@ -80,6 +80,19 @@ test("an exporter mounts only its own user's password, and no member's Service s
     expect(JSON.stringify(template)).not.toContain("quorum.dev/member");
 });
 
+test("the exporter of Kine's table mounts only Kine's password, and Kine's Service does not select it", async () => {
+    const result = await monitored({ addons: '["kine","monitoring"]' });
+    const template = inputOf(result, "Deployment database-monitoring-kine", "spec.template");
+    expect(JSON.stringify(template).match(/"secretName":"[^"]*"/g)).toEqual([
+        '"secretName":"orders-kine-database"',
+    ]);
+    expect(template).toMatchObject({
+        metadata: { labels: { "app.kubernetes.io/component": "monitoring" } },
+    });
+    expect(alertsOf(result)).toContain("QuorumKineCompactionBehind");
+    expect(alertsOf(await monitored())).not.toContain("QuorumKineCompactionBehind");
+});
+
 test("an exporter needs no zone where nodes have none", async () => {
     const result = await monitored({ zones: "[]", spread: "preferred" });
     const template = inputOf(result, "Deployment database-monitoring-0", "spec.template");

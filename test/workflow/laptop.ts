@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { vendorFacts } from "../../sandbox/images/vendor.js";
 import { eventually } from "../cluster/kubernetes.js";
-import { type Terminal, typingIn } from "./terminal.js";
+import { configure, type Terminal, type Type, typingIn } from "./terminal.js";
 
 const SQL = {
     create: "CREATE TABLE names (id serial PRIMARY KEY, name text);",
@@ -36,12 +36,6 @@ export async function followReadme(
     const type = typingIn(terminal);
     const { create, write, read } = STATEMENTS[engine];
     const { images = {} } = terminal;
-    const set = async (keys: Readonly<Record<string, string | undefined>>) => {
-        for (const [key, value] of Object.entries(keys)) {
-            if (value)
-                await type(`npx pulumi config set --path --plaintext 'quorum:${key}' ${value}`);
-        }
-    };
     const expectRows = async (statements: readonly string[], ...names: readonly string[]) => {
         const shown = await type("npm run client", [...statements, read, ""].join("\n"));
         for (const name of names)
@@ -50,7 +44,7 @@ export async function followReadme(
     };
 
     await type("npx pulumi stack init dev");
-    await set({
+    await configure(type, {
         engine,
         image: images[engine],
         agentImage: images["node"],
@@ -75,7 +69,7 @@ export async function followReadme(
     );
 
     await startStore(type, images["store"] ?? vendorFacts("backup").image);
-    await set({
+    await configure(type, {
         "addons[0]": "backup",
         "backup.store.bucket": "backups",
         "backup.store.endpoint": "http://store.store.svc:8080",
@@ -97,7 +91,7 @@ export async function followReadme(
     await type("npx pulumi destroy --yes");
 
     await type("npx pulumi stack init restored --copy-config-from dev");
-    await set({ name: "restored", replicas: "1", "origin.archive": "orders" });
+    await configure(type, { name: "restored", replicas: "1", "origin.archive": "orders" });
     await type(UP);
     await expectRows([], BEFORE, AFTER, ...logged);
     await type("npx pulumi destroy --yes");
@@ -105,7 +99,7 @@ export async function followReadme(
 }
 
 /** rclone is also an S3 server. Its folders are the buckets. */
-async function startStore(type: ReturnType<typeof typingIn>, image: string): Promise<void> {
+async function startStore(type: Type, image: string): Promise<void> {
     const serve =
         "mkdir -p /tmp/s3/backups && exec rclone serve s3 --addr=:8080 --auth-key=test,test /tmp/s3";
     await type("kubectl create namespace store");

@@ -3,6 +3,7 @@ import { Argument, Command } from "commander";
 import { VENDOR_IMAGES } from "../../sandbox/images/vendor.js";
 import { ROOT } from "../lists.js";
 import { compareImage } from "./images.js";
+import { DATASTORES, K3S, runShop } from "./k3s.js";
 import { followReadme, STATEMENTS } from "./laptop.js";
 import { typingIn } from "./terminal.js";
 
@@ -20,6 +21,11 @@ program
     .description("follow the README; then fail over, back up and restore")
     .addArgument(new Argument("<engine>").choices(Object.keys(STATEMENTS)))
     .action((engine: keyof typeof STATEMENTS) => followReadme(engine, terminal));
+program
+    .command("k3s")
+    .description("install K3s on this machine, with a database in kind as its datastore")
+    .addArgument(new Argument("<engine>").choices(Object.keys(DATASTORES)))
+    .action((engine: keyof typeof DATASTORES) => runShop(engine, terminal, K3S));
 program
     .command("images")
     .description("compare the default images with their files of facts")

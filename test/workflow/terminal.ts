@@ -16,3 +16,15 @@ export const typingIn =
         console.log(`$ ${line}`);
         return (await execa("bash", ["-c", line], { cwd, env, input })).stdout;
     };
+
+export type Type = ReturnType<typeof typingIn>;
+
+/** Sets keys of the stack's configuration by their paths. A key without a value stays as it is. */
+export async function configure(
+    type: Type,
+    keys: Readonly<Record<string, string | undefined>>,
+): Promise<void> {
+    for (const [key, value] of Object.entries(keys)) {
+        if (value) await type(`npx pulumi config set --path --plaintext 'quorum:${key}' ${value}`);
+    }
+}

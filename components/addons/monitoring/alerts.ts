@@ -18,6 +18,7 @@ import {
     SLOW_GROWTH_SECONDS,
 } from "../../pod/report";
 import type { Engine } from "../../engines/engine";
+import { hasKineExporter, KINE_TARGET } from "./kine-exporter";
 
 /** The label that every series of a database has, beside `namespace`. Google's managed Prometheus reserves `cluster`. */
 export const CLUSTER_LABEL = "quorum_cluster";
@@ -31,6 +32,11 @@ const OLDEST_TRANSACTION_ID = 1_500_000_000;
 
 /** How long a member may be away, in minutes. A restart with the pull of an image takes less. */
 const RESTART_MINUTES = 10;
+
+/** The API server and K3s compact every 5 minutes, up to the revision of the previous time. So rows stay for at most 10 minutes. */
+const UNCOMPACTED_MINUTES = 30;
+/** The revisions that Kine never compacts: the default of its option --compact-min-retain. */
+const RETAINED_REVISIONS = 1000;
 
 interface Alert {
     readonly severity: "warning" | "critical";
@@ -103,9 +109,11 @@ function availabilityAlerts(series: Series) {
     } satisfies Partial<Alerts<AlertName>>;
 }
 
-function memberAlerts(series: Series, exporter: Engine["exporter"]) {
+function memberAlerts(series: Series, exporter: Engine["exporter"], hasKine: boolean) {
     const exporterUp = exporter && series.named(exporter.up);
-    const exporters = series.named("up", 'component="monitoring"');
+    const exporters = series.named("up", 'component="monitoring"', `member!="${KINE_TARGET}"`);
+    // Kine's exporter reads from the primary, and another alert says when there is none.
+    const kineIsSilent = `absent(${series.of("quorum_kine_revision")}) and on () max(${series.of("quorum_member_writable")}) == 1`;
     return {
         QuorumMemberProblem: {
             severity: "warning",
@@ -134,7 +142,7 @@ function memberAlerts(series: Series, exporter: Engine["exporter"]) {
         QuorumExporterDown: exporterUp !== undefined && {
             severity: "warning",
             minutes: RESTART_MINUTES,
-            expr: `(max by (member) (${exporters}) unless max by (member) (${exporterUp}) > 0) and ${series.byMember("quorum_member_ready")} == 1 or absent(${exporters})`,
+            expr: `(max by (member) (${exporters}) unless max by (member) (${exporterUp}) > 0) and ${series.byMember("quorum_member_ready")} == 1 or absent(${exporters})${hasKine ? ` or (${kineIsSilent})` : ""}`,
             summary: "an exporter cannot read the metrics of a server",
         },
     } satisfies Partial<Alerts<AlertName>>;
@@ -150,6 +158,20 @@ function wraparoundAlert(series: Series, exporter: Engine["exporter"]): Alert | 
         expr: `max(${series.named(age)}) > clamp_max(2 * max(${series.named(frozenAt)}), ${OLDEST_TRANSACTION_ID})`,
         summary:
             "vacuum does not freeze old transaction IDs, and writes stop before they wrap around",
+    };
+}
+
+function compactionAlert(series: Series): Alert {
+    const revision = series.of("quorum_kine_revision");
+    // The range bridges a restart of the exporter.
+    const earlier = `max(max_over_time(${revision}[10m] offset ${UNCOMPACTED_MINUTES}m))`;
+    const compacted = `max(max_over_time(${series.of("quorum_kine_compacted_revision")}[5m]))`;
+    return {
+        severity: "warning",
+        minutes: 5,
+        // A table without writes does not grow.
+        expr: `${earlier} > ${compacted} + ${RETAINED_REVISIONS} and max(max_over_time(${revision}[5m])) > ${earlier}`,
+        summary: `Kine's table grows, because its compaction is more than ${UNCOMPACTED_MINUTES} minutes behind`,
     };
 }
 
@@ -233,10 +255,12 @@ export function ruleGroupOf(spec: CompleteSpec, engine: Engine) {
     const { kind, without, runbooks } = spec.monitoring!;
     const series = new Series(spec);
     const exporter = allowsExporters(spec) ? engine.exporter : undefined;
+    const hasKine = hasKineExporter(spec, engine);
     const alerts: Alerts<AlertName> = {
         ...availabilityAlerts(series),
-        ...memberAlerts(series, exporter),
+        ...memberAlerts(series, exporter, hasKine),
         QuorumTransactionIdWraparound: wraparoundAlert(series, exporter),
+        QuorumKineCompactionBehind: hasKine && compactionAlert(series),
         ...diskAlerts(series),
         ...backupAlerts(series, spec, engine),
     };

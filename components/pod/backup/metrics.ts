@@ -1,8 +1,7 @@
 // The archive's metrics: its status as numbers (../metrics.ts). The pod that always runs serves them: the receiver, or the watcher of dumps.
 
-import { createServer } from "node:http";
 import { log } from "../log";
-import { answerScrapes, METRICS_PORT, type Sample } from "../metrics";
+import { answerScrapes, metricsServer, type Sample } from "../metrics";
 import { SYSTEM_CLOCK } from "../wait";
 import { currentStatus } from "./pod";
 import { type Circumstances, overdueFrom, type Status } from "./status";
@@ -17,13 +16,9 @@ export function serveMetrics(task: Task, alarmsOf: AlarmsOf): void {
         const circumstances = { cluster: task.cluster, periods: task.backup!.periods, now: now() };
         return samplesOf(await currentStatus(task), circumstances, alarmsOf);
     });
-    createServer(({ url }, response) => {
-        if (url === "/metrics") void answer(response);
-        else response.writeHead(404).end();
-    })
+    metricsServer(answer)
         // The log must be archived also without metrics.
         .on("error", (error) => log(`no metrics: ${error.message}`))
-        .listen(METRICS_PORT.port)
         .unref();
 }
 

@@ -8,12 +8,21 @@
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
 //   node jobs.js kine            creates Kine's database
+//   node jobs.js kine-exporter   serves the metrics of Kine's table, until it is stopped
 //   node jobs.js probe           reads and writes in the copy of a rehearsal
 
 import { readFileSync } from "node:fs";
 import { keepSecret } from "../log";
-import type { KinePlan, MembershipPlan, RotationPlan, UpgradeCheckPlan, UsersPlan } from "../plans";
+import type {
+    KineAccount,
+    KinePlan,
+    MembershipPlan,
+    RotationPlan,
+    UpgradeCheckPlan,
+    UsersPlan,
+} from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
+import { exportRevisions } from "./kine-exporter";
 import { Passwords } from "./passwords";
 import { type ProbeTask, runProbe } from "./probe";
 import { runMembership } from "./procedure";
@@ -22,8 +31,12 @@ import { runUpgradeCheck } from "./upgrade-check";
 import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
+const kinePassword = ({ paths }: Pod): string =>
+    keepSecret(readFileSync(`${paths.kinePassword}/password`, "utf8"));
+
 export function runJobs(jobs: Jobs): void {
-    const { membership, upgradeCheck, majorUpgrade, rotate, users, prepareKine, probe } = jobs;
+    const { membership, upgradeCheck, majorUpgrade, rotate, users, probe } = jobs;
+    const { prepareKine, kineRevisions } = jobs;
     runCommand({
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
@@ -60,9 +73,14 @@ export function runJobs(jobs: Jobs): void {
         ...(prepareKine && {
             kine: async (pod: Pod) => {
                 const job = await startJob<KinePlan<never>>(pod);
-                const password = readFileSync(`${pod.paths.kinePassword}/password`, "utf8");
-                await prepareKine(job, keepSecret(password));
+                await prepareKine(job, kinePassword(pod));
                 job.log(`done: database ${job.plan.database} of user ${job.plan.user}`);
+            },
+        }),
+        ...(kineRevisions && {
+            "kine-exporter": (pod: Pod) => {
+                const account = JSON.parse(variable("QUORUM_PLAN")) as KineAccount;
+                return exportRevisions(pod, () => kineRevisions(pod, account, kinePassword(pod)));
             },
         }),
         ...(probe && {

@@ -3,6 +3,7 @@
 import type {
     Account,
     Database,
+    KineAccount,
     KinePlan,
     MajorUpgradePlan,
     MembershipPlan,
@@ -13,6 +14,7 @@ import type {
 import type { Pod } from "../pod";
 import type { Changes } from "../record";
 import type { Job } from "./job";
+import type { Revisions } from "./kine-exporter";
 import type { Passwords } from "./passwords";
 import type { ProbeVerbs } from "./probe";
 
@@ -140,6 +142,12 @@ export interface Jobs {
     readonly users?: (job: UsersJob<never>) => UsersVerbs;
     /** Creates Kine's database, its user and the schema where they are missing. */
     readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
+    /** Reads from Kine's table on the primary. It logs in as Kine, because the table's owner is not trusted. */
+    readonly kineRevisions?: (
+        pod: Pod,
+        account: KineAccount,
+        password: string,
+    ) => Promise<Revisions>;
     /** The client of a rehearsal. */
     readonly probe?: (pod: Pod) => ProbeVerbs;
 }

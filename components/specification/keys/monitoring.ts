@@ -24,6 +24,7 @@ export const ALERT_NAMES = [
     "QuorumCertificateExpiring",
     "QuorumExporterDown",
     "QuorumTransactionIdWraparound",
+    "QuorumKineCompactionBehind",
     "QuorumBackupAlarm",
     "QuorumBackupSilent",
     "QuorumBackupBehind",

@@ -1,6 +1,8 @@
-// Creates Kine's database, its user and the schema through the write Service, where they are missing.
+// Kine's database, through the write Service: creates it with its user and the schema where they are missing, and reads its revisions.
 
+import { type Revisions, revisionsQuery, SCRAPE_SECONDS } from "../../../../pod/jobs/kine-exporter";
 import type { KineJob } from "../../../../pod/jobs/verbs";
+import type { KineAccount } from "../../../../pod/plans";
 import { exactly, FOR_MACHINES } from "../accounts";
 import { literal } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
@@ -32,4 +34,16 @@ export async function prepareKine(job: KineJob, servers: Servers, password: stri
         );
     await job.step("make the schema");
     await servers.run(WRITE_SERVICE, `USE \`${database}\``, schema);
+}
+
+export async function kineRevisions(
+    servers: Servers,
+    { database, user }: KineAccount,
+    password: string,
+) {
+    const query = revisionsQuery(`\`${database}\`.kine`);
+    const [revisions] = await servers
+        .as({ user, password })
+        .ask(WRITE_SERVICE, (sql) => sql<Revisions>(query), SCRAPE_SECONDS);
+    return revisions!;
 }

@@ -3,7 +3,7 @@
 import { runJobs } from "../../../../pod/jobs/main";
 import { NETWORK } from "../connection";
 import { Servers } from "../servers";
-import { prepareKine } from "./kine";
+import { kineRevisions, prepareKine } from "./kine";
 import { membershipVerbs } from "./membership";
 import { probeVerbs } from "./probe";
 import { rotate } from "./rotation";
@@ -16,5 +16,6 @@ runJobs({
     rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
     users: (job) => usersVerbs(new Servers(job.pod, NETWORK)),
     prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
+    kineRevisions: (pod, ...login) => kineRevisions(new Servers(pod, NETWORK), ...login),
     probe: probeVerbs,
 });

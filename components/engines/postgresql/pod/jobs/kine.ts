@@ -1,6 +1,9 @@
-// Creates Kine's database, its user and the schema where they are missing, through the write Service.
+// Kine's database, through the write Service: creates it with its user and the schema where they are missing, and reads its revisions.
 
+import { type Revisions, revisionsQuery, SCRAPE_SECONDS } from "../../../../pod/jobs/kine-exporter";
 import type { KineJob } from "../../../../pod/jobs/verbs";
+import type { KineAccount } from "../../../../pod/plans";
+import type { Pod } from "../../../../pod/pod";
 import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
 import { adminLogin, verifiedLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
@@ -51,4 +54,19 @@ async function createDatabase(job: KineJob, session: Session, password: string):
             `CREATE DATABASE ${named(database)} OWNER ${named(user)}`,
         ]);
     }
+}
+
+export async function kineRevisions(
+    pod: Pod,
+    account: KineAccount,
+    password: string,
+    network: Network,
+) {
+    const login = verifiedLogin(pod, { ...account, host: pod.serviceHost(), password });
+    const [revisions] = await withSession(
+        network,
+        { ...login, seconds: SCRAPE_SECONDS },
+        (session) => session.rows<Revisions>(revisionsQuery("public.kine")),
+    );
+    return revisions!;
 }

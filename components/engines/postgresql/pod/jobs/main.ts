@@ -2,7 +2,7 @@
 
 import { runJobs } from "../../../../pod/jobs/main";
 import { networkOf } from "../network";
-import { prepareKine } from "./kine";
+import { kineRevisions, prepareKine } from "./kine";
 import { majorUpgradeVerbs } from "./major-upgrade";
 import { membershipVerbs } from "./membership";
 import { probeVerbs } from "./probe";
@@ -17,5 +17,6 @@ runJobs({
     rotate: (job, passwords) => rotate(job, passwords, networkOf(job.pod)),
     users: (job) => usersVerbs(job, networkOf(job.pod)),
     prepareKine: (job, password) => prepareKine(job, password, networkOf(job.pod)),
+    kineRevisions: (pod, ...login) => kineRevisions(pod, ...login, networkOf(pod)),
     probe: probeVerbs,
 });

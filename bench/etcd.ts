@@ -1,0 +1,53 @@
+// Three members of etcd on loopback ports, for comparison. They have etcd's defaults, so each write waits for two disks.
+import { execa } from "execa";
+import { mkdtempSync, rmSync } from "node:fs";
+import { freePort } from "../sandbox/cluster/bare-control-plane.js";
+import { stateDirectory } from "../sandbox/index.js";
+import { binary } from "../sandbox/tools.js";
+import { EtcdClient } from "../test/cluster/etcd-client.js";
+import { MEMBERS } from "./cluster.js";
+
+const START_SECONDS = 60;
+
+/** Resolves to a client of each member, and to a function that removes them all. */
+export async function startEtcd(): Promise<{ clients: EtcdClient[]; stop: () => Promise<void> }> {
+    // On the same file system as the disks of the database.
+    const folder = mkdtempSync(stateDirectory("etcd-"));
+    const members: { name: string; address: string; peer: string }[] = [];
+    while (members.length < MEMBERS) {
+        const [address, peer] = [
+            `127.0.0.1:${await freePort()}`,
+            `http://127.0.0.1:${await freePort()}`,
+        ];
+        members.push({ name: `member${members.length}`, address, peer });
+    }
+    const processes = members.map(({ name, address, peer }) =>
+        execa(
+            binary("etcd"),
+            [
+                ...[`--name=${name}`, `--data-dir=${folder}/${name}`],
+                ...[
+                    `--listen-client-urls=http://${address}`,
+                    `--advertise-client-urls=http://${address}`,
+                ],
+                ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+                `--initial-cluster=${members.map((each) => `${each.name}=${each.peer}`).join()}`,
+            ],
+            { stdio: "ignore", reject: false },
+        ),
+    );
+    const clients = members.map(({ address }) => new EtcdClient(address));
+    const stop = async () => {
+        clients.forEach((client) => client.close());
+        processes.forEach((each) => each.kill("SIGKILL"));
+        await Promise.all(processes);
+        rmSync(folder, { recursive: true, force: true });
+    };
+    try {
+        await Promise.all(clients.map((client) => client.connected(START_SECONDS)));
+    } catch (error) {
+        await stop();
+        throw error;
+    }
+    return { clients, stop };
+}

@@ -1,0 +1,28 @@
+# A sample application for any Kubernetes: kubectl apply --kustomize examples/kine
+# The storefront asks the services catalog and stock. Its page is at port 30080 of every node.
+namespace: shop
+resources:
+  - shop.yaml
+configMapGenerator:
+  - name: program
+    files: [shop.mjs=shop.mts]
+# What the three Deployments have in common.
+patches:
+  - target: { kind: Deployment }
+    patch: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: all }
+      spec:
+        template:
+          spec:
+            containers:
+              - name: service
+                image: node:24.22.2-bookworm-slim
+                command: [node, /program/shop.mjs]
+                volumeMounts: [{ name: program, mountPath: /program }]
+                securityContext: { runAsUser: 65534, allowPrivilegeEscalation: false }
+                readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 }
+                # A pod that is deleted answers until the Service has stopped sending requests to it.
+                lifecycle: { preStop: { exec: { command: [sleep, "10"] } } }
+            volumes: [{ name: program, configMap: { name: program } }]

@@ -1,0 +1,42 @@
+// A shop of three services. The argument says which one this process is. The file has no type annotations, so every Node.js runs it.
+
+import { createServer } from "node:http";
+import { hostname } from "node:os";
+
+const PRODUCTS = ["teapot", "kettle", "mug"];
+const STOCK = [4, 0, 27];
+
+/** The answer of another service: the name of its pod, and one line for each product. */
+async function ask(service = "") {
+    // Each request has its own connection, so that the Service chooses among all pods.
+    const options = { headers: { connection: "close" }, signal: AbortSignal.timeout(4000) };
+    const response = await fetch(`http://${service}`, options);
+    if (!response.ok) throw new Error(`${service} has answered ${response.status}`);
+    const [pod = "", ...lines] = (await response.text()).split("\n");
+    return { pod, lines };
+}
+
+async function page() {
+    const [catalog, stock] = await Promise.all([ask("catalog"), ask("stock")]);
+    return [
+        "<!doctype html>",
+        "<title>Tea shop</title>",
+        "<h1>Tea shop</h1>",
+        ...catalog.lines.map((name, at) => `<p>${name}: ${stock.lines[at] ?? 0} in stock</p>`),
+        `<footer>${hostname()} asked ${catalog.pod} and ${stock.pod}</footer>\n`,
+    ].join("\n");
+}
+
+async function answer(service = "") {
+    if (service === "storefront") return page();
+    return [hostname(), ...(service === "catalog" ? PRODUCTS : STOCK)].join("\n");
+}
+
+createServer((_, response) => {
+    answer(process.argv[2])
+        .then((text) => response.setHeader("content-type", "text/html").end(text))
+        .catch((error) => response.writeHead(502).end(`${String(error)}\n`));
+}).listen(8080);
+
+// The first process of a container ignores a signal for which it has no handler.
+process.on("SIGTERM", () => process.exit());

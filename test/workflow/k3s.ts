@@ -1,0 +1,106 @@
+// K3s on a database in kind, as docs/kine.md describes it. The sample application scales after the loss of each member.
+import assert from "node:assert/strict";
+import { eventually } from "../cluster/kubernetes.js";
+import { configure, type Terminal, type Type, typingIn } from "./terminal.js";
+
+/** YugabyteDB's default requests do not fit a runner's 4 cores and 16 GB. The workflow builds its Kine. */
+export const DATASTORES = {
+    postgresql: {},
+    yugabytedb: {
+        "resources.cpu": "300m",
+        "resources.memory": "2Gi",
+        "kine.image": "localhost/kine-yugabytedb:workflow",
+    },
+};
+
+/** A Kubernetes whose datastore is the stack's database. */
+export interface SecondKubernetes {
+    readonly start: (type: Type) => Promise<unknown>;
+    /** The beginning of a command line. */
+    readonly kubectl: string;
+    /** The folder with the sample application, and the address of its page. */
+    readonly shop: { readonly folder: string; readonly url: string };
+}
+
+const FILES = "/etc/rancher/k3s/datastore";
+const FIRST = "kubectl --namespace orders";
+
+/** K3s as a service of this machine. Its Kine must be 0.16.3 or newer, as in 1.34 since July 2026 (k3s-io/k3s#14305). */
+export const K3S: SecondKubernetes = {
+    start: async (type) => {
+        const write = (file: string, text: string) =>
+            type(`sudo install -D -m 600 /dev/stdin ${file}`, `${text}\n`);
+        const config = await type(
+            "npx pulumi stack output addons --json --show-secrets | jq -r .kine.k3sConfig",
+        );
+        await write("/etc/rancher/k3s/config.yaml", config);
+        const isEtcd = config.includes("datastore-keyfile");
+        for (const file of isEtcd ? ["ca.crt", "client.crt", "client.key"] : ["ca.crt"]) {
+            const from = isEtcd
+                ? "secret orders-kine-certificates"
+                : "configmap orders-certificates";
+            const value = `${FIRST} get ${from} --output json | jq -r '.data["${file}"]'`;
+            await write(`${FILES}/${file}`, await type(isEtcd ? `${value} | base64 -d` : value));
+        }
+        // The runner reaches a Service of kind through a node.
+        const service = isEtcd ? "orders-kine" : "orders";
+        const address = await type(
+            `${FIRST} get service ${service} --output 'jsonpath={.spec.clusterIP}'`,
+        );
+        const node = await type(
+            "kubectl get nodes --output 'jsonpath={.items[0].status.addresses[0].address}'",
+        );
+        await type(`sudo ip route add ${address} via ${node}`);
+        await type(
+            "sudo tee --append /etc/hosts",
+            `${address} ${service}.orders.svc.cluster.local\n`,
+        );
+        await type(
+            "curl -sfL https://get.k3s.io | INSTALL_K3S_CHANNEL=v1.34 sh -s - server --disable=traefik,metrics-server",
+        );
+    },
+    kubectl: "sudo k3s kubectl",
+    shop: { folder: "examples/kine", url: "http://127.0.0.1:30080" },
+};
+
+/** Time limit of a step on the second Kubernetes, in seconds. K3s restarts when its database is away for long. */
+const PATIENCE = 600;
+
+/** @throws Error at the first step that fails. What it has created stays, for its logs. */
+export async function runShop(
+    engine: keyof typeof DATASTORES,
+    terminal: Terminal,
+    { start, kubectl, shop }: SecondKubernetes,
+): Promise<void> {
+    const type = typingIn(terminal);
+    const { images = {} } = terminal;
+    await type("npx pulumi stack init dev");
+    await configure(type, {
+        ...{ engine, image: images[engine], agentImage: images["node"] },
+        ...{ "addons[0]": "kine", "kine.image": images["kine"], ...DATASTORES[engine] },
+    });
+    await type("npx pulumi up --yes");
+    await start(type);
+
+    const hasStorefronts = (count: number) =>
+        eventually(`${count} storefronts, and their page`, PATIENCE, async () => {
+            await type(`${kubectl} apply --kustomize ${shop.folder}`);
+            await type(
+                `${kubectl} --namespace shop scale deployment storefront --replicas=${count}`,
+            );
+            await type(
+                `${kubectl} --namespace shop wait deployment storefront '--for=jsonpath={.status.readyReplicas}=${count}'`,
+            );
+            return (await type(`curl --silent --fail ${shop.url}`)).includes("teapot: 4 in stock");
+        });
+    await hasStorefronts(1);
+    const members = await type(
+        `${FIRST} get pods --selector app.kubernetes.io/component=member --output name`,
+    );
+    assert.notEqual(members, "", "there are no members");
+    for (const [at, pod] of members.split("\n").entries()) {
+        await type(`${FIRST} delete ${pod}`);
+        await hasStorefronts(at + 2);
+        await type(`${FIRST} wait ${pod} --for=condition=Ready --timeout=10m`);
+    }
+}
