@@ -1,5 +1,5 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
-// the dashboard of the add-on monitoring, docs/benchmarks.md from its record, and docs/messages.md from the source.
+// the dashboard of the add-on monitoring, docs/benchmarks.md from its record, docs/messages.md from the source, and the README's picture.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
@@ -8,6 +8,7 @@ import { SECTIONS } from "../bench/sections.js";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
 import { wholeDashboard } from "./dashboard.js";
+import { PICTURE, picture } from "./picture.mjs";
 import { messagesPage, readEntries } from "./messages/page.js";
 
 const ROOT = path.resolve(import.meta.dirname, "..");
@@ -25,5 +26,6 @@ await write(
     JSON.stringify(wholeDashboard()),
 );
 await writePage(SECTIONS);
+writeFileSync(path.join(ROOT, PICTURE), picture());
 // Prettier would need seconds for this page, in each run of its test too.
 writeFileSync(path.join(ROOT, "docs/messages.md"), messagesPage(readEntries(ROOT).entries));
