@@ -1260,6 +1260,10 @@
   for:
     - an exporter cannot read the metrics of a server
 
+- remedy: Follow the runbook [QuorumKineCompactionBehind](alerts.md#quorumkinecompactionbehind).
+  for:
+    - Kine's table grows, because its compaction is more than 30
+
 - remedy: Follow the runbook [QuorumTransactionIdWraparound](alerts.md#quorumtransactionidwraparound).
   for:
     - vacuum does not freeze old transaction IDs, and writes stop
