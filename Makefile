@@ -14,7 +14,7 @@ SANDBOX := node --import tsx sandbox/cli.ts
 NAMES := $(if $(ENGINE),$(ENGINE)) $(if $(IMAGE),$(IMAGE)) $(if $(ADDON),$(ADDON))
 
 .PHONY: help up sandbox status down stop clean kubeconfig pulumi shell sql zone-down zone-up tools images tenants test torture bench \
-	verify verify-gke
+	verify verify-gke site site-preview
 
 help: ## Print this
 	@echo 'make up              start a local Kubernetes with three zones, and a database on it'
@@ -35,6 +35,7 @@ help: ## Print this
 	@echo 'make kubeconfig      print the path for KUBECONFIG'
 	@echo 'make tenants         start a service on the sandbox that gives each tenant a database (examples/tenants)'
 	@echo 'make test, bench     run the core tests, the benchmarks; make test ARGS=all runs and records all of both'
+	@echo 'make site            build the documentation site into site/dist; make site-preview also serves it'
 	@echo 'make torture MINUTES=30 SEED=7 CLUSTERS=3   disturb updates of MySQL and PostgreSQL, for so many minutes'
 	@echo 'make verify ENGINE=cockroachdb   check the promises on the current cluster of kubectl, with the vendor'\''s image; asks first'
 	@echo '  IMAGE=... another image; CLUSTER=sandbox instead of yours; writes a page with the results'
@@ -91,3 +92,9 @@ verify-gke: $(PACKAGES)
 
 bench: $(PACKAGES) $(SITE_PACKAGES)
 	node --import tsx bench/main.ts $(ARGS)
+
+site: $(PACKAGES) $(SITE_PACKAGES)
+	npm --prefix site run build
+
+site-preview: site
+	npm --prefix site run preview

@@ -1,4 +1,11 @@
-// Quorum as a library for services: each database is a Pulumi stack, and functions create, change and delete it.
+/**
+ * # Automation API
+ *
+ * The exports of `@quorum-db/quorum/automation`, for services. Each database is a Pulumi stack, and functions create, change and delete it.
+ * docs/automation.md shows how to use them.
+ *
+ * @packageDocumentation
+ */
 
 export { check, deploy, destroy, plan, stacks, status, unlock } from "./database";
 export type { Deployment, Options, Outputs, Plan, Request, Status } from "./database";

@@ -15,7 +15,7 @@ import {
     type Results,
 } from "./record.js";
 
-const INTRODUCTION = `# Benchmarks
+const INTRODUCTION = `# Benchmarks: failover time and overhead
 
 Each benchmark measures the sides of its comparison alternately, in one run on one machine. A ratio divides the first side's value by the
 other's. Times of different runs or machines are not comparable, and no test fails because something was slow.

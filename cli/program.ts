@@ -253,13 +253,8 @@ function addRehearsing(program: Command, invocation: Invocation): void {
         });
 }
 
-/** Runs a command line. Resolves to its exit code. */
-export async function run(
-    args: readonly string[],
-    terminal: Terminal,
-    streams: Streams,
-): Promise<number> {
-    const cut = args.includes("--") ? args.indexOf("--") : args.length;
+/** The command with all its subcommands. docs/commands.md is made from it. */
+export function define(terminal: Terminal, streams: Streams, passed: readonly string[]) {
     const program = new Command("quorum")
         .description("Looks at Quorum's databases, and connects to them. Pulumi changes them.")
         .version(version)
@@ -273,9 +268,20 @@ export async function run(
         })
         .showHelpAfterError("Add --help to see the usage.")
         .exitOverride();
-    const invocation = new Invocation(program, terminal, streams, args.slice(cut + 1));
+    const invocation = new Invocation(program, terminal, streams, passed);
     for (const add of [addReading, addConnecting, addOperating, addRehearsing])
         add(program, invocation);
+    return { program, invocation };
+}
+
+/** Runs a command line. Resolves to its exit code. */
+export async function run(
+    args: readonly string[],
+    terminal: Terminal,
+    streams: Streams,
+): Promise<number> {
+    const cut = args.includes("--") ? args.indexOf("--") : args.length;
+    const { program, invocation } = define(terminal, streams, args.slice(cut + 1));
     // Otherwise `quorum restart -- MEMBER` would restart all members.
     const own = cut < args.length && args.slice(0, cut).includes("sql") ? args.slice(0, cut) : args;
     try {

@@ -1,4 +1,11 @@
-// The public interface of the library.
+/**
+ * # Library API
+ *
+ * The exports of `@quorum-db/quorum`, for Pulumi programs. docs/library.md shows how to use them, and docs/configuration.md describes each
+ * key of a specification.
+ *
+ * @packageDocumentation
+ */
 
 export { findChanges, refusals } from "./rules/changes";
 export { ChangeRefusedError, type Remark } from "./rules/guard";

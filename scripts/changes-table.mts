@@ -1,5 +1,6 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
-// the dashboard of the add-on monitoring, docs/benchmarks.md from its record, docs/messages.md from the source, and the README's picture.
+// docs/commands.md from the command, the dashboard of the add-on monitoring, docs/benchmarks.md from its record, docs/messages.md from the
+// source, and the README's picture.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
@@ -7,6 +8,7 @@ import { writePage } from "../bench/page.js";
 import { SECTIONS } from "../bench/sections.js";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
+import { commandsPage } from "./commands-page.js";
 import { wholeDashboard } from "./dashboard.js";
 import { PICTURE, picture } from "./picture.mjs";
 import { messagesPage, readEntries } from "./messages/page.js";
@@ -19,6 +21,7 @@ async function write(name: string, text: string): Promise<void> {
 }
 
 await write("docs/changes.md", changesPage());
+await write("docs/commands.md", commandsPage());
 await write("docs/configuration.md", configurationPage());
 await write("docs/stack-schema.json", JSON.stringify(stackSchema()));
 await write(

@@ -22,6 +22,7 @@ export const LISTS: readonly List[] = [
         folders: ["test/program", "sandbox/test/program", "sandbox/test/stand-ins"],
         minutes: 15,
     },
+    { name: "site", folders: ["test/site"], minutes: 15 },
     { name: "library", folders: ["test/library"], minutes: 30 },
     { name: "engines", folders: ["test/engines"], isSerial: true, minutes: 15 },
     { name: "backup", folders: ["test/backup", "test/migration"], isSerial: true, minutes: 30 },

@@ -458,7 +458,7 @@ export const specSchema = z.strictObject({
     allowChanges: z.array(allowanceSchema).default([]),
 });
 
-/** A specification as users write it: every key with a default may be left out. */
+/** A specification as users write it: every key with a default may be left out. docs/configuration.md describes each key. */
 export type ClusterSpecInput = z.input<typeof specSchema>;
 
 /**

@@ -37,6 +37,7 @@ test.each(scripts)(
 test.each([
     ".github/workflows/images.yaml",
     ".github/workflows/release.yaml",
+    ".github/workflows/site.yaml",
     "examples/ci/database.yaml",
 ])("%s passes actionlint", async (file) => {
     await ensureTools(["actionlint"], console.log);
