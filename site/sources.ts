@@ -9,7 +9,11 @@ export const read = (file: string): string => readFileSync(path.join(ROOT, file)
 /** The front page. Its headings and lists are also the navigation. */
 export const FRONT = "docs/index.md";
 
+/** Pulumi's registry reads these pages at these paths. They repeat others. */
+const FOR_REGISTRY = ["_index.md", "installation-configuration.md"];
+
 const IN_DOCS = readdirSync(path.join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
+    .filter((file) => !FOR_REGISTRY.includes(file))
     .map((file) => `docs/${file}`)
     .sort();
 
