@@ -164,6 +164,8 @@ class Store {
                 await this.write(`/registry/leases/${node}`);
         });
         const seconds = (await timed(() => this.clients[0]!.compact(before))) / 1000;
+        if (!(await this.clients[0]!.isCompacted(before - 1)))
+            throw new Error(`${this.name} has not compacted up to revision ${before}`);
         this.slowestCompaction = Math.max(this.slowestCompaction, seconds);
         return [
             { what: `updates, ${when}`, unit: "writes/s", value: nodesInASecond * RENEWALS },

@@ -1,4 +1,4 @@
-# Makes a release of a tag (CONTRIBUTING.md, Releases). Only the first job runs code of the repository and of its packages, and it may only read.
+# Makes a release of a tag (CONTRIBUTING.md, Releases). Only the first two jobs run code of the repository and of its packages, and they may only read.
 name: release
 on:
   push:
@@ -14,21 +14,43 @@ jobs:
       contents: read
     outputs:
       dist-tag: ${{ steps.release.outputs.dist-tag }}
+      # Any job can replace an artifact by its name, but not by its ID.
+      files: ${{ steps.files.outputs.artifact-id }}
     steps:
-      - uses: actions/checkout@v5
+      - &checkout
+        uses: actions/checkout@v5
         with: { persist-credentials: false }
       # No cache, because other workflows can write to it.
-      - uses: actions/setup-node@v5
+      - &node
+        uses: actions/setup-node@v5
         with: { node-version: 20, package-manager-cache: false }
       - run: npm ci
       - id: release
         run: npm run release -- "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY"
-      - uses: actions/upload-artifact@v4
+      - id: files
+        uses: actions/upload-artifact@v4
         with: { name: release, path: release, if-no-files-found: error }
       - run: npm test
 
-  npm:
+  # A job of its own, because it runs packages that the lockfile has not pinned.
+  trial:
     needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+    steps:
+      - *checkout
+      - *node
+      - run: npm ci
+      - uses: actions/download-artifact@v5
+        with:
+          artifact-ids: ${{ needs.build.outputs.files }}
+          path: release
+      - run: npm run release:try
+
+  npm:
+    needs: [build, trial]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     # npm trusts this workflow in this environment, so there is no token to store.
@@ -39,7 +61,8 @@ jobs:
     steps:
       - &files
         uses: actions/download-artifact@v5
-        with: { name: release }
+        with:
+          artifact-ids: ${{ needs.build.outputs.files }}
       # Trusted publishing needs npm 11.5.1 or newer, which comes with Node.js 24.
       - uses: actions/setup-node@v5
         with: { node-version: 24, package-manager-cache: false }

@@ -41,11 +41,15 @@ export async function showStatus(
     { json, wait = 0 }: StatusOptions,
     { print, paint }: Terminal,
 ): Promise<number> {
-    let status!: Status;
-    await waitFor({ seconds: wait, every: WATCH_SECONDS }, async () => {
-        status = await readStatus(kubernetes, cluster);
-        return status.verdict === "healthy";
-    });
+    let last!: Promise<Status>;
+    // Only the last look may fail, so the wait outlasts an outage of the API server.
+    await waitFor({ seconds: wait, every: WATCH_SECONDS }, () =>
+        (last = readStatus(kubernetes, cluster)).then(
+            ({ verdict }) => verdict === "healthy",
+            () => false,
+        ),
+    );
+    const status = await last;
     print(json ? JSON.stringify(status, undefined, 2) : textOf(status, paint));
     return EXIT_CODES[status.verdict];
 }

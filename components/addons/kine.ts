@@ -63,8 +63,8 @@ export interface KineOutput {
     /** For `kube-apiserver --etcd-servers`. */
     endpoint: pulumi.Output<string>;
     /**
-     * Lines for K3s' file /etc/rancher/k3s/config.yaml. K3s has a Kine of its own, so they name the database with its password. That Kine
-     * does not support YugabyteDB; there they name {@link endpoint}. A secret.
+     * Lines for K3s' file /etc/rancher/k3s/config.yaml. They name {@link endpoint}, and the files of {@link certificates} in the folder
+     * /etc/rancher/k3s/datastore.
      */
     k3sConfig: pulumi.Output<string>;
     /** Name of the Secret with ca.crt, client.crt and client.key, for clients. */
@@ -104,7 +104,7 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     const kine: KineAddOn = { ...addOnOf(cluster, "kine"), part };
     const service = registerService(kine, "", "etcd", { port: PORT });
     const account = registerDatabaseAccount(kine);
-    const ready = cluster.after([account.secret, ...members]);
+    const ready = cluster.after([account, ...members]);
     const database = registerDatabase({ ...kine, cluster: ready });
     const certificates = registerServerCertificates(kine, {
         services: [service],
@@ -122,48 +122,37 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         annotations: followingForm(part),
         containers: [kineContainer(kine)],
         volumes: [certificatesVolume(kine), ...authorityOf(kine).volumes],
-        after: [account.secret, database, certificates],
+        after: [account, database, certificates],
     });
     if (hasKineExporter(spec, engine)) {
-        registerKineExporter(cluster, namesOf(spec).database, [account.secret, database]);
+        registerKineExporter(cluster, namesOf(spec).database, [account, database]);
     }
     const endpoint = `https://${serviceAddress(spec, kine.name)}:${PORT}`;
     const settled = <T>(value: pulumi.Input<T>): pulumi.Output<T> =>
         pulumi.all([deployment.id, value]).apply(([, known]) => known as T);
     return {
         endpoint: settled(endpoint),
-        k3sConfig: settled(
-            part.plainRefusal === undefined
-                ? account.endpoint.apply((url) => k3sConfigOf(url, { cafile: "ca.crt" }))
-                : k3sConfigOf(endpoint, {
-                      cafile: "ca.crt",
-                      certfile: "client.crt",
-                      keyfile: "client.key",
-                  }),
-        ),
+        k3sConfig: settled(k3sConfigOf(endpoint)),
         certificates: settled(certificatesOf(kine)),
     };
 }
 
-/** A file and not options, because every user of a machine can read the options of a process. */
-const k3sConfigOf = (endpoint: string, files: Readonly<Record<string, string>>): string =>
-    [
-        `datastore-endpoint: ${JSON.stringify(endpoint)}`,
-        ...Object.entries(files).map(
-            ([key, file]) => `datastore-${key}: /etc/rancher/k3s/datastore/${file}`,
-        ),
-    ].join("\n");
+/**
+ * K3s does not get the database itself. Its own Kine has no limit of connections, gives a compaction only 5 s, and may be of a release that
+ * loses objects (docs/kine.md).
+ */
+const k3sConfigOf = (endpoint: string): string => `datastore-endpoint: ${endpoint}
+datastore-cafile: /etc/rancher/k3s/datastore/ca.crt
+datastore-certfile: /etc/rancher/k3s/datastore/client.crt
+datastore-keyfile: /etc/rancher/k3s/datastore/client.key`;
 
 /** Registers a database user that only Kine uses. Its Secret is the only place with the password. */
-function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): {
-    secret: k8s.core.v1.Secret;
-    endpoint: pulumi.Output<string>;
-} {
+function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): k8s.core.v1.Secret {
     const { facts, spec, named } = cluster;
     const name = namesOf(spec).database;
     const text = registerPassword(cluster, `${spec.name}-kine`, part.passwordEnd);
     const endpoint = pulumi.secret(text.apply((value) => part.endpoint(facts, value)));
-    const secret = new k8s.core.v1.Secret(
+    return new k8s.core.v1.Secret(
         named(name),
         {
             metadata: cluster.metadata(name, kind),
@@ -172,7 +161,6 @@ function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): {
         },
         cluster.options,
     );
-    return { secret, endpoint };
 }
 
 /** Annotations of pods that use Kine's password. Another {@link KinePart.passwordEnd} makes another password, and replaces these pods. */

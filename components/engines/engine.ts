@@ -200,7 +200,7 @@ export interface KinePart {
     readonly options?: Readonly<Record<string, string>>;
     /**
      * Why Kine's published image does not work with this engine, as a clause. Left out when it works. With a reason, `kine.image` must name
-     * an image that supports {@link endpoint}. The Kine inside K3s does not support it either, so K3s uses the etcd interface.
+     * an image that supports {@link endpoint}.
      */
     readonly plainRefusal?: string;
     /** The file with the statements that create Kine's tables. */

@@ -84,6 +84,17 @@ export class EtcdClient {
         return this.ask("Compact", { revision, physical: true });
     }
 
+    /** Whether a read at this revision is refused as too old. Kine also answers a compaction that has failed with success. */
+    public isCompacted(revision: number): Promise<boolean> {
+        return this.ask("Range", { ...below("/none/"), revision }).then(
+            () => false,
+            (error: unknown) => {
+                if (String(error).includes("has been compacted")) return true;
+                throw error;
+            },
+        );
+    }
+
     /** Calls `changed` with the key of each later change. Resolves to a function that ends the watch. */
     public async watch(prefix: string, changed: (key: string) => void): Promise<() => void> {
         const watcher = this.clientOf("Watch");

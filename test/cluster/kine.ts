@@ -24,7 +24,7 @@ import { Monitor } from "./monitoring.js";
 import { shopDuring } from "./shop.js";
 import type { Config } from "./stack.js";
 import { openTrial } from "./trial.js";
-import { compare, sleep, Workload } from "./workload.js";
+import { differenceOf, sleep, Workload } from "./workload.js";
 
 /** The namespace of the workload's ConfigMaps. */
 const WRITES = "writes";
@@ -48,6 +48,19 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         api = new ApiServer(kubeconfigOf(ON_KINE));
     };
 
+    /** From the database. The API server would list from its memory, which also has the writes that a failover has lost. */
+    const storedWrites = async (): Promise<number[]> => {
+        let keys: string[] = [];
+        await eventually("Kine's list", 60, async () => {
+            const clients = await kineClients(namespace, kine);
+            keys = await Promise.any(
+                clients.map((client) => client.keys(`/registry/configmaps/${WRITES}/`)),
+            ).finally(() => clients.forEach((client) => client.close()));
+            return true;
+        });
+        return keys.flatMap((key) => /\/write-(\d+)$/.exec(key)?.[1] ?? []).map(Number);
+    };
+
     /** Writes, watches and uses the shop while `action` runs. Then compares the stored objects with the acknowledged writes. */
     const underLoad = async (what: string, action: () => Promise<unknown>): Promise<void> => {
         const client = configMapClient(api, WRITES);
@@ -61,7 +74,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             Promise.resolve(unseen() === 0),
         ).catch(() => undefined);
         await watch.stop();
-        const { lost, doubled } = await compare(client, "", acknowledged);
+        const { lost, doubled } = differenceOf(await storedWrites(), acknowledged);
         console.log(
             `${subject.title}, ${what}: ${report.acknowledged} writes acknowledged, ${report.failed} failed, ${lost.length} lost, ` +
                 `longest gap ${(report.longestGap / 1000).toFixed(1)} s; ${shop.pages} pages, ${shop.failures.length} failed; ` +

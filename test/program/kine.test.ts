@@ -195,14 +195,18 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         expect(Object.keys(secret.inputs)).not.toContain("data");
     });
 
-    test("shows the etcd endpoint and the Secret, and hides the line for K3s", () => {
+    test("shows the etcd endpoint and the Secret, and gives K3s no password", () => {
         const { kine } = result.outputs["addons"] as { kine: PropertyMap };
-        const { k3sConfig, ...shown } = kine;
-        expect(shown).toEqual({
+        expect({ ...kine, k3sConfig: parse(kine["k3sConfig"] as string) as unknown }).toEqual({
             endpoint: "https://orders-kine.orders.svc.cluster.local:2379",
             certificates: "orders-kine-certificates",
+            k3sConfig: {
+                "datastore-endpoint": "https://orders-kine.orders.svc.cluster.local:2379",
+                "datastore-cafile": "/etc/rancher/k3s/datastore/ca.crt",
+                "datastore-certfile": "/etc/rancher/k3s/datastore/client.crt",
+                "datastore-keyfile": "/etc/rancher/k3s/datastore/client.key",
+            },
         });
-        expect(k3sConfig).toHaveProperty("secret");
     });
 
     test("has the same resources in preview, if nothing is known yet", async () => {
@@ -266,13 +270,6 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
         "spec.template.spec.containers[0].env",
     );
     expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
-    const { kine } = result.outputs["addons"] as { kine: PropertyMap };
-    expect(parse(withoutSecrets(kine["k3sConfig"]!) as string)).toEqual({
-        "datastore-endpoint": "https://orders-kine.orders.svc.cluster.local:2379",
-        "datastore-cafile": "/etc/rancher/k3s/datastore/ca.crt",
-        "datastore-certfile": "/etc/rancher/k3s/datastore/client.crt",
-        "datastore-keyfile": "/etc/rancher/k3s/datastore/client.key",
-    });
     const pod = inputOf(result, "Deployment database-kine", "spec.template.spec") as PropertyMap;
     expect(valueAt(pod, "containers[0].args")).toContain("--ca-file=/etc/kine/database/ca.crt");
     expect(valueAt(pod, "containers[0].volumeMounts[1]")).toEqual({

@@ -99,5 +99,6 @@ test("no job of the workflow that may write has the repository's code", () => {
     expect([permissions, ...withCode.map((job) => job.permissions)]).toEqual([
         {},
         { contents: "read" },
+        { contents: "read" },
     ]);
 });

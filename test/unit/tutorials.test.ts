@@ -37,6 +37,11 @@ describe.each(readdirSync(PAGES).filter((file) => file.endsWith(".md")))("%s", (
         expect(source).toContain(`testTutorial("${name}"`);
     });
 
+    test("has its minutes, and a recorded output in every block", () => {
+        expect(page).toMatch(/^\*\*It takes\*\* about \d+ minutes/m);
+        expect(stepsOf(page).filter(({ output }) => output?.text.trim() === "")).toEqual([]);
+    });
+
     test("marks the output of simulators and of the stand-in for Google Cloud", () => {
         expect(unmarkedIn(page)).toEqual([]);
     });

@@ -1,6 +1,9 @@
 // K3s on a database in kind, as docs/kine.md describes it. The sample application scales after the loss of each member.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import path from "node:path";
 import { eventually } from "../cluster/kubernetes.js";
+import { ROOT } from "../lists.js";
 import { configure, type Terminal, type Type, typingIn } from "./terminal.js";
 
 /** YugabyteDB's default requests do not fit a runner's 4 cores and 16 GB. The workflow builds its Kine. */
@@ -22,42 +25,31 @@ export interface SecondKubernetes {
     readonly shop: { readonly folder: string; readonly url: string };
 }
 
-const FILES = "/etc/rancher/k3s/datastore";
 const FIRST = "kubectl --namespace orders";
 
-/** K3s as a service of this machine. Its Kine must be 0.16.3 or newer, as in 1.34 since July 2026 (k3s-io/k3s#14305). */
+/** K3s as a service of this machine. */
 export const K3S: SecondKubernetes = {
     start: async (type) => {
-        const write = (file: string, text: string) =>
-            type(`sudo install -D -m 600 /dev/stdin ${file}`, `${text}\n`);
-        const config = await type(
-            "npx pulumi stack output addons --json --show-secrets | jq -r .kine.k3sConfig",
-        );
-        await write("/etc/rancher/k3s/config.yaml", config);
-        const isEtcd = config.includes("datastore-keyfile");
-        for (const file of isEtcd ? ["ca.crt", "client.crt", "client.key"] : ["ca.crt"]) {
-            const from = isEtcd
-                ? "secret orders-kine-certificates"
-                : "configmap orders-certificates";
-            const value = `${FIRST} get ${from} --output json | jq -r '.data["${file}"]'`;
-            await write(`${FILES}/${file}`, await type(isEtcd ? `${value} | base64 -d` : value));
-        }
+        const [, commands] = /^## K3s$[^]*?^```sh\n([^]*?)^```/m.exec(
+            readFileSync(path.join(ROOT, "docs/kine.md"), "utf8"),
+        )!;
+        await type(`set -e; PATH=$PWD/node_modules/.bin:$PATH\n${commands!}`);
         // The runner reaches a Service of kind through a node.
-        const service = isEtcd ? "orders-kine" : "orders";
         const address = await type(
-            `${FIRST} get service ${service} --output 'jsonpath={.spec.clusterIP}'`,
+            `${FIRST} get service orders-kine --output 'jsonpath={.spec.clusterIP}'`,
         );
         const node = await type(
             "kubectl get nodes --output 'jsonpath={.items[0].status.addresses[0].address}'",
         );
         await type(`sudo ip route add ${address} via ${node}`);
         await type(
-            "sudo tee --append /etc/hosts",
-            `${address} ${service}.orders.svc.cluster.local\n`,
+            `echo ${address} orders-kine.orders.svc.cluster.local | sudo tee --append /etc/hosts`,
         );
         await type(
             "curl -sfL https://get.k3s.io | INSTALL_K3S_CHANNEL=v1.34 sh -s - server --disable=traefik,metrics-server",
         );
+        // Without a datastore, K3s would use SQLite, and pass all further steps.
+        await type("sudo test ! -e /var/lib/rancher/k3s/server/db/state.db");
     },
     kubectl: "sudo k3s kubectl",
     shop: { folder: "examples/kine", url: "http://127.0.0.1:30080" },

@@ -14,7 +14,7 @@ export const typingIn =
     ({ cwd, env }: Terminal) =>
     async (line: string, input = ""): Promise<string> => {
         console.log(`$ ${line}`);
-        return (await execa("bash", ["-c", line], { cwd, env, input })).stdout;
+        return (await execa("bash", ["-o", "pipefail", "-c", line], { cwd, env, input })).stdout;
     };
 
 export type Type = ReturnType<typeof typingIn>;

@@ -1,4 +1,4 @@
-// The exporter of Kine's table. It asks the table and not Kine, because K3s has a Kine of its own, whose metrics Quorum cannot reach.
+// The exporter of Kine's table. Kine's own metrics count compactions, and do not say how far behind they are.
 
 import { once } from "node:events";
 import { answerScrapes, metricsServer, type Sample } from "../metrics";

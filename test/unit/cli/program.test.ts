@@ -31,6 +31,15 @@ describe("status", () => {
         expect((await patient).exitCode).toBe(0);
     });
 
+    test("waits through an outage of the API server", async () => {
+        const api = await ApiServer.start();
+        api.answer = ({ pathname }) => (pathname.endsWith("/pods") ? 500 : undefined);
+        const patient = api.quorum("status --wait 60");
+        expect((await api.quorum("status --wait 1")).stderr).not.toBe("");
+        api.answer = () => undefined;
+        expect((await patient).exitCode).toBe(0);
+    });
+
     test("prints as JSON what the Automation API returns", async () => {
         const api = await ApiServer.start();
         const returned = await health({ name: "orders", namespace: "shop" }, api);
