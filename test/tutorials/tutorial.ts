@@ -45,7 +45,7 @@ function record(file: string, index: number, text: string): void {
     writeFileSync(file, page.slice(0, offset) + text + page.slice(offset + old.length));
 }
 
-/** Registers the test of docs/tutorials/NAME.md. It is skipped if there is a `lack`. */
+/** Registers the test of the page `name` in docs/tutorials. It is skipped if there is a `lack`. */
 export function testTutorial(name: string, lack?: string): void {
     test(`the commands of ${name}.md succeed, and print what it shows`, unless(lack), async () => {
         const file = path.join(PAGES, `${name}.md`);
