@@ -53,7 +53,8 @@ for (const [words, expected] of Object.entries(SEARCHES)) {
         // Results load one by one, so the first link that appears can belong to a later result.
         await page.locator(".pf-results > li").first().getByRole("link").first().click();
         await page.waitForURL((url) => url.href !== site, { waitUntil: "commit" });
-        assert.equal(page.url().split("#")[0], `${site}${expected}.html`);
+        // Rspress removes the extension from the address when the page has loaded.
+        assert.equal(page.url().replace(/(\.html)?(#.*)?$/, ""), site + expected);
     });
 }
 
@@ -61,7 +62,7 @@ await test("a result on the current page closes the search", async () => {
     await search(`${site}disks.html`, "disk full");
     await page.locator("pagefind-modal").getByRole("link", { name: "When a disk is full" }).click();
     await page.locator("pagefind-modal input").waitFor({ state: "hidden" });
-    assert.equal(page.url(), `${site}disks.html#when-a-disk-is-full`);
+    assert.equal(new URL(page.url()).hash, "#when-a-disk-is-full");
 });
 
 await browser.close();

@@ -1,7 +1,7 @@
 // Rspress's theme with our front page and our search. An export of this file replaces the original with the same name.
 import { NoSSR } from "@rspress/core/runtime";
 import { DocContent } from "@rspress/core/theme-original";
-import { createElement, type MouseEvent } from "react";
+import { createElement } from "react";
 import "./front.css";
 import "./pages.css";
 import "./search.css";
@@ -14,15 +14,10 @@ export const HomeLayout = () => (
     </main>
 );
 
-/** A result on the current page loads nothing, so the dialog would stay in front of it. */
-function closeAfterLink({ target, currentTarget }: MouseEvent<Element & { close: () => void }>) {
-    if ((target as Element).closest("a")) currentTarget.close();
-}
-
 /** Pagefind's elements fill themselves, and React would take their content for an error in the built page. */
 export const Search = () => (
     <NoSSR>
         {createElement("pagefind-modal-trigger", { placeholder: "Search" })}
-        {createElement("pagefind-modal", { onClick: closeAfterLink })}
+        {createElement("pagefind-modal")}
     </NoSSR>
 );
