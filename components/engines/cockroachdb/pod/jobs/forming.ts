@@ -51,7 +51,7 @@ export async function form(
         );
         return { ...formed, changes };
     }
-    await job.retry(`${member} could not be initialized`, () => initialize(job, database, member));
+    await job.retry(`${member} is not initialized yet`, () => initialize(job, database, member));
     const clusterId = await job.await(`${member} does not report the identity of its cluster`, () =>
         database.clusterId(member),
     );
