@@ -200,10 +200,10 @@ export async function startSandbox(
             if (!isDeepStrictEqual(runs, form)) throw otherForm(runs);
             await heal(form, wanted, step);
         } else {
-            // Images that are built already cost little now, and much when running nodes need them later.
-            const all = RECIPES.filter(
-                (recipe) => wanted.includes(recipe) || (isMade(recipe) && !recipe.isOnRequest),
-            );
+            // Images that are built already cost little now, and much when running nodes need them later. No database runs on Kine.
+            const isLikely = (recipe: ImageRecipe) =>
+                !isOnKine(sandbox) && isMade(recipe) && !recipe.isOnRequest;
+            const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isLikely(recipe));
             step("prepare the nodes' container store");
             await ensureStore(all);
             await startNew(form, all, step);
