@@ -1,5 +1,5 @@
 // Rspress's theme with our front page and our search. An export of this file replaces the original with the same name.
-import { NoSSR } from "@rspress/core/runtime";
+import { NoSSR, withBase } from "@rspress/core/runtime";
 import { DocContent } from "@rspress/core/theme-original";
 import { createElement } from "react";
 import "./front.css";
@@ -17,6 +17,7 @@ export const HomeLayout = () => (
 /** Pagefind's elements fill themselves, and React would take their content for an error in the built page. */
 export const Search = () => (
     <NoSSR>
+        {createElement("pagefind-config", { "bundle-path": withBase("/pagefind/") })}
         {createElement("pagefind-modal-trigger", { placeholder: "Search" })}
         {createElement("pagefind-modal")}
     </NoSSR>
