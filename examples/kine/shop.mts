@@ -13,6 +13,8 @@ async function ask(service = "") {
     const response = await fetch(`http://${service}`, options);
     if (!response.ok) throw new Error(`${service} has answered ${response.status}`);
     const [pod = "", ...lines] = (await response.text()).split("\n");
+    // After a restart of the node, a Service can lead to another pod that has got the same address.
+    if (!pod.startsWith(service)) throw new Error(`${pod} has answered in place of ${service}`);
     return { pod, lines };
 }
 

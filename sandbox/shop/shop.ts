@@ -21,7 +21,7 @@ export async function shopPage(): Promise<string> {
         signal: AbortSignal.timeout(REQUEST_SECONDS * 1000),
     });
     const page = await response.text();
-    if (!response.ok) throw new Error(`${response.status} ${page}`);
+    if (!page.includes("<h1>Tea shop</h1>")) throw new Error(`${response.status} ${page}`);
     return page;
 }
 
