@@ -15,6 +15,8 @@ const OBJECTS = 10_000;
 const OBJECT_BYTES = 1024;
 const WRITERS = 16;
 const WATCHED_WRITES = 20;
+/** Kine reports any failed insert as a conflict (pkg/logstructured, Update), and the API server then tries again. */
+const ATTEMPTS = 3;
 
 /** Each kubelet renews its Lease every 10 s, and the API server compacts every 5 minutes. */
 const NODES = 100;
@@ -100,6 +102,9 @@ async function compareStores(
         await record(PERIODS / 2, (store) => store.period(`${half} half hour`));
         await record(1, (store) => store.size(`size after the ${half} half hour`));
     }
+    await record(1, ({ refusals: value }) =>
+        Promise.resolve([{ what: "false conflicts", unit: "writes", value }]),
+    );
     const { slowestCompaction } = stores[0];
     if (slowestCompaction > PERIOD_SECONDS)
         run.fail(
@@ -122,6 +127,8 @@ async function rateOf(count: number, work: (number: number) => Promise<unknown>)
 class Store {
     /** In seconds. */
     public slowestCompaction = 0;
+    /** The writes that were refused as conflicts, although nobody else has changed their keys. */
+    public refusals = 0;
     /** Key -> its last revision. */
     private readonly revisions = new Map<string, number>();
     private newest = 0;
@@ -192,14 +199,22 @@ class Store {
         return median(delays);
     }
 
+    /** A refused write is repeated with the same revision. So it succeeds only if the store still has the last acknowledged write. */
     private async write(key: string): Promise<void> {
-        const answer = await this.clients[0]!.put(
-            key,
-            this.revisions.get(key) ?? 0,
-            randomBytes(OBJECT_BYTES),
-        );
-        if (!answer.succeeded) throw new Error(`${this.name} has refused a write of ${key}`);
-        this.revisions.set(key, answer.header.revision);
-        this.newest = Math.max(this.newest, answer.header.revision);
+        for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+            const known = this.revisions.get(key) ?? 0;
+            const { succeeded, header } = await this.clients[0]!.put(
+                key,
+                known,
+                randomBytes(OBJECT_BYTES),
+            );
+            if (succeeded) {
+                this.revisions.set(key, header.revision);
+                this.newest = Math.max(this.newest, header.revision);
+                return;
+            }
+            this.refusals++;
+        }
+        throw new Error(`${this.name} does not have the last acknowledged write of ${key}`);
     }
 }
