@@ -38,7 +38,7 @@ describe.each(readdirSync(PAGES).filter((file) => file.endsWith(".md")))("%s", (
     });
 
     test("has its minutes, and a recorded output in every block", () => {
-        expect(page).toMatch(/^\*\*It takes\*\* up to \d+ minutes/m);
+        expect(page).toMatch(/^\*\*It takes\*\* about \d+ minutes/m);
         expect(stepsOf(page).filter(({ output }) => output?.text.trim() === "")).toEqual([]);
     });
 
