@@ -149,7 +149,10 @@ async function bringUpKubernetesOnKine(outputs: Record<string, unknown>): Promis
         { title: "Kubernetes on Kine", work: (report) => startKubernetesOnKine(kine, report) },
         {
             title: "Sample application",
-            work: async () => void (await deployShop().then(awaitShop)),
+            work: async () => {
+                await deployShop();
+                await awaitShop();
+            },
         },
     ]);
     console.log(

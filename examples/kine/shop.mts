@@ -30,14 +30,21 @@ async function page() {
 }
 
 async function answer(service = "") {
-    if (service === "storefront") return page();
-    return [hostname(), ...(service === "catalog" ? PRODUCTS : STOCK)].join("\n");
+    if (service !== "storefront") {
+        const lines = service === "catalog" ? PRODUCTS : STOCK;
+        return { status: 200, text: [hostname(), ...lines].join("\n") };
+    }
+    try {
+        return { status: 200, text: await page() };
+    } catch (error) {
+        return { status: 502, text: `${String(error)}\n` };
+    }
 }
 
 createServer((_, response) => {
-    answer(process.argv[2])
-        .then((text) => response.setHeader("content-type", "text/html").end(text))
-        .catch((error) => response.writeHead(502).end(`${String(error)}\n`));
+    void answer(process.argv[2]).then(({ status, text }) =>
+        response.writeHead(status, { "content-type": "text/html" }).end(text),
+    );
 }).listen(8080);
 
 // The first process of a container ignores a signal for which it has no handler.
