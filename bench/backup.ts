@@ -3,8 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Database, NUMBERED, type Sql, WITH_BACKUP, Writers } from "../test/cluster/backup.js";
 import { eventually } from "../test/cluster/kubernetes.js";
 import { OTHER_STORAGE, succeeded } from "../test/cluster/stack.js";
-import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
-import { median, type Run, type Section, subjectOf } from "./measure.js";
+import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
 
 const CLIENTS = 4;
 /** The time of one side in a round. It includes two pieces of the log. */
@@ -29,12 +28,8 @@ export const backup: Section = {
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
-            const mysql = run.replication === "group" ? mysqlGroup : mysqlAsync;
             const open = async (name: string) => {
-                const database = await Database.open(
-                    engine === "mysql" ? mysql : postgresql,
-                    `bench-${name}`,
-                );
+                const database = await Database.open(databaseOf(run, engine), `bench-${name}`);
                 made.push(database);
                 return database;
             };

@@ -7,9 +7,8 @@ import type { EtcdClient } from "../test/cluster/etcd-client.js";
 import { kineClients, WITH_KINE } from "../test/cluster/kine-instances.js";
 import { ADMIN_CLIENT } from "../test/cluster/kubernetes.js";
 import { succeeded } from "../test/cluster/stack.js";
-import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
 import { startEtcd } from "./etcd.js";
-import { median, type Run, type Section, subjectOf, timed } from "./measure.js";
+import { databaseOf, median, type Run, type Section, subjectOf, timed } from "./measure.js";
 
 const OBJECTS = 10_000;
 const OBJECT_BYTES = 1024;
@@ -33,11 +32,7 @@ export const kine: Section = {
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
-            const mysql = run.replication === "group" ? mysqlGroup : mysqlAsync;
-            const database = await Database.open(
-                engine === "mysql" ? mysql : postgresql,
-                "bench-kine",
-            );
+            const database = await Database.open(databaseOf(run, engine), "bench-kine");
             const undo = [() => database.lose()];
             const remove = async () => {
                 for (const step of undo.splice(0)) await step();

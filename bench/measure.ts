@@ -2,6 +2,8 @@
 // something only beside its counterpart from the same minutes. So no figure is compared with a fixed time.
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { FaultSubject } from "../test/cluster/faults.js";
+import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
 import type { EngineName, Replication } from "./cluster.js";
 import type { Figure } from "./record.js";
 
@@ -111,6 +113,10 @@ export const subjectOf = ({ replication }: Run, engine: EngineName): string =>
     engine === "postgresql"
         ? "PostgreSQL"
         : `MySQL, ${replication === "group" ? "group" : "asynchronous"} replication`;
+
+/** The configuration and the client of an engine, with the run's replication. */
+export const databaseOf = ({ replication }: Run, engine: EngineName): FaultSubject =>
+    engine === "postgresql" ? postgresql : { group: mysqlGroup, async: mysqlAsync }[replication];
 
 /** The rounds with the lowest load. They are never chosen by their result. */
 function quietest(rounds: readonly Round[], count: number): Round[] {

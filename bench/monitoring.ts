@@ -5,8 +5,7 @@ import { removePrometheus } from "../sandbox/monitoring/prometheus.js";
 import { Database, NUMBERED, Writers } from "../test/cluster/backup.js";
 import { Monitor } from "../test/cluster/monitoring.js";
 import { succeeded } from "../test/cluster/stack.js";
-import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
-import { median, type Run, type Section, subjectOf } from "./measure.js";
+import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
 
 const CLIENTS = 4;
 /** The time of one side in a round. It includes two scrapes of each pod. */
@@ -25,9 +24,7 @@ export const monitoring: Section = {
     run: async (run, atEnd) => {
         atEnd(removePrometheus);
         for (const engine of run.engines) {
-            const mysql = run.replication === "group" ? mysqlGroup : mysqlAsync;
-            const subject = engine === "mysql" ? mysql : postgresql;
-            const made = [await Database.open(subject, "bench-monitored")];
+            const made = [await Database.open(databaseOf(run, engine), "bench-monitored")];
             const remove = async () => made.pop()?.lose();
             atEnd(remove);
             await compareWrites(run, subjectOf(run, engine), made[0]!);

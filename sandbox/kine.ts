@@ -1,6 +1,6 @@
 // The second Kubernetes of `make up ADDON=kine`. It has no etcd: its API server stores everything in the add-on Kine of a database cluster.
 
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { startSandbox, stopSandboxOnKine } from "./cluster/cluster.js";
 import { type Datastore, isWritten, writeDatastore } from "./cluster/datastore.js";
@@ -57,7 +57,7 @@ export async function startKubernetesOnKine(kine: KineOutput, step?: Step): Prom
 
 /** Stops the control plane and its node. Their objects stay in the database. */
 export async function stopKubernetesOnKine(): Promise<void> {
-    await stopSandboxOnKine();
+    if (existsSync(ON_KINE.directory)) await stopSandboxOnKine();
     if (isStarted(FIRST)) setContext(undefined);
 }
 

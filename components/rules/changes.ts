@@ -524,9 +524,7 @@ const rotateRule: Rule = (old, wanted) => {
             ? [" The pooler's instances are replaced: their clients connect again."]
             : []),
         ...(wanted.addons.includes("kine")
-            ? [
-                  " Kine's instances are replaced; a K3s that has the password itself needs the new one.",
-              ]
+            ? [" Kine's instances are replaced: API servers connect again."]
             : []),
     ];
     return found(

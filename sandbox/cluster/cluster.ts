@@ -47,7 +47,6 @@ import { bringImages } from "./node-images.js";
 import { objectStoreRuns, startObjectStore, stopObjectStore } from "./object-store.js";
 import {
     FIRST,
-    isOnKine,
     kubeconfigOf,
     nodeOf,
     ON_KINE,
@@ -66,7 +65,7 @@ import { removeLockFolder, underLock, type Step } from "./turn.js";
 /** Stops a sandbox and deletes everything except its directory and the guard on its networks. */
 async function tearDown(sandbox: Sandbox): Promise<void> {
     // The cloud stops first, because it would create new nodes.
-    if (!isOnKine(sandbox)) await stopCloud();
+    if (sandbox.datastore === "etcd") await stopCloud();
     if (sandbox.number === FIRST.number) {
         await removeSandboxOnKine();
         await stopObjectStore();
@@ -202,7 +201,7 @@ export async function startSandbox(
         } else {
             // Images that are built already cost little now, and much when running nodes need them later. No database runs on Kine.
             const isLikely = (recipe: ImageRecipe) =>
-                !isOnKine(sandbox) && isMade(recipe) && !recipe.isOnRequest;
+                sandbox.datastore === "etcd" && isMade(recipe) && !recipe.isOnRequest;
             const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isLikely(recipe));
             step("prepare the nodes' container store");
             await ensureStore(all);
@@ -268,7 +267,7 @@ export async function sandboxStatus(): Promise<PartStatus[]> {
 
 async function partsOf(sandbox: Sandbox): Promise<PartStatus[]> {
     const form = runningForm(sandbox);
-    const onKine = isOnKine(sandbox) ? " on Kine" : "";
+    const onKine = sandbox.datastore === "kine" ? " on Kine" : "";
     const suffix = form?.isJoined === true ? ` of ${sandbox.name}` : onKine;
     const alive = (runs: boolean): PartStatus["state"] => {
         if (isDark(sandbox)) return "switched off";

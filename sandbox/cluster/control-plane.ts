@@ -12,7 +12,7 @@ import { binary } from "../tools.js";
 import { clusterNameOf, kubeconfigDirectory, pkiDirectory } from "./certificates.js";
 import { datastoreArguments } from "./datastore.js";
 import { kubeProxyConfiguration } from "./kube-proxy.js";
-import { isOnKine, zoneFilesOf, type Form, type Sandbox } from "./plan.js";
+import { zoneFilesOf, type Form, type Sandbox } from "./plan.js";
 import { type Part, powerOnPart } from "./processes.js";
 import { nodesOf } from "./registry.js";
 
@@ -62,7 +62,9 @@ function apiServerArguments(sandbox: Sandbox): string[] {
     return [
         `--advertise-address=${sandbox.hub.address}`,
         "--secure-port=6443",
-        ...(isOnKine(sandbox) ? datastoreArguments() : ["--etcd-servers=http://127.0.0.1:2379"]),
+        ...(sandbox.datastore === "kine"
+            ? datastoreArguments()
+            : ["--etcd-servers=http://127.0.0.1:2379"]),
         `--service-cluster-ip-range=${sandbox.networks.services}`,
         `--client-ca-file=${pki("ca.crt")}`,
         `--tls-cert-file=${pki("apiserver.crt")}`,
@@ -90,7 +92,7 @@ function apiServerArguments(sandbox: Sandbox): string[] {
 
 /** The control plane on Kine keeps Kubernetes' defaults, because they decide what an outage of its database does. */
 const unlessOnKine = (sandbox: Sandbox, ...options: string[]): string[] =>
-    isOnKine(sandbox) ? [] : options;
+    sandbox.datastore === "kine" ? [] : options;
 
 function controllerManagerArguments(sandbox: Sandbox): string[] {
     const { pki, kubeconfig } = filesOf(sandbox);
@@ -178,7 +180,7 @@ export function configureControlPlane(sandbox: Sandbox): void {
     writeFileSync(conf("kube-proxy.yaml"), stringify(proxy));
     writeFileSync(conf("Corefile"), corefile(sandbox));
     const programs: Record<string, string[]> = {
-        ...(!isOnKine(sandbox) && { etcd: etcdArguments(sandbox) }),
+        ...(sandbox.datastore === "etcd" && { etcd: etcdArguments(sandbox) }),
         "kube-apiserver": apiServerArguments(sandbox),
         "kube-controller-manager": controllerManagerArguments(sandbox),
         "kube-scheduler": schedulerArguments(sandbox),

@@ -15,7 +15,7 @@ import {
     removeNamespaceFolder,
     runIn,
 } from "./namespaces.js";
-import { FIRST, isOnKine, SANDBOXES, type Sandbox, type SandboxNode } from "./plan.js";
+import { FIRST, SANDBOXES, type Sandbox, type SandboxNode } from "./plan.js";
 import { nodesOf } from "./registry.js";
 
 /** The bridge inside the hub. */
@@ -73,7 +73,13 @@ export async function unguardNetworks(): Promise<void> {
 }
 
 /** Creates the hub with its bridge, and the link and the routes from this machine. Nodes add their own. */
-export async function buildHubNetwork({ number, networks, hub, host }: Sandbox): Promise<void> {
+export async function buildHubNetwork({
+    number,
+    datastore,
+    networks,
+    hub,
+    host,
+}: Sandbox): Promise<void> {
     await prepareNamespace(hub.namespace);
     await ipBatch(hub.namespace, [
         `link add ${BRIDGE} address ${hardwareAddress(hub.address)} type bridge mcast_snooping 0`,
@@ -96,11 +102,11 @@ export async function buildHubNetwork({ number, networks, hub, host }: Sandbox):
         `route replace ${networks.nodes} dev ${host.link} ${ours}`,
         `route replace ${networks.services} via ${hub.address} ${ours}`,
         // Sandboxes side by side share this network, and between.ts has the route to it.
-        ...(number === FIRST.number || isOnKine({ number })
+        ...(number === FIRST.number || datastore === "kine"
             ? [`route replace ${networks.loadBalancers} via ${hub.address} ${ours}`]
             : []),
     ]);
-    if (isOnKine({ number })) await linkToFirst(hub.namespace);
+    if (datastore === "kine") await linkToFirst(hub.namespace);
 }
 
 /** Connects a hub to the node network of the first sandbox, so that it reaches the Services there. */

@@ -34,6 +34,8 @@ export interface Sandbox {
     /** This machine's address in the sandbox, and its end of the link to the hub. */
     readonly host: { readonly address: string; readonly link: string };
     readonly apiServer: string;
+    /** Where its API server stores objects: in an etcd of its own, or in Kine on the first sandbox. */
+    readonly datastore: "etcd" | "kine";
 }
 
 const LOAD_BALANCER_NETWORK = "172.30.8.0/24";
@@ -43,6 +45,7 @@ export const BETWEEN_NETWORK = "172.30.9.0/24";
 
 export function sandboxNumbered(number: SandboxNumber): Sandbox {
     const isFirst = number === 0;
+    const datastore = number === 3 ? "kine" : "etcd";
     const name = isFirst ? "sandbox" : `sandbox-${number}`;
     const directory = isFirst ? stateDirectory() : stateDirectory("sandboxes", String(number));
     const nodes = `172.30.${7 + 10 * number}`;
@@ -55,7 +58,7 @@ export function sandboxNumbered(number: SandboxNumber): Sandbox {
         namespacePrefix,
         networks: {
             nodes: `${nodes}.0/24`,
-            loadBalancers: number === 3 ? "172.30.38.0/24" : LOAD_BALANCER_NETWORK,
+            loadBalancers: datastore === "kine" ? "172.30.38.0/24" : LOAD_BALANCER_NETWORK,
             pods: `10.${244 + number}.0.0/16`,
             services: `10.${96 + number}.0.0/16`,
         },
@@ -66,6 +69,7 @@ export function sandboxNumbered(number: SandboxNumber): Sandbox {
         },
         host: { address: `${nodes}.254`, link: `quorum${number}` },
         apiServer: `https://${address}:6443`,
+        datastore,
     };
 }
 
@@ -77,8 +81,6 @@ export const FIRST = sandboxNumbered(0);
 
 /** The sandbox without etcd. Its API server stores everything in Kine, which runs in the first sandbox. */
 export const ON_KINE = sandboxNumbered(3);
-
-export const isOnKine = ({ number }: Pick<Sandbox, "number">): boolean => number === ON_KINE.number;
 
 export const REGION = "sandbox";
 

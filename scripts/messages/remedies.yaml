@@ -1364,7 +1364,7 @@
     - "[the member is restarted, and the database is not available"
     - the members take them at once. If a setting needs
     - "The pooler's instances are replaced: their clients connect again."
-    - Kine's instances are replaced; a K3s that has the password
+    - "Kine's instances are replaced: API servers connect again."
     - every member's disk grows in place; nothing is restarted, and
     - "no disk grows: all of them are larger already."
     - disks grow in place, except for the larger ones of

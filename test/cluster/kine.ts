@@ -48,8 +48,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         api = new ApiServer(kubeconfigOf(ON_KINE));
     };
 
-    /** From the database. The API server would list from its memory, which also has the writes that a failover has lost. */
-    const storedWrites = async (): Promise<number[]> => {
+    const storedNames = async (): Promise<string[]> => {
         let keys: string[] = [];
         await eventually("Kine's list", 60, async () => {
             const clients = await kineClients(namespace, kine);
@@ -58,12 +57,13 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             ).finally(() => clients.forEach((client) => client.close()));
             return true;
         });
-        return keys.flatMap((key) => /\/write-(\d+)$/.exec(key)?.[1] ?? []).map(Number);
+        return keys.map((key) => key.slice(key.lastIndexOf("/") + 1));
     };
+    const writer = () => configMapClient(api, WRITES, storedNames);
 
     /** Writes, watches and uses the shop while `action` runs. Then compares the stored objects with the acknowledged writes. */
     const underLoad = async (what: string, action: () => Promise<unknown>): Promise<void> => {
-        const client = configMapClient(api, WRITES);
+        const client = writer();
         const watch = await ConfigMapWatch.start(api, WRITES);
         const workload = Workload.start(client, { write: "", read: "" });
         const shop = await shopDuring(api, action).finally(() => workload.stop());
@@ -74,7 +74,8 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             Promise.resolve(unseen() === 0),
         ).catch(() => undefined);
         await watch.stop();
-        const { lost, doubled } = differenceOf(await storedWrites(), acknowledged);
+        const stored = await (await client.connect("")).ids();
+        const { lost, doubled } = differenceOf(stored, acknowledged);
         console.log(
             `${subject.title}, ${what}: ${report.acknowledged} writes acknowledged, ${report.failed} failed, ${lost.length} lost, ` +
                 `longest gap ${(report.longestGap / 1000).toFixed(1)} s; ${shop.pages} pages, ${shop.failures.length} failed; ` +
@@ -99,7 +100,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await startKubernetes();
             await deployShop();
             expect(await awaitShop()).toContain("<p>teapot: 4 in stock</p>");
-            await configMapClient(api, WRITES).prepare("");
+            await writer().prepare("");
         });
 
         test("the instances of Kine are in different zones", async () => {

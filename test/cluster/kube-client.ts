@@ -80,13 +80,19 @@ export class ApiServer {
 
 interface List {
     metadata: { resourceVersion: string };
-    items: { metadata: { name: string } }[];
 }
 
 const configMaps = (namespace: string) => `/api/v1/namespaces/${namespace}/configmaps`;
 
-/** A client that writes ConfigMaps into a namespace. */
-export function configMapClient(api: ApiServer, namespace: string): EngineClient {
+/**
+ * A client that writes ConfigMaps into a namespace. `storedNames` lists them from the datastore. The API server would list from its memory,
+ * which also has the writes that a failover has lost.
+ */
+export function configMapClient(
+    api: ApiServer,
+    namespace: string,
+    storedNames: () => Promise<string[]>,
+): EngineClient {
     const path = configMaps(namespace);
     return {
         connect: () =>
@@ -98,10 +104,7 @@ export function configMapClient(api: ApiServer, namespace: string): EngineClient
                 read: async () => {
                     await api.ask("GET", `${path}?limit=1`);
                 },
-                ids: async () => {
-                    const { items } = await api.get<List>(path, LIST_TIMEOUT);
-                    return items.map(({ metadata }) => idOf(metadata.name)).filter(Number.isFinite);
-                },
+                ids: async () => (await storedNames()).map(idOf).filter(Number.isFinite),
                 close: () => Promise.resolve(),
             }),
         prepare: async () => {

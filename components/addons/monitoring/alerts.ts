@@ -33,7 +33,7 @@ const OLDEST_TRANSACTION_ID = 1_500_000_000;
 /** How long a member may be away, in minutes. A restart with the pull of an image takes less. */
 const RESTART_MINUTES = 10;
 
-/** The API server and K3s compact every 5 minutes, up to the revision of the previous time. So rows stay for at most 10 minutes. */
+/** The API server compacts every 5 minutes, up to the revision of the previous time. So rows stay for at most 10 minutes. */
 const UNCOMPACTED_MINUTES = 30;
 /** The revisions that Kine never compacts: the default of its option --compact-min-retain. */
 const RETAINED_REVISIONS = 1000;
