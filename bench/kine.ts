@@ -14,8 +14,6 @@ const OBJECTS = 10_000;
 const OBJECT_BYTES = 1024;
 const WRITERS = 16;
 const WATCHED_WRITES = 20;
-/** Kine reports any failed insert as a conflict (pkg/logstructured, Update), and the API server then tries again. */
-const ATTEMPTS = 3;
 
 /** Each kubelet renews its Lease every 10 s, and the API server compacts every 5 minutes. */
 const NODES = 100;
@@ -97,9 +95,8 @@ async function compareStores(
         await record(PERIODS / 2, (store) => store.period(`${half} half hour`));
         await record(1, (store) => store.size(`size after the ${half} half hour`));
     }
-    await record(1, ({ refusals: value }) =>
-        Promise.resolve([{ what: "false conflicts", unit: "writes", value }]),
-    );
+    // Fails if a compaction has deleted an object.
+    await stores[0].list();
     const { slowestCompaction } = stores[0];
     if (slowestCompaction > PERIOD_SECONDS)
         run.fail(
@@ -122,8 +119,6 @@ async function rateOf(count: number, work: (number: number) => Promise<unknown>)
 class Store {
     /** In seconds. */
     public slowestCompaction = 0;
-    /** The writes that were refused as conflicts, although nobody else has changed their keys. */
-    public refusals = 0;
     /** Key -> its last revision. */
     private readonly revisions = new Map<string, number>();
     private newest = 0;
@@ -194,22 +189,17 @@ class Store {
         return median(delays);
     }
 
-    /** A refused write is repeated with the same revision. So it succeeds only if the store still has the last acknowledged write. */
+    /** Each key has one writer. So a refusal is a false conflict, or the store has lost the key's last write. */
     private async write(key: string): Promise<void> {
-        for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-            const known = this.revisions.get(key) ?? 0;
-            const { succeeded, header } = await this.clients[0]!.put(
-                key,
-                known,
-                randomBytes(OBJECT_BYTES),
-            );
-            if (succeeded) {
-                this.revisions.set(key, header.revision);
-                this.newest = Math.max(this.newest, header.revision);
-                return;
-            }
-            this.refusals++;
-        }
-        throw new Error(`${this.name} does not have the last acknowledged write of ${key}`);
+        const known = this.revisions.get(key) ?? 0;
+        const { succeeded, header } = await this.clients[0]!.put(
+            key,
+            known,
+            randomBytes(OBJECT_BYTES),
+        );
+        if (!succeeded)
+            throw new Error(`${this.name} has refused a write of ${key} at its revision ${known}`);
+        this.revisions.set(key, header.revision);
+        this.newest = Math.max(this.newest, header.revision);
     }
 }

@@ -9,7 +9,12 @@ import { PATHS } from "../pod/paths";
 import type { KinePlan } from "../pod/plans";
 import { readText } from "../engines/bundle";
 import { jobContainers } from "../engines/containers";
-import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
+import {
+    KINE_COMPACTION_SECONDS,
+    KINE_DATABASE,
+    KINE_USER,
+    type KinePart,
+} from "../engines/engine";
 import { resources } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
 import { registerPassword } from "../objects/password";
@@ -44,12 +49,25 @@ const POOL = 40;
 /** Longest life of a connection. One that survives a change of the primary reads from the previous primary until this limit closes it. */
 const CONNECTION_LIFETIME = "60s";
 
+const COMPACTION = { KINE_COMPACT_TIMEOUT: `${KINE_COMPACTION_SECONDS}s` };
+
+/** Kine's count of its queries for new rows. It makes one each second, and counts those that fail too. */
+const POLLS = `$(wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics | grep '^kine_sql_total.*AfterAll')`;
+
 /**
- * Time limit of a compaction, which is a transaction that deletes old revisions. If it takes longer, it is rolled back, and the next one
- * has more to delete. With Kine's default, 5 s, the table of a slow database grows without end (k3s-io/k3s#10619, #11901). The API server
- * requests a compaction every 5 minutes.
+ * Fails while that count stands still. The query has no time limit. If the primary's machine is lost, all watches would be silent until TCP
+ * gives up, which takes 15 minutes. An image without this metric passes.
  */
-const COMPACTION = { KINE_COMPACT_TIMEOUT: "60s" };
+const IS_POLLING: k8s.types.input.core.v1.Probe = {
+    exec: {
+        command: ["sh", "-c", `old=${POLLS}; sleep 8; [ -z "$old" ] || [ "$old" != "${POLLS}" ]`],
+    },
+    periodSeconds: 10,
+    timeoutSeconds: 20,
+    failureThreshold: 2,
+    // Kine would wait for that query.
+    terminationGracePeriodSeconds: 1,
+};
 
 /** Time in which an instance must listen. Kine first connects to the database, and tries that for 300 s (pkg/drivers/generic, OpenDB). */
 const STARTUP_SECONDS = 330;
@@ -253,11 +271,11 @@ function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
         ],
         resources: resources(spec, REQUESTS, MEMORY_LIMIT),
         securityContext: RESTRICTED,
-        // Probes have no client certificate, so they only open a connection. No probe needs the database. Otherwise all instances would
+        // Probes have no client certificate, so these two only open a connection. No probe needs the database. Otherwise all instances would
         // leave the Service while the database is away, and clients would be refused instead of waiting.
         startupProbe: reachable(PORT, 2, STARTUP_SECONDS / 2),
         readinessProbe: reachable(PORT, 5, 3),
-        livenessProbe: reachable(PORT, 10, 6),
+        livenessProbe: IS_POLLING,
         volumeMounts: [
             { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
             ...authority.mounts,

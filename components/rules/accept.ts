@@ -152,8 +152,10 @@ const DEFAULT_MEMORY = "1Gi";
  */
 function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
     const version = spec.version ?? engine.defaultVersion;
+    const forKine = spec.addons.includes("kine") && engine.kine?.settings?.(spec);
     return {
         ...spec,
+        ...(forKine && { settings: { ...forKine, ...spec.settings } }),
         version,
         image: spec.image ?? engine.image(version),
         resources: {

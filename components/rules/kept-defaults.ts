@@ -14,6 +14,7 @@ const DERIVED_DEFAULTS: ReadonlySet<string> = new Set([
     "name",
     "namespace",
     "origin",
+    "settings",
     "storage.driver",
 ]);
 /** Keys whose entries people add and remove. The defaults of a removed entry would bring it back. */

@@ -16,6 +16,7 @@ import {
 } from "../../sandbox/kine.js";
 import { removePrometheus } from "../../sandbox/monitoring/prometheus.js";
 import { awaitShop, deployShop } from "../../sandbox/shop/shop.js";
+import type { EtcdClient } from "./etcd-client.js";
 import type { FaultSubject } from "./faults.js";
 import { kineClients, kineInstances, WITH_KINE } from "./kine-instances.js";
 import { ApiServer, configMapClient, ConfigMapWatch } from "./kube-client.js";
@@ -28,6 +29,11 @@ import { differenceOf, sleep, Workload } from "./workload.js";
 
 /** The namespace of the workload's ConfigMaps. */
 const WRITES = "writes";
+
+/** Above every id of the workload. */
+const FIRST_PROBE = 1e9;
+
+const nameOf = (key: string): string => key.slice(key.lastIndexOf("/") + 1);
 
 /** Registers the tests for one database. It begins with the version and image `from`, and is upgraded to `to`. */
 export function carriesKine(subject: FaultSubject, from: { image: string }, to: Config): void {
@@ -48,16 +54,18 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         api = new ApiServer(kubeconfigOf(ON_KINE));
     };
 
+    const withKine = async <T>(work: (client: EtcdClient) => Promise<T>): Promise<T> => {
+        const clients = await kineClients(namespace, kine);
+        return work(clients[0]!).finally(() => clients.forEach((client) => client.close()));
+    };
+
     const storedNames = async (): Promise<string[]> => {
         let keys: string[] = [];
         await eventually("Kine's list", 60, async () => {
-            const clients = await kineClients(namespace, kine);
-            keys = await Promise.any(
-                clients.map((client) => client.keys(`/registry/configmaps/${WRITES}/`)),
-            ).finally(() => clients.forEach((client) => client.close()));
+            keys = await withKine((client) => client.keys(`/registry/configmaps/${WRITES}/`));
             return true;
         });
-        return keys.map((key) => key.slice(key.lastIndexOf("/") + 1));
+        return keys.map(nameOf);
     };
     const writer = () => configMapClient(api, WRITES, storedNames);
 
@@ -109,6 +117,40 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             expect(new Set(zones).size).toBe(2);
         });
 
+        test("names that differ only in case, in a space or in an accent are different objects", async () => {
+            const roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
+            const names = ["tea", "Tea", "tea ", "téa", "茶"];
+            for (const name of names) await api.ask("POST", roles, { metadata: { name } });
+            await expect(api.ask("DELETE", `${roles}/TEA`)).rejects.toThrow("not found");
+            expect(
+                (await withKine((client) => client.keys("/registry/clusterroles/"))).map(nameOf),
+            ).toEqual(expect.arrayContaining(names));
+        });
+
+        test("concurrent writers are never refused, and large objects are compacted", () =>
+            withKine(async (client) => {
+                let [revision, refused] = [0, 0];
+                const write = async (key: string, known: number, value?: Buffer<ArrayBuffer>) => {
+                    const { succeeded, header } = await client.put(key, known, value);
+                    if (!succeeded) refused++;
+                    return header.revision;
+                };
+                // The revisions of one step of the compaction are larger than a transaction of a MySQL group.
+                for (let count = 0; count < 200; count++)
+                    revision = await write("/large", revision, Buffer.alloc(100 * 1024, count));
+                // Kine retains the last 1000 revisions.
+                const writers = Array.from({ length: 16 }, async (_, writer) => {
+                    for (let count = 0; count < 100; count++)
+                        await write(`/small/${writer}-${count}`, 0);
+                });
+                await Promise.all(writers);
+                await client.compact(revision);
+                expect({ refused, isCompacted: await client.isCompacted(revision - 1) }).toEqual({
+                    refused: 0,
+                    isCompacted: true,
+                });
+            }));
+
         test("a new control plane and a new node run the application that the database has", async () => {
             await stopKubernetesOnKine();
             await startKubernetes();
@@ -141,16 +183,23 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             });
         });
 
-        test("nothing is lost, and the shop works, when the primary's zone loses power", async () => {
+        test("nothing is lost, and the shop works, when the primary's zone loses power", async ({
+            onTestFinished,
+        }) => {
             const primary = await subject.leader(namespace);
+            const [watch, session] = [
+                await ConfigMapWatch.start(api, WRITES),
+                await writer().connect(""),
+            ];
+            onTestFinished(() => watch.stop());
+            // Only the return of the power would end a query that hangs. So the watch must work before that.
+            let id = FIRST_PROBE;
             const lose = () =>
                 trial.without(primary, () =>
-                    eventually("a write without that zone", 180, async () => {
-                        const metadata = { generateName: "probe-" };
-                        await api.ask("POST", `/api/v1/namespaces/${WRITES}/configmaps`, {
-                            metadata,
-                        });
-                        return true;
+                    eventually("a write and its event without that zone", 180, async () => {
+                        await session.write(++id);
+                        await sleep(2000);
+                        return watch.seen.has(id);
                     }),
                 );
             await underLoad("the primary's zone without power", lose);

@@ -30,16 +30,23 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=30s&writeTimeout=30s&transaction_isolation=%27READ-COMMITTED%27",
+        "&timeout=5s&readTimeout=70s&writeTimeout=30s&max_execution_time=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
-        `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write`,
+        `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
+        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0",
+};
+
+/** The settings that the add-on brings. A change of them restarts the members. */
+const SETTINGS = {
+    mysql: { settings: '{"innodb_autoinc_lock_mode":"1","binlog_row_image":"NOBLOB"}' },
+    postgresql: {},
 };
 
 describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
     let without: RunResult;
     let result: RunResult;
     beforeAll(async () => {
-        [without, result] = await Promise.all([up(engine), withKine(engine)]);
+        [without, result] = await Promise.all([up(engine, SETTINGS[engine]), withKine(engine)]);
         expect(result.messages.filter(({ severity }) => severity === "error")).toEqual([]);
         expect(result.exitCode).toBe(0);
     });
@@ -217,7 +224,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         );
     });
 
-    test("is added to a running cluster without a change of a member", async () => {
+    test("is added to a cluster that has its settings without a change of a member", async () => {
         const plan = planBetween(without, await withKine(engine, {}, without));
         expect(namesOf(plan, "update")).toEqual(["database", "database-reached"]);
         expect(namesOf(plan, "replace")).toEqual([]);
@@ -240,7 +247,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
 
     test("is announced when it is removed, and its database stays", async () => {
         const removed = await runProgram({
-            config: ENGINES[engine],
+            config: { ...ENGINES[engine], ...SETTINGS[engine] },
             preview: true,
             previous: result,
         });
@@ -250,6 +257,17 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
             "orders: Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. If Kine is added again, control planes need new certificates.",
         ]);
     });
+});
+
+test("Kine's settings are announced as a restart of MySQL, when it is added and when it is removed", async () => {
+    const announced = async (config: Record<string, string>, previous: RunResult) =>
+        (
+            await runProgram({ config: { ...ENGINES.mysql, ...config }, preview: true, previous })
+        ).messages
+            .map(({ text }) => text)
+            .join();
+    expect(await announced({ addons: '["kine"]' }, await up("mysql"))).toContain("restarted");
+    expect(await announced({}, await withKine("mysql"))).toContain("restarted");
 });
 
 test("Kine on yugabytedb has its own driver; K3s does not have that, and uses the etcd interface", async () => {
@@ -262,7 +280,7 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     expect(inputOf(result, "Deployment database-kine", container)).toBe(image);
     const secret = inputOf(result, "Secret database-kine-database", "stringData") as PropertyMap;
     expect(secret["endpoint"]).toBe(
-        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full`,
+        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0`,
     );
     const job = inputOf(
         result,

@@ -74,6 +74,31 @@ describe("a specification", () => {
         expect(acceptSpec(spec).spec).toEqual(spec);
     });
 
+    test("with the add-on kine has the settings that Kine needs on MySQL, unless it has its own", () => {
+        const settingsOf = (over: object) =>
+            acceptSpec({ ...good, addons: ["kine"], ...over }).spec.settings;
+        const lock = { innodb_autoinc_lock_mode: "1" };
+        expect(settingsOf({ replication: "async" })).toEqual(lock);
+        expect(settingsOf({ replication: "group" })).toEqual({
+            ...lock,
+            binlog_row_image: "NOBLOB",
+        });
+        expect(
+            settingsOf({ replication: "group", settings: { binlog_row_image: "MINIMAL" } }),
+        ).toEqual({ ...lock, binlog_row_image: "MINIMAL" });
+        expect(settingsOf({ addons: [] })).toBeUndefined();
+    });
+
+    test("takes Kine of another series only by its digest", () => {
+        const withImage = (image: string) => ({ ...good, addons: ["kine"], kine: { image } });
+        for (const tag of [":v0.17.6", ":v0.160.0", ":latest", ""])
+            expect(refusal(withImage(`rancher/kine${tag}`)).join()).toContain(
+                "must be of Kine 0.16",
+            );
+        const digest = `rancher/kine@sha256:${"a".repeat(64)}`;
+        expect(acceptSpec(withImage(digest)).spec.kine?.image).toBe(digest);
+    });
+
     test.each([
         [
             { addons: ["kin"], kine: { replicas: 9, pool: 3 } },

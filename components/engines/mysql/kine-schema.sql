@@ -1,8 +1,9 @@
 -- The table of Kine 0.16 (pkg/drivers/mysql), with its indexes in one statement. Kine can create it itself. But when two instances start
 -- at the same moment, the second one would work without the indexes that the first one is still creating.
+-- Only `name` differs. Kine's own type is ASCII and ignores case and trailing spaces, so a request for the role ADMIN would get admin.
 CREATE TABLE IF NOT EXISTS kine (
     id BIGINT UNSIGNED AUTO_INCREMENT,
-    name VARCHAR(630) CHARACTER SET ascii,
+    name VARBINARY(1024),
     created INTEGER,
     deleted INTEGER,
     create_revision BIGINT UNSIGNED,

@@ -15,6 +15,7 @@ import {
     type JobPart,
     KINE_DATABASE,
     KINE_USER,
+    KINE_COMPACTION_SECONDS,
     type KinePart,
     type MemberPlan,
     type Port,
@@ -328,14 +329,16 @@ function upgradeRefusal(from: string, to: string): string | undefined {
  * Parameters of Kine's connections (github.com/go-sql-driver/mysql).
  * - No `tls`: with that parameter Kine would ignore the CA that it is given.
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
- * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
+ * - `readTimeout`: the longest wait for an answer of a lost machine. It is above the limit of a compaction, because Kine exits if it ends one.
+ * - `max_execution_time`: Kine returns a list that the server has cut off as if it were whole.
  * - `transaction_isolation`: with MySQL's default, an insert locks the rows that it reads.
  */
 const KINE_PARAMETERS = [
     "rejectReadOnly=true",
     "timeout=5s",
-    "readTimeout=30s",
+    `readTimeout=${KINE_COMPACTION_SECONDS + 10}s`,
     "writeTimeout=30s",
+    "max_execution_time=0",
     "transaction_isolation=%27READ-COMMITTED%27",
 ].join("&");
 
@@ -346,8 +349,14 @@ const kine: KinePart = {
     // validate_password with policy MEDIUM requires these characters. The passwords of the other accounts also have them
     // (pod/jobs/passwords.ts).
     passwordEnd: "-Aa1",
-    // Kine deletes a thousand old revisions at a time, each with two versions of an object. A group refuses a transaction that is too large
-    // (memoryPlan), and Kine would repeat it for ever. 100 is Kine's minimum.
+    settings: (spec) => ({
+        // Kine fills an id that has no row yet, and then refuses the id's own insert as `AlreadyExists`. In this mode, an insert has its row
+        // before the next one gets an id.
+        innodb_autoinc_lock_mode: "1",
+        // Otherwise a compaction logs every object that it deletes. A group refuses so large a transaction (memoryPlan), and Kine exits.
+        ...(isGroup(spec) && { binlog_row_image: "NOBLOB" }),
+    }),
+    // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
     options: { KINE_COMPACT_BATCH_SIZE: "100" },
     schema: path.join(__dirname, "kine-schema.sql"),
     database: () => ({ own: {} }),

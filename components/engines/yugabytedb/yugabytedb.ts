@@ -253,7 +253,7 @@ const kine: KinePart = {
     validate: () => [],
     // Any tserver accepts writes. The driver is Quorum's own (kine/main.go).
     endpoint: ({ service }, password) =>
-        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full`,
+        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0`,
     plainRefusal:
         "is plain Kine, which on YugabyteDB reports new objects as existing: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",

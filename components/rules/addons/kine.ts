@@ -1,6 +1,6 @@
 // Rules for the add-on `kine`.
 
-import { repositoryOf } from "../../specification/image";
+import { readImage } from "../../specification/image";
 import { at } from "../../specification/input";
 import type { Problem } from "../../specification/problems";
 import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
@@ -29,12 +29,18 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     return [{ path: `addons.${spec.addons.indexOf("kine")}`, value: "kine", reason }];
 }
 
+/** The tags of the series that the schema and the options are for. */
+const KNOWN_SERIES = /^v?0\.16\./;
+
 /** Checks an image by its name, because its content is unknown here. */
-function imageProblems({ kine }: CompleteSpec, { plainRefusal: reason }: KinePart): Problem[] {
+function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Problem[] {
     const value = kine!.image;
-    return reason !== undefined && repositoryOf(value) === "kine"
-        ? [{ path: "kine.image", value, reason }]
-        : [];
+    const { repository, tag = "" } = readImage(value) ?? {};
+    const isKnown = KNOWN_SERIES.test(tag) || (tag === "" && value.includes("@"));
+    const ofSeries =
+        "must be of Kine 0.16, because 0.17.6 loses objects (docs/kine.md). To take another release at your own risk, name it only by its digest";
+    const reason = plainRefusal ?? (isKnown ? undefined : ofSeries);
+    return repository === "kine" && reason ? [{ path: "kine.image", value, reason }] : [];
 }
 
 /** The change rules of the add-on's keys. */

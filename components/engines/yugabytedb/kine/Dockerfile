@@ -5,7 +5,8 @@ WORKDIR /kine
 COPY go.mod go.sum main.go schema.sql ./
 RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w" -o /bin/kine
 
-FROM scratch
+# The liveness probe needs a shell, wget and grep. Kine's own image has the same base.
+FROM alpine:3.24
 COPY --from=build /bin/kine /bin/kine
 USER 65534:65534
 ENTRYPOINT ["/bin/kine"]
