@@ -216,8 +216,13 @@ export async function hubNetworkStands({ hub, host }: Sandbox): Promise<boolean>
 
 /** Deletes a node's network. Its address no longer answers, like that of a machine without power. */
 export async function removeNodeNetwork(node: SandboxNode): Promise<void> {
-    await succeeds("ip", ["-n", node.sandbox.hub.namespace, "link", "delete", node.link]);
+    await unplugNode(node);
     await removeNamespace(node.namespace);
+}
+
+/** Deletes a node's link to the hub, if it has one. */
+export async function unplugNode(node: SandboxNode): Promise<void> {
+    await succeeds("ip", ["-n", node.sandbox.hub.namespace, "link", "delete", node.link]);
 }
 
 /** Deletes a sandbox's networks except the guard, however much of them is left. */

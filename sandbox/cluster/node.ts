@@ -11,7 +11,13 @@ import { makePodGroup, podGroupOf, removePodGroup, removePodGroups } from "./cgr
 import { baseRuntimeSpec, containerdConfiguration, copyStore } from "./containerd.js";
 import { kubeProxyConfiguration } from "./kube-proxy.js";
 import { noteImages } from "./node-images.js";
-import { buildNodeNetwork, forgetNode, removeNodeNetwork, routeToNode } from "./network.js";
+import {
+    buildNodeNetwork,
+    forgetNode,
+    removeNodeNetwork,
+    unplugNode,
+    routeToNode,
+} from "./network.js";
 import { attachmentsDirectory, POD_NETWORK_NAME, REGION, type SandboxNode } from "./plan.js";
 import { isRunning, powerOffPart, powerOnPart } from "./processes.js";
 
@@ -211,9 +217,11 @@ export async function powerOnNode(node: SandboxNode): Promise<void> {
     });
 }
 
-/** Cuts a node's power: no process on it can end cleanly. */
+/** Cuts a node's power: no process on it can end cleanly, and no peer learns that its connections have ended. */
 export async function powerOffNode(node: SandboxNode): Promise<void> {
     writeFileSync(offMark(node), "");
+    // The kernel closes the connections of a killed process, which a machine without power cannot do.
+    await unplugNode(node);
     await powerOffPart(node);
     await removeNodeNetwork(node);
 }
