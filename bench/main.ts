@@ -105,6 +105,11 @@ async function measure(section: Section, wish: Wish): Promise<Result> {
     section.includes.forEach((line) => print(`  ${line}`));
     const [figures, failures, loads] = [[] as Figure[], [] as string[], [load()]];
     const measured = await commit();
+    const fail = (line: string): void => {
+        print(`  FAILED: ${line}`);
+        failures.push(line);
+        process.exitCode = 1;
+    };
     await runSection(section, {
         ...wish,
         print: (line) => print(`  ${line}`),
@@ -113,17 +118,18 @@ async function measure(section: Section, wish: Wish): Promise<Result> {
             figures.push(figure);
             loads.push(load());
         },
-        fail: (line) => {
-            print(`  FAILED: ${line}`);
-            failures.push(line);
-            process.exitCode = 1;
-        },
+        fail,
         signal: interruption.signal,
+    }).catch((error: unknown) => {
+        if (interruption.signal.aborted) throw error;
+        // Otherwise the page would keep the figures of an earlier run.
+        console.error(error);
+        fail(`the run has ended early: ${String(error).split("\n")[0]!}`);
     });
     return {
         date: new Date().toISOString().slice(0, 10),
         commit: measured,
-        conditions: `${MACHINE}, load average ${range(loads, 1)}, \`--rounds ${wish.rounds}\``,
+        conditions: `${MACHINE}, load average ${range(loads, 1)}, \`--rounds ${wish.rounds}${wish.busy ? " --busy" : ""}\``,
         failures,
         figures,
     };

@@ -39,14 +39,17 @@ export const readResults = (): Results => JSON.parse(readFileSync(FILE, "utf8"))
 export const writeResults = (results: Results): void =>
     writeFileSync(FILE, `${JSON.stringify(results, undefined, 2)}\n`);
 
-/** A whole run replaces all earlier results of its section. A run of one engine replaces only those of its subjects. */
+/** A whole run replaces all earlier results of its section. A run of one engine replaces only the figures of its subjects, and no failure. */
 export function withResult(old: readonly Result[], next: Result, isWhole: boolean): Result[] {
     const isKept = ({ subject }: Figure): boolean =>
-        !isWhole && next.figures.every((figure) => figure.subject !== subject);
+        next.figures.every((figure) => figure.subject !== subject);
     return [
-        ...old.map((result) => ({ ...result, figures: result.figures.filter(isKept) })),
+        ...(isWhole ? [] : old).map((result) => ({
+            ...result,
+            figures: result.figures.filter(isKept),
+        })),
         next,
-    ].filter(({ figures }) => figures.length > 0);
+    ].filter(({ figures, failures }) => figures.length + failures.length > 0);
 }
 
 /** The figures of one subject. */

@@ -1,11 +1,12 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
-// docs/commands.md from the command, the dashboard of the add-on monitoring, docs/benchmarks.md from its record, docs/messages.md from the
-// source, and the README's picture.
+// docs/commands.md from the command, the dashboard of the add-on monitoring, docs/benchmarks.md and docs/conformance.md from their records,
+// docs/messages.md from the source, and the README's picture.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
 import { writePage } from "../bench/page.js";
 import { SECTIONS } from "../bench/sections.js";
+import { writePage as writeConformancePage } from "../test/runner/page.js";
 import { changesPage, configurationPage } from "../test/unit/changes-page.js";
 import { stackSchema } from "../test/unit/stack-schema.js";
 import { commandsPage } from "./commands-page.js";
@@ -29,6 +30,7 @@ await write(
     JSON.stringify(wholeDashboard()),
 );
 await writePage(SECTIONS);
+await writeConformancePage();
 writeFileSync(path.join(ROOT, PICTURE), picture());
 // Prettier would need seconds for this page, in each run of its test too.
 writeFileSync(path.join(ROOT, "docs/messages.md"), messagesPage(readEntries(ROOT).entries));

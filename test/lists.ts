@@ -36,7 +36,7 @@ export const LISTS: readonly List[] = [
     { name: "tutorials", folders: ["test/tutorials"], isSerial: true, minutes: 60 },
 ];
 
-/** The sections of `make bench`. A run of all lists ends with one round of each. */
+/** The sections of `make bench`. A run of all lists ends with them. */
 export const BENCHMARKS = [
     "preview",
     "forming",

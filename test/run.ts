@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from "node:util";
 import { isLack } from "./lacks.js";
 import { ROOT, SHORT } from "./lists.js";
 import { checks, hasFailed, type Outcome, prepare, step, vitest } from "./runner/outcome.js";
-import { ageOfRecord, isGreen, readResults, RECORDED } from "./runner/record.js";
+import { ageOfRecord, RECORDED, unprovenFiles } from "./runner/record.js";
 import { runWhole } from "./runner/whole.js";
 
 /** `make test`. After a failure no later step runs, because these take minutes and would tell less. */
@@ -44,9 +44,9 @@ async function runNamed(
         all.filter((file) => name === "all" || path.resolve(name) === path.join(ROOT, file));
     const unknown = names.filter((name) => filesNamed(name).length === 0);
     if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
-    const results = readResults();
+    const unproven = unprovenFiles();
     const files = [...new Set(names.flatMap(filesNamed))].filter(
-        (file) => !missing || !isGreen(results[file]),
+        (file) => !missing || unproven.includes(file),
     );
     return [
         ...(names.includes("all") ? await checks() : []),
@@ -91,7 +91,7 @@ const program: Command = new Command("test")
     .argument("[names...]", NAMES)
     .option("--quick", "only the unit tests")
     .option("--again", "also the files that an unfinished run has passed")
-    .option("--missing", "only the files that are not green in the record")
+    .option("--missing", "only the files that have not passed on committed code")
     .action(async (names: string[], options: Record<string, boolean>) => {
         const runUnnamed = () => (options["quick"] ? vitest(SHORT.unit) : runShort());
         const outcomes = await (names.length > 0 ? runNamed(names, options) : runUnnamed());

@@ -11,10 +11,10 @@ const VERBS =
 const CLAUSE = String.raw`(^|[.:;] |\(|, (or|and|so|then) |\b(otherwise|first|only) |\b(if|to|when|after|before) [^.]*, )\[*`;
 
 const INSTRUCTIONS = [
-    new RegExp(String.raw`(${CLAUSE}| / )(${VERBS.join("|")}) (?!of |is |has )`, "i"),
+    new RegExp(String.raw`(${CLAUSE}| / )(${VERBS.join("|")}) (?!of |is |has |failed|error)`, "i"),
     /\bmust (be|not|have|name|begin|end|hold|run|stay|allow)\b|[Dd]id you mean/,
     /(,|\bTo [^.]*) (set|use) (quorum:|dynamic)|, (name the|check whether) /,
-    /\bpulumi (up|config)\b|\bnpm install |\bkubectl |\bquorum (status|logs|backup|restart|rehearse) ‹|allowChanges \[/,
+    /\bpulumi (up|config)\b(?! has failed)|\bnpm install |\bkubectl |\bquorum (status|logs|backup|restart|rehearse) ‹|allowChanges \[/,
     /[:,] (ALTER|GRANT|REINDEX|grant) /,
 ];
 

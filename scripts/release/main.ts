@@ -27,9 +27,16 @@ const command: Command = new Command("release")
     .description("Writes the package, its SBOM and its notes into release/. Publishes nothing")
     .argument("<tag>", "the tag of Git, such as v1.2.3")
     .argument("<repository>", "the repository on GitHub, as OWNER/NAME")
-    .action((tag: string, repository: string) => {
+    .action(async (tag: string, repository: string) => {
         const changelog = fs.readFileSync("CHANGELOG.md", "utf8");
-        const problems = problemsOf({ tag, repository, manifest, changelog });
+        const { unprovenFiles } = await import("../../test/runner/record.js");
+        const problems = problemsOf({
+            tag,
+            repository,
+            manifest,
+            changelog,
+            unproven: unprovenFiles(),
+        });
         if (problems.length > 0) command.error(["Nothing was built.", ...problems].join("\n  "));
         pack();
         writeSbom();
@@ -40,4 +47,4 @@ const command: Command = new Command("release")
         const outputs = process.env["GITHUB_OUTPUT"];
         if (outputs) fs.appendFileSync(outputs, `dist-tag=${distTagOf(manifest.version)}\n`);
     });
-command.parse();
+void command.parseAsync();

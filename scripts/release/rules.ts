@@ -14,10 +14,18 @@ export interface Candidate {
     readonly repository: string;
     readonly manifest: Manifest;
     readonly changelog: string;
+    /** The test files and benchmarks that have not passed on committed code, according to the record. */
+    readonly unproven: readonly string[];
 }
 
 /** Each reason against the release, with its remedy. */
-export function problemsOf({ tag, repository, manifest, changelog }: Candidate): string[] {
+export function problemsOf({
+    tag,
+    repository,
+    manifest,
+    changelog,
+    unproven,
+}: Candidate): string[] {
     const { version, repository: named } = manifest;
     return [
         tag !== `v${version}` &&
@@ -27,6 +35,8 @@ export function problemsOf({ tag, repository, manifest, changelog }: Candidate):
         // npm refuses provenance from another repository, but only after the attestations are public.
         named.url !== `git+https://github.com/${repository}.git` &&
             `The workflow runs in ${repository}, and package.json names ${named.url}: correct the address in every file (CONTRIBUTING.md, Releases).`,
+        unproven.length > 0 &&
+            `docs/conformance.json has no pass on committed code for ${unproven[0]!} and ${unproven.length - 1} more: run make test ARGS="all --missing", and commit.`,
     ].flatMap((problem) => problem || []);
 }
 

@@ -16,7 +16,12 @@ import {
     preparePulumi,
     stopSandbox,
 } from "../../sandbox/index.js";
-import { KINE_CONTEXT, kineOutput, startKubernetesOnKine } from "../../sandbox/kine.js";
+import {
+    KINE_CONTEXT,
+    kineOutput,
+    startKubernetesOnKine,
+    stopKubernetesOnKine,
+} from "../../sandbox/kine.js";
 import { SHOP_URL } from "../../sandbox/shop/shop.js";
 import { linkCheckout } from "../../sandbox/stack.js";
 import { binary } from "../../sandbox/tools.js";
@@ -24,7 +29,7 @@ import { ROOT } from "../lists.js";
 import { compareImage } from "../workflow/images.js";
 import { runShop } from "../workflow/k3s.js";
 import { followReadme } from "../workflow/laptop.js";
-import type { Terminal } from "../workflow/terminal.js";
+import type { Terminal, Type } from "../workflow/terminal.js";
 
 const folder = mkdtempSync(path.join(tmpdir(), "quorum-workflow-"));
 const images = {
@@ -92,14 +97,16 @@ test.for(["mysql", "postgresql", "mongodb"] as const)(
 // No registry that the tests reach has K3s. So the steps that install it have never run.
 test("the steps of the job k3s work with the sandbox's Kubernetes on Kine in place of K3s", async () => {
     await ensureKind("postgresql", "kine");
+    const start = async (type: Type) => {
+        const outputs = JSON.parse(await type("npx pulumi stack output --json")) as Record<
+            string,
+            unknown
+        >;
+        await startKubernetesOnKine(kineOutput(outputs)!);
+    };
     await runShop("postgresql", await openTerminal(), {
-        start: async (type) => {
-            const outputs = JSON.parse(await type("npx pulumi stack output --json")) as Record<
-                string,
-                unknown
-            >;
-            await startKubernetesOnKine(kineOutput(outputs)!);
-        },
+        start,
+        restart: (type) => stopKubernetesOnKine().then(() => start(type)),
         kubectl: `kubectl --context ${KINE_CONTEXT}`,
         shop: { folder: "sandbox/shop", url: SHOP_URL },
     });

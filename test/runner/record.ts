@@ -55,6 +55,12 @@ export function laterResult(
 export const isGreen = (result: Result | undefined): boolean =>
     result?.failed === 0 && !result.isFlaky;
 
+/** The files that have not passed, or only with uncommitted changes: a second try on these is not known as one. */
+export const unprovenFiles = (results = readResults()): string[] =>
+    Object.values(RECORDED)
+        .flat()
+        .filter((file) => !isGreen(results[file]) || results[file]!.commit.endsWith("+"));
+
 /** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
 export function addResult(name: string, result: Result, isWhole: boolean): void {
     const old = readResults();

@@ -43,7 +43,7 @@ const benchmark = async (file: string): Promise<Outcome[]> => [
         "make",
         "--no-print-directory",
         "bench",
-        `ARGS=${path.basename(file, ".ts")} --rounds 1 --busy`,
+        `ARGS=${path.basename(file, ".ts")}`,
     ),
 ];
 

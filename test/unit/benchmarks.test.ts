@@ -35,6 +35,13 @@ test("a whole run replaces all results of its section, and a partial run those o
     expect(withResult(old, next, false)).toEqual([resultOf("old", "PostgreSQL"), next]);
 });
 
+test("a failure without figures is recorded, and stays until a whole run", () => {
+    const [failed, next] = [{ ...resultOf("old"), failures: ["LOST"] }, resultOf("new", "MySQL")];
+    expect(withResult([next], failed, true)).toEqual([failed]);
+    expect(withResult([failed], next, false)).toEqual([failed, next]);
+    expect(withResult([failed], next, true)).toEqual([next]);
+});
+
 test("a comparison comes onto the page with its medians, ratios and failures", async () => {
     const figures: Figure[] = [];
     const run: Run = {

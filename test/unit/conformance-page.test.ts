@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
-import { laterResult, RECORDED, type Results } from "../runner/record.js";
+import { laterResult, RECORDED, type Results, unprovenFiles } from "../runner/record.js";
 
 const step = (name: string, gaps: Partial<Step> = {}): Step => ({
     name,
@@ -136,4 +136,18 @@ test("a machine that lacks a tool records the failures of a file with skipped te
     expect(laterResult(undefined, partly, false)).toBeUndefined();
     expect(laterResult(undefined, { ...partly, failed: 1 }, false)).toMatchObject({ failed: 1 });
     expect(laterResult(undefined, partly, true)).toBe(partly);
+});
+
+test("a file is proven only by a pass on committed code", () => {
+    const [passed, changed, failed, ...others] = Object.values(RECORDED).flat() as [
+        string,
+        string,
+        string,
+    ];
+    const results = {
+        [passed]: GREEN,
+        [changed]: { ...GREEN, commit: "abc+" },
+        [failed]: { ...GREEN, failed: 1 },
+    };
+    expect(unprovenFiles(results)).toEqual([changed, failed, ...others]);
 });

@@ -84,6 +84,12 @@ describe("a new message", () => {
         expect([entries.length, withoutRemedy(entries)]).toEqual([1, []]);
     });
 
+    test.each(["upgrade failed", "the disk is gone: write error", "pulumi up has failed"])(
+        "is no remedy if it only begins like one: %s",
+        (text) =>
+            expect(withoutRemedy(planted(`throw new Error("${text}");`).entries)).toHaveLength(1),
+    );
+
     test("can get its remedy from remedies.yaml, whose unused lines are found", () => {
         const { entries, unusedKeys } = planted(
             'throw new Error("the disk is on fire");',

@@ -18,20 +18,27 @@ describe("a tag", () => {
     const changelog = "# Changes\n\n## 1.2.0\n\nNew.\n\n### More\n\n## 1.2.0-rc.1\n\nOld.\n";
 
     test("is accepted if it agrees with the version, the changelog and the repository", () => {
-        expect(problemsOf({ tag: "v1.2.0", repository: "acme/db", manifest, changelog })).toEqual(
-            [],
-        );
+        expect(
+            problemsOf({ tag: "v1.2.0", repository: "acme/db", manifest, changelog, unproven: [] }),
+        ).toEqual([]);
         expect(notesOf(changelog, "1.2.0")).toBe("New.\n\n### More");
     });
 
     test("is refused with all of its problems", () => {
         const older = "## 1.2.0-rc.1\n\nOld.\n";
         expect(
-            problemsOf({ tag: "v1.2", repository: "fork/db", manifest, changelog: older }),
+            problemsOf({
+                tag: "v1.2",
+                repository: "fork/db",
+                manifest,
+                changelog: older,
+                unproven: ["a.ts", "b.ts"],
+            }),
         ).toEqual([
             "The tag is v1.2, and package.json has the version 1.2.0: use the tag v1.2.0, or change the version.",
             'CHANGELOG.md says nothing about 1.2.0: add a section with the heading "## 1.2.0".',
             "The workflow runs in fork/db, and package.json names git+https://github.com/acme/db.git: correct the address in every file (CONTRIBUTING.md, Releases).",
+            'docs/conformance.json has no pass on committed code for a.ts and 1 more: run make test ARGS="all --missing", and commit.',
         ]);
     });
 
@@ -39,9 +46,9 @@ describe("a tag", () => {
         expect(["1.2.0-rc.1", "1.2.0"].map(distTagOf)).toEqual(["next", "latest"]);
     });
 
-    test("of this checkout's version would be accepted", () => {
+    test("of this checkout's version agrees with its changelog and its repository", () => {
         const repository = /github\.com\/(.+)\/issues$/.exec(ours.bugs)![1]!;
-        const candidate = { tag: `v${ours.version}`, repository, manifest: ours };
+        const candidate = { tag: `v${ours.version}`, repository, manifest: ours, unproven: [] };
         expect(problemsOf({ ...candidate, changelog: read("CHANGELOG.md") })).toEqual([]);
     });
 });

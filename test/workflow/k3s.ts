@@ -1,4 +1,4 @@
-// K3s on a database in kind, as docs/kine.md describes it. The sample application scales after the loss of each member.
+// K3s on a database in kind, as docs/kine.md describes it. The sample application scales after the loss of each member, and no write is lost.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
@@ -19,6 +19,8 @@ export const DATASTORES = {
 /** A Kubernetes whose datastore is the stack's database. */
 export interface SecondKubernetes {
     readonly start: (type: Type) => Promise<unknown>;
+    /** Afterwards the API server knows only what the database has. */
+    readonly restart: (type: Type) => Promise<unknown>;
     /** The beginning of a command line. */
     readonly kubectl: string;
     /** The folder with the sample application, and the address of its page. */
@@ -51,6 +53,7 @@ export const K3S: SecondKubernetes = {
         // Without a datastore, K3s would use SQLite, and pass all further steps.
         await type("sudo test ! -e /var/lib/rancher/k3s/server/db/state.db");
     },
+    restart: (type) => type("sudo systemctl restart k3s"),
     kubectl: "sudo k3s kubectl",
     shop: { folder: "examples/kine", url: "http://127.0.0.1:30080" },
 };
@@ -62,7 +65,7 @@ const PATIENCE = 600;
 export async function runShop(
     engine: keyof typeof DATASTORES,
     terminal: Terminal,
-    { start, kubectl, shop }: SecondKubernetes,
+    { start, restart, kubectl, shop }: SecondKubernetes,
 ): Promise<void> {
     const type = typingIn(terminal);
     const { images = {} } = terminal;
@@ -76,7 +79,6 @@ export async function runShop(
 
     const hasStorefronts = (count: number) =>
         eventually(`${count} storefronts, and their page`, PATIENCE, async () => {
-            await type(`${kubectl} apply --kustomize ${shop.folder}`);
             await type(
                 `${kubectl} --namespace shop scale deployment storefront --replicas=${count}`,
             );
@@ -85,14 +87,23 @@ export async function runShop(
             );
             return (await type(`curl --silent --fail ${shop.url}`)).includes("teapot: 4 in stock");
         });
+    const succeeds = (command: string) =>
+        eventually(command, PATIENCE, () => type(`${kubectl} ${command}`).then(() => true));
+    await succeeds(`apply --kustomize ${shop.folder}`);
     await hasStorefronts(1);
     const members = await type(
         `${FIRST} get pods --selector app.kubernetes.io/component=member --output name`,
     );
     assert.notEqual(members, "", "there are no members");
-    for (const [at, pod] of members.split("\n").entries()) {
+    const pods = members.split("\n");
+    for (const [at, pod] of pods.entries()) {
+        await succeeds(`label namespace shop --overwrite before-loss-${at}=yes`);
         await type(`${FIRST} delete ${pod}`);
         await hasStorefronts(at + 2);
         await type(`${FIRST} wait ${pod} --for=condition=Ready --timeout=10m`);
     }
+    await restart(type);
+    await succeeds("get namespace shop");
+    const labels = await type(`${kubectl} get namespace shop --show-labels`);
+    assert.equal(labels.match(/before-loss/g)?.length, pods.length, `writes are lost: ${labels}`);
 }
