@@ -41,6 +41,8 @@ const REQUESTS = { cpu: "50m", memory: "64Mi" };
 /** Memory limit of each process. It is enough for a thousand TLS clients and their prepared statements. */
 const MEMORY_LIMIT = "256Mi";
 const MAX_CLIENTS = 1000;
+/** A connection ends if its peer has taken no data for this time. Patroni needs about as long to replace a lost primary. */
+const SILENCE_SECONDS = 30;
 /** How long the server's certificate is valid: as long as its CA. PgBouncer reads it only at the start. */
 const CERTIFICATE_DAYS = 3650;
 /**
@@ -225,6 +227,10 @@ export function poolerConfiguration(spec: ClusterSpec, host: string, port: numbe
         query_wait_timeout: WAIT_SECONDS,
         // A lost primary is replaced within seconds. By default PgBouncer would try again only after 15 s.
         server_login_retry: 1,
+        // Connections to a machine without power would fill the pool until TCP gives up, which takes 15 minutes.
+        tcp_user_timeout: SILENCE_SECONDS * 1000,
+        tcp_keepidle: SILENCE_SECONDS / 3,
+        tcp_keepintvl: SILENCE_SECONDS / 6,
         // JDBC sends this parameter with every connection, and transactions do not need it.
         ignore_startup_parameters: "extra_float_digits",
         log_connections: 0,

@@ -1,9 +1,9 @@
 // The add-on pooler on real pods: clients that write and read through it lose no transaction and no connection while the primary moves as
-// planned. The failure of a member is not tested here, because it breaks transactions without a pooler, too.
+// planned. When the primary loses power, transactions fail as without a pooler, and the pool recovers.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
+import { ensureSandbox, kubeconfigPath, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { imageFor } from "../../sandbox/images/index.js";
-import { Namespace } from "../cluster/kubernetes.js";
+import { eventually, Namespace } from "../cluster/kubernetes.js";
 import { primaryByLabel } from "../cluster/patroni.js";
 import { postgresqlClient } from "../cluster/postgresql-client.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded, type Config } from "../cluster/stack.js";
@@ -88,4 +88,23 @@ test.each<[string, Config]>([
     expect(sum(({ failedReads }) => failedReads)).toBe(0);
     const ids = reports.flatMap((report) => report.ids);
     expect(await compare(client, hosts.write, ids)).toEqual({ lost: [], doubled: [] });
+});
+
+test("a full pool serves again while the former primary has no power", async ({
+    onTestFinished,
+}) => {
+    // Each instance has two connections for writes.
+    succeeded(
+        await stack.up({ ...config, pooler: { image: imageFor("pooler")!, connections: 8 } }),
+    );
+    const workloads = Array.from({ length: 2 * CLIENTS }, () => Workload.start(client, hosts));
+    await sleep(2000);
+    await zoneDown("a");
+    onTestFinished(() => zoneUp("a"));
+    const reports = await Promise.all(workloads.map((workload) => workload.stop()));
+    const ids = reports.flatMap((report) => report.ids);
+    await eventually("the rows, through the pooler", 150, async () => {
+        expect(await compare(client, hosts.write, ids)).toEqual({ lost: [], doubled: [] });
+        return true;
+    });
 });
