@@ -155,7 +155,8 @@ function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
     const forKine = spec.addons.includes("kine") && engine.kine?.settings?.(spec);
     return {
         ...spec,
-        ...(forKine && { settings: { ...forKine, ...spec.settings } }),
+        // The given settings keep their order, because another order would restart the members.
+        ...(forKine && { settings: { ...spec.settings, ...forKine, ...spec.settings } }),
         version,
         image: spec.image ?? engine.image(version),
         resources: {

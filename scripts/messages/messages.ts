@@ -37,7 +37,7 @@ const CODE = [
     /^(‹[^›]*›|[[( ])*(SELECT|CREATE|ALTER|SET|GRANT|REVOKE|DROP|INSERT|REPLACE|UPDATE|DELETE|WITH|SHOW) /,
     /^(‹[^›]*›|[[( ])*(CASE|BEGIN|DO|COPY|LOCK|START|COMMENT|AND|CALL|KILL|FLUSH|CHANGE|RESET|PREPARE|CANCEL) /,
     /^[^:]*(\b(FROM|JOIN) (pg_|information_schema|mysql\.)| (IN|EXISTS) \(| LIKE '|(concat|CONCAT)\w*\(| <> )/,
-    /^\[?\[(mysqld|oldObject)|^(local|hostssl) \w+ \w+|\.all\(|\b(max|min|sum) by \(| on \(\)|\$0/,
+    /^\[?\[(mysqld|oldObject)|^(local|hostssl) \w+ \w+|\.all\(|\b(max|min|sum) by \(| on \(\)|\$0|\$\(wget/,
 ];
 
 export function messagesOf(files: Files): Message[] {
