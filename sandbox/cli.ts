@@ -309,7 +309,7 @@ program
     .action(async () => {
         const tools = await requireSandbox();
         console.log(
-            'Here "pulumi", "kubectl" and "quorum" reach the sandbox. "exit" leaves this shell.',
+            'Here "pulumi", "kubectl" and "quorum" reach the sandbox. The folder is its own copy of the project. "exit" leaves this shell.',
         );
         if (hasStack()) {
             console.log(

@@ -9,12 +9,7 @@ import { PATHS } from "../pod/paths";
 import type { KinePlan } from "../pod/plans";
 import { readText } from "../engines/bundle";
 import { jobContainers } from "../engines/containers";
-import {
-    KINE_COMPACTION_SECONDS,
-    KINE_DATABASE,
-    KINE_USER,
-    type KinePart,
-} from "../engines/engine";
+import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
 import { resources } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
 import { registerPassword } from "../objects/password";
@@ -49,7 +44,11 @@ const POOL = 40;
 /** Longest life of a connection. One that survives a change of the primary reads from the previous primary until this limit closes it. */
 const CONNECTION_LIFETIME = "60s";
 
-const COMPACTION = { KINE_COMPACT_TIMEOUT: `${KINE_COMPACTION_SECONDS}s` };
+/**
+ * Time limit of a step of a compaction, which is a transaction that deletes old revisions. If it takes longer, it is rolled back, and the next
+ * one has more to delete. With Kine's default, 5 s, the table of a slow database grows without end (k3s-io/k3s#10619, #11901).
+ */
+const COMPACTION = { KINE_COMPACT_TIMEOUT: "60s" };
 
 /** Kine's count of its queries for new rows. It makes one each second, and counts those that fail too. */
 const POLLS = `$(wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics | grep '^kine_sql_total.*AfterAll')`;
@@ -69,7 +68,7 @@ const IS_POLLING: k8s.types.input.core.v1.Probe = {
     terminationGracePeriodSeconds: 1,
 };
 
-/** Time in which an instance must listen. Kine first connects to the database, and tries that for 300 s (pkg/drivers/generic, OpenDB). */
+/** Time in which an instance must listen. Kine first waits up to 300 s for the database (pkg/drivers/generic, OpenDB), except for MySQL. */
 const STARTUP_SECONDS = 330;
 /** Grace period of an instance. Kine itself lets requests finish for 2 s (pkg/endpoint, GracefulStopTimeout). */
 const GRACE_SECONDS = 15;
@@ -271,11 +270,11 @@ function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
         ],
         resources: resources(spec, REQUESTS, MEMORY_LIMIT),
         securityContext: RESTRICTED,
-        // Probes have no client certificate, so these two only open a connection. No probe needs the database. Otherwise all instances would
+        // Probes have no client certificate, so these two only open a connection. Neither needs the database. Otherwise all instances would
         // leave the Service while the database is away, and clients would be refused instead of waiting.
         startupProbe: reachable(PORT, 2, STARTUP_SECONDS / 2),
         readinessProbe: reachable(PORT, 5, 3),
-        livenessProbe: IS_POLLING,
+        livenessProbe: kine.part.hasReadTimeout ? reachable(PORT, 10, 6) : IS_POLLING,
         volumeMounts: [
             { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
             ...authority.mounts,

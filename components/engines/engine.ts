@@ -194,6 +194,8 @@ export interface KinePart {
      * Kine's `--endpoint`: the driver and the write Service, with the user {@link KINE_USER}. Kine gets the certificate of the members' CA.
      */
     readonly endpoint: (facts: PodFacts, password: string) => string;
+    /** True if {@link endpoint} limits the wait for an answer. Otherwise a probe restarts an instance whose query hangs. */
+    readonly hasReadTimeout?: true;
     /** The end of Kine's password, for servers that require more than letters and digits. A change replaces Kine's instances. */
     readonly passwordEnd?: string;
     /** The server's settings that Kine needs. They are defaults of `quorum:settings` while the add-on is on. */
@@ -212,12 +214,6 @@ export interface KinePart {
     /** The job that creates the database, its user and the schema if they are missing. */
     readonly database: (facts: PodFacts) => JobPart;
 }
-
-/**
- * Time limit of a step of a compaction, which is a transaction that deletes old revisions. If it takes longer, it is rolled back, and the next
- * one has more to delete. With Kine's default, 5 s, the table of a slow database grows without end (k3s-io/k3s#10619, #11901).
- */
-export const KINE_COMPACTION_SECONDS = 60;
 
 /** Kine's database and its user. The user has rights on this database only. */
 export const KINE_DATABASE = "kine";

@@ -30,7 +30,7 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=70s&writeTimeout=30s&max_execution_time=0&transaction_isolation=%27READ-COMMITTED%27",
+        "&timeout=5s&readTimeout=30s&writeTimeout=30s&max_execution_time=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
         "&connect_timeout=5&statement_timeout=0&transaction_timeout=0",
@@ -166,7 +166,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
             "spec.template.spec.containers[0].env",
         ) as PropertyMap[];
         expect(env.filter(({ name }) => /COMPACT/.test(name as string))).toEqual([
-            { name: "KINE_COMPACT_TIMEOUT", value: "60s" },
+            { name: "KINE_COMPACT_TIMEOUT", value: engine === "mysql" ? "25s" : "60s" },
             ...(engine === "mysql" ? [{ name: "KINE_COMPACT_BATCH_SIZE", value: "100" }] : []),
         ]);
     });

@@ -95,6 +95,7 @@ describe("a specification", () => {
             expect(refusal(withImage(`rancher/kine${tag}`)).join()).toContain(
                 "must be of Kine 0.16",
             );
+        expect(refusal(withImage("rancher/mirrored-kine:v0.17.6")).join()).toContain("Kine 0.16");
         const digest = `rancher/kine@sha256:${"a".repeat(64)}`;
         expect(acceptSpec(withImage(digest)).spec.kine?.image).toBe(digest);
     });

@@ -42,6 +42,10 @@ describe.each(readdirSync(PAGES).filter((file) => file.endsWith(".md")))("%s", (
         expect(stepsOf(page).filter(({ output }) => output?.text.trim() === "")).toEqual([]);
     });
 
+    test("ends a block where it opens or leaves a shell, because a terminal gives a pasted block to one shell", () => {
+        expect(page).not.toMatch(/^(make shell|exit)\n(?!```)/m);
+    });
+
     test("marks the output of simulators and of the stand-in for Google Cloud", () => {
         expect(unmarkedIn(page)).toEqual([]);
     });

@@ -15,7 +15,6 @@ import {
     type JobPart,
     KINE_DATABASE,
     KINE_USER,
-    KINE_COMPACTION_SECONDS,
     type KinePart,
     type MemberPlan,
     type Port,
@@ -325,18 +324,20 @@ function upgradeRefusal(from: string, to: string): string | undefined {
         : undefined;
 }
 
+const KINE_READ_SECONDS = 30;
+
 /**
  * Parameters of Kine's connections (github.com/go-sql-driver/mysql).
  * - No `tls`: with that parameter Kine would ignore the CA that it is given.
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
- * - `readTimeout`: the longest wait for an answer of a lost machine. It is above the limit of a compaction, because Kine exits if it ends one.
+ * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
  * - `max_execution_time`: Kine returns a list that the server has cut off as if it were whole.
  * - `transaction_isolation`: with MySQL's default, an insert locks the rows that it reads.
  */
 const KINE_PARAMETERS = [
     "rejectReadOnly=true",
     "timeout=5s",
-    `readTimeout=${KINE_COMPACTION_SECONDS + 10}s`,
+    `readTimeout=${KINE_READ_SECONDS}s`,
     "writeTimeout=30s",
     "max_execution_time=0",
     "transaction_isolation=%27READ-COMMITTED%27",
@@ -346,6 +347,7 @@ const kine: KinePart = {
     validate: () => [],
     endpoint: ({ service }, password) =>
         `mysql://${KINE_USER}:${password}@tcp(${service("")}:${SQL.port})/${KINE_DATABASE}?${KINE_PARAMETERS}`,
+    hasReadTimeout: true,
     // validate_password with policy MEDIUM requires these characters. The passwords of the other accounts also have them
     // (pod/jobs/passwords.ts).
     passwordEnd: "-Aa1",
@@ -356,8 +358,12 @@ const kine: KinePart = {
         // Otherwise a compaction logs every object that it deletes. A group refuses so large a transaction (memoryPlan), and Kine exits.
         ...(isGroup(spec) && { binlog_row_image: "NOBLOB" }),
     }),
-    // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
-    options: { KINE_COMPACT_BATCH_SIZE: "100" },
+    options: {
+        // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
+        KINE_COMPACT_BATCH_SIZE: "100",
+        // Kine exits if `readTimeout` ends a step.
+        KINE_COMPACT_TIMEOUT: `${KINE_READ_SECONDS - 5}s`,
+    },
     schema: path.join(__dirname, "kine-schema.sql"),
     database: () => ({ own: {} }),
 };

@@ -35,12 +35,15 @@ const KNOWN_SERIES = /^v?0\.16\./;
 /** Checks an image by its name, because its content is unknown here. */
 function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Problem[] {
     const value = kine!.image;
-    const { repository, tag = "" } = readImage(value) ?? {};
+    const { repository = "", tag = "" } = readImage(value) ?? {};
     const isKnown = KNOWN_SERIES.test(tag) || (tag === "" && value.includes("@"));
     const ofSeries =
         "must be of Kine 0.16, because 0.17.6 loses objects (docs/kine.md). To take another release at your own risk, name it only by its digest";
     const reason = plainRefusal ?? (isKnown ? undefined : ofSeries);
-    return repository === "kine" && reason ? [{ path: "kine.image", value, reason }] : [];
+    // Mirrors have names such as `mirrored-kine`.
+    return /(^|[-_])kine$/.test(repository) && reason
+        ? [{ path: "kine.image", value, reason }]
+        : [];
 }
 
 /** The change rules of the add-on's keys. */
