@@ -313,7 +313,7 @@ program
         );
         if (hasStack()) {
             console.log(
-                'A further stack like that of "make up":\n  pulumi stack init NAME --copy-config-from sandbox',
+                'The stack of "make up", and a further one like it:\n  pulumi stack select sandbox\n  pulumi stack init NAME --copy-config-from sandbox',
             );
         }
         await runShell(tools);

@@ -153,6 +153,7 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
         expect(await cluster.names("statefulsets", "billing")).toEqual(["billing-a-0"]);
         expect(await outputsOf("billing")).toEqual({
             namespace: "billing",
+            users: {},
             member_details: [expect.objectContaining({ name: "billing-a-0", zone: "a" })],
             endpoints: {
                 write: "billing.billing.svc.cluster.local:5432",
