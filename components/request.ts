@@ -90,7 +90,8 @@ export async function requestOf(asked: Asked) {
         );
     }
 
-    const facts = factsOf(spec, plan, inspection.running);
+    // A saved plan has each claim's `ignoreChanges`. So a preview that cannot look yet assumes the usual case, in which no claim is resized.
+    const facts = factsOf(spec, plan, inspection.isLater ? { claims: [] } : inspection.running);
     const files = filesOf(engine, facts);
     const wanted = { ...spec, pods: files.pods };
     const hashes = unknown.some(({ path }) => path.startsWith("pod."))
