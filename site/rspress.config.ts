@@ -5,6 +5,9 @@ import { REPOSITORY } from "./sources.js";
 
 const base = process.env["SITE_BASE"] ?? "/";
 
+// Rspress knows the anchors of a page only if it has compiled that page. With its cache, a broken link to an unchanged page would pass.
+process.env["RSPRESS_PERSISTENT_CACHE"] = "false";
+
 export default defineConfig({
     root: "pages",
     outDir: "dist",
