@@ -155,8 +155,7 @@ function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
     const forKine = spec.addons.includes("kine") && engine.kine?.settings?.(spec);
     return {
         ...spec,
-        // The given settings keep their order, because another order would restart the members.
-        ...(forKine && { settings: { ...spec.settings, ...forKine, ...spec.settings } }),
+        ...(forKine && { settings: byName({ ...forKine, ...spec.settings }) }),
         version,
         image: spec.image ?? engine.image(version),
         resources: {
@@ -167,6 +166,10 @@ function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
         ...(engine.choices.durability && { durability: durabilityOf(spec) }),
     };
 }
+
+/** In the order of a stack's state, so that a default and a given setting with the same value are no change. */
+const byName = (settings: Readonly<Record<string, string>>): Record<string, string> =>
+    Object.fromEntries(Object.entries(settings).sort(([one], [other]) => (one < other ? -1 : 1)));
 
 /**
  * Reads a specification from a stack's state, and fills in the defaults of this release. So the rules compare two complete

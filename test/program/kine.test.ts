@@ -38,7 +38,7 @@ const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string)
 
 /** The settings that the add-on brings. A change of them restarts the members. */
 const SETTINGS = {
-    mysql: { settings: '{"innodb_autoinc_lock_mode":"1","binlog_row_image":"NOBLOB"}' },
+    mysql: { settings: '{"binlog_row_image":"NOBLOB","innodb_autoinc_lock_mode":"1"}' },
     postgresql: {},
 };
 
