@@ -1,6 +1,6 @@
 // Acceptance of a specification: the general rules, then the engine's own. All problems are reported at once.
 
-import { at, keysOf, putBack, without } from "../specification/input";
+import { at, keysOf, putBack, sorted, without } from "../specification/input";
 import { whyWithout } from "../specification/misplaced";
 import { OTHER_TOOLS } from "../specification/other-tools";
 import { plainProblems, type Problem, SpecError, toProblems } from "../specification/problems";
@@ -132,7 +132,7 @@ function aboutDefaultName(problems: readonly Problem[], { nameOf }: Wording): re
 
 /** Checks everything that does not depend on the engine, and fills in the defaults. */
 function parseSpec(input: unknown): { spec?: ClusterSpec; problems: Problem[] } {
-    const result = specSchema.safeParse(input);
+    const result = specSchema.safeParse(sorted(input));
     const problems = result.success
         ? []
         : result.error.issues.flatMap((issue) => toProblems(specSchema, issue, input, OTHER_TOOLS));
@@ -155,7 +155,7 @@ function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
     const forKine = spec.addons.includes("kine") && engine.kine?.settings?.(spec);
     return {
         ...spec,
-        ...(forKine && { settings: byName({ ...forKine, ...spec.settings }) }),
+        ...(forKine && { settings: sorted({ ...forKine, ...spec.settings }) }),
         version,
         image: spec.image ?? engine.image(version),
         resources: {
@@ -166,10 +166,6 @@ function completeSpec(spec: ClusterSpec, engine: Engine): CompleteSpec {
         ...(engine.choices.durability && { durability: durabilityOf(spec) }),
     };
 }
-
-/** In the order of a stack's state, so that a default and a given setting with the same value are no change. */
-const byName = (settings: Readonly<Record<string, string>>): Record<string, string> =>
-    Object.fromEntries(Object.entries(settings).sort(([one], [other]) => (one < other ? -1 : 1)));
 
 /**
  * Reads a specification from a stack's state, and fills in the defaults of this release. So the rules compare two complete

@@ -11,6 +11,17 @@ export function at(input: unknown, path: readonly PropertyKey[]): unknown {
     );
 }
 
+/**
+ * A copy with the keys of every object in alphabetical order, as in a stack's configuration and state. So a program that writes its keys
+ * in another order changes nothing, and restarts no member.
+ */
+export function sorted<T>(input: T): T {
+    if (typeof input !== "object" || input === null) return input;
+    if (Array.isArray(input)) return input.map(sorted) as T;
+    const entries = Object.entries(input).sort(([one], [other]) => (one < other ? -1 : 1));
+    return Object.fromEntries(entries.map(([key, value]) => [key, sorted<unknown>(value)])) as T;
+}
+
 /** The names of the zones in an unchecked input, as far as they can be read. */
 export function zonesIn(input: unknown): string[] {
     const zones = at(input, ["zones"]);

@@ -28,6 +28,18 @@ const refused = (old: Partial<ClusterSpecInput>, wanted: Partial<ClusterSpecInpu
 const announced = (old: Partial<ClusterSpecInput>, wanted: Partial<ClusterSpecInput>) =>
     findChanges(spec(old), spec(wanted)).map(({ severity, reason }) => `${severity}: ${reason}`);
 
+test("the order of the keys in a map is no change", () => {
+    const withKeys = (...keys: string[]) => {
+        const map = Object.fromEntries(keys.map((key) => [key, "200"]));
+        return { settings: map, pod: { annotations: map } };
+    };
+    const one = withKeys("max_connections", "wait_timeout");
+    const other = withKeys("wait_timeout", "max_connections");
+    expect(announced(one, other)).toEqual([]);
+    // The files of the pods are made from this text.
+    expect(JSON.stringify(spec(other))).toBe(JSON.stringify(spec(one)));
+});
+
 describe("an update that would harm the data is refused", () => {
     test("another layout", () => {
         expect(refused({ zones: ["a"] }, { zones: ["a", "b"] })).toContain(
