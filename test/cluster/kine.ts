@@ -54,9 +54,12 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         api = new ApiServer(kubeconfigOf(ON_KINE));
     };
 
+    /** Works with the first instance that answers. */
     const withKine = async <T>(work: (client: EtcdClient) => Promise<T>): Promise<T> => {
         const clients = await kineClients(namespace, kine);
-        return work(clients[0]!).finally(() => clients.forEach((client) => client.close()));
+        return Promise.any(clients.map((client) => client.keys("/none/").then(() => client)))
+            .then(work)
+            .finally(() => clients.forEach((client) => client.close()));
     };
 
     const storedNames = async (): Promise<string[]> => {
@@ -220,14 +223,13 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await monitor.scrapes(7);
             const isBehind = async () =>
                 (await monitor.query(hurriedCondition(trial.name, engine))).length > 0;
-            const clients = await kineClients(namespace, kine);
-            onTestFinished(() => clients.forEach((client) => client.close()));
-            let revision = 0;
-            for (let count = 0; count < 1200; count++) {
-                revision = (await clients[0]!.put("/churn", revision)).header.revision;
-            }
-            await eventually("the condition", 120, isBehind);
-            await clients[0]!.compact((await clients[0]!.put("/churn", revision)).header.revision);
+            await withKine(async (client) => {
+                let revision = 0;
+                for (let count = 0; count < 1200; count++)
+                    revision = (await client.put("/churn", revision)).header.revision;
+                await eventually("the condition", 120, isBehind);
+                await client.compact((await client.put("/churn", revision)).header.revision);
+            });
             await eventually("the end of the condition", 120, async () => !(await isBehind()));
         });
     });
