@@ -22,6 +22,9 @@ import { effectiveSteps, planBetween, type PlannedStep } from "../../sandbox/pul
 /** Number of random changes, set by QUORUM_CHANGES. */
 const RUNS = Number(process.env["QUORUM_CHANGES"] ?? 60);
 
+/** One change takes about a second, and four on a busy machine. */
+const MILLISECONDS_PER_RUN = 15_000;
+
 /** Objects that hold a member's data or give access to it. */
 const HOLDING =
     /:(StatefulSet|Namespace|PersistentVolume|PersistentVolumeClaim|Secret|RandomPassword)$/;
@@ -165,40 +168,44 @@ function allowed(old: ClusterSpecInput, wanted: ClusterSpecInput): ClusterSpecIn
 const membersOf = (input: ClusterSpecInput) =>
     acceptSpec(input).plan.members.map(({ name }) => name.replace(input.name, "database"));
 
-test("no accepted change removes an object that holds data", async () => {
-    let planned = 0;
-    await fc.assert(
-        fc.asyncProperty(
-            fc.constantFrom(...ENGINE_NAMES),
-            // Few clusters, with many changes of each.
-            fc.constantFrom(
-                {},
-                { replicas: 5 },
-                { adopt: true },
-                ...VALUES["storage"]!.map((storage) => ({ storage })),
+test(
+    "no accepted change removes an object that holds data",
+    async () => {
+        let planned = 0;
+        await fc.assert(
+            fc.asyncProperty(
+                fc.constantFrom(...ENGINE_NAMES),
+                // Few clusters, with many changes of each.
+                fc.constantFrom(
+                    {},
+                    { replicas: 5 },
+                    { adopt: true },
+                    ...VALUES["storage"]!.map((storage) => ({ storage })),
+                ),
+                fc.oneof(
+                    { weight: 20, arbitrary: some(1, 3) },
+                    // The namespace stays, and all objects in it get other names.
+                    fc.constant({ name: "other", namespace: "orders" }),
+                ),
+                async (engine, base, change) => {
+                    const old = specOf(engine, base);
+                    const changed = specOf(engine, { ...base, ...change });
+                    const wanted = old && changed && allowed(old, changed);
+                    fc.pre(wanted !== undefined);
+                    const before = await clusterOf(old!);
+                    const staying = membersOf(wanted);
+                    const leaving = membersOf(old!).filter((name) => !staying.includes(name));
+                    planned++;
+                    expect(lost(before, await register(wanted, before), leaving)).toEqual([]);
+                },
             ),
-            fc.oneof(
-                { weight: 20, arbitrary: some(1, 3) },
-                // The namespace stays, and all objects in it get other names.
-                fc.constant({ name: "other", namespace: "orders" }),
-            ),
-            async (engine, base, change) => {
-                const old = specOf(engine, base);
-                const changed = specOf(engine, { ...base, ...change });
-                const wanted = old && changed && allowed(old, changed);
-                fc.pre(wanted !== undefined);
-                const before = await clusterOf(old!);
-                const staying = membersOf(wanted);
-                const leaving = membersOf(old!).filter((name) => !staying.includes(name));
-                planned++;
-                expect(lost(before, await register(wanted, before), leaving)).toEqual([]);
-            },
-        ),
-        // To search for a smaller counterexample would take minutes, and this one is small.
-        { numRuns: RUNS, maxSkipsPerRun: 1000, endOnFailure: true },
-    );
-    expect(planned).toBeGreaterThanOrEqual(RUNS);
-}, 900_000);
+            // To search for a smaller counterexample would take minutes, and this one is small.
+            { numRuns: RUNS, maxSkipsPerRun: 1000, endOnFailure: true },
+        );
+        expect(planned).toBeGreaterThanOrEqual(RUNS);
+    },
+    RUNS * MILLISECONDS_PER_RUN,
+);
 
 describe("another release of Quorum, with other defaults", () => {
     test.each(ENGINE_NAMES)("plans nothing for a running cluster of %s", async (name) => {
