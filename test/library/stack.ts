@@ -203,13 +203,15 @@ export class Stack {
             },
             ...scenario.environment,
         };
-        const { exitCode, all } = await execa(file, args, {
+        const { exitCode, all, timedOut } = await execa(file, args, {
             cwd: this.folder,
             env,
             all: true,
             reject: false,
             timeout: TIMEOUT,
         });
+        // Otherwise it would count as a refusal.
+        if (timedOut) throw new Error(`Stopped after ${TIMEOUT / 1000} s:\n${summaryOf(all)}`);
         return {
             isOk: exitCode === 0,
             text: all.replaceAll(/(?<![\w:/])quorum:(?!index)(?=[a-z])/g, ""),
