@@ -104,7 +104,15 @@ export async function startControlPlane(): Promise<ControlPlane> {
         running.push(process);
         return process;
     };
+    let isStopped = false;
+    const keepRunning = async (file: string, args: readonly string[]): Promise<void> => {
+        while (!isStopped) {
+            await run(file, args).catch(() => undefined);
+            await sleep(1000, undefined, { ref: false });
+        }
+    };
     const stop = async (): Promise<void> => {
+        isStopped = true;
         // In reverse order, so that no process waits for one that has already ended.
         for (const process of running.reverse()) {
             process.kill("SIGKILL");
@@ -159,12 +167,13 @@ export async function startControlPlane(): Promise<ControlPlane> {
         });
         const file = join(folder, "kubeconfig");
         writeFileSync(file, kubeconfig);
-        run(binary("kubernetes", "kube-controller-manager"), [
+        // It ends if the API server is slow to become healthy. Without it, every deletion would wait until its time limit.
+        void keepRunning(binary("kubernetes", "kube-controller-manager"), [
             `--kubeconfig=${file}`,
             "--controllers=garbage-collector-controller,namespace-controller",
             "--leader-elect=false",
             "--secure-port=0",
-        ]).catch(() => undefined);
+        ]);
         return { kubeconfig, request, stop };
     } catch (error) {
         await stop();
