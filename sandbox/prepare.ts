@@ -28,7 +28,7 @@ export function recipesFor(names: readonly string[]): ImageRecipe[] {
     return [...new Set([...IN_EVERY_SANDBOX, ...found])];
 }
 
-/** All steps up to running sandboxes of these forms, with the images of these recipes. `meanwhile` runs while tools and images are built. */
+/** All steps up to running sandboxes of these forms, with the images of these recipes. `meanwhile` runs while images are built. */
 export function sandboxSteps(
     forms: readonly Form[],
     recipes: readonly ImageRecipe[],
@@ -39,12 +39,9 @@ export function sandboxSteps(
         {
             title: "Tools and images",
             work: async (report) => {
-                const build = async () => {
-                    await ensureTools([...CLUSTER_TOOLS, ...toolsFor(recipes)], report);
-                    await ensureImages(recipes, report);
-                };
-                // Downloads and the build of an image use one processor, and often wait for the network.
-                await Promise.all([build(), meanwhile?.(report)]);
+                await ensureTools([...CLUSTER_TOOLS, ...toolsFor(recipes)], report);
+                // The build of an image uses one processor, and often waits for the network.
+                await Promise.all([ensureImages(recipes, report), meanwhile?.(report)]);
             },
         },
         {

@@ -111,19 +111,21 @@ async function install(tool: Tool, source: Source): Promise<void> {
  * the next run continues with the first that is missing.
  */
 export async function ensureTools(names: readonly ToolName[], report: Report): Promise<void> {
-    for (const { tool, source } of await missingTools(names)) {
-        await withLock(
-            cacheDirectory(`${tool.name}.lock`),
-            async () => {
-                if (isBuilt(tool.name)) return;
+    const missing = await missingTools(names);
+    if (missing.length === 0) return;
+    await withLock(
+        cacheDirectory("tools.lock"),
+        async () => {
+            for (const { tool, source } of missing) {
+                if (isBuilt(tool.name)) continue;
                 const start = Date.now();
                 report(
                     `get ${tool.name} from ${source.title} (usually ${durationOf(source.seconds)})`,
                 );
                 await install(tool, source);
                 report(`got ${tool.name} in ${durationOf((Date.now() - start) / 1000)}`);
-            },
-            (pid) => report(`wait for another build of ${tool.name} (pid ${pid})`),
-        );
-    }
+            }
+        },
+        (pid) => report(`wait for another build of the tools (pid ${pid})`),
+    );
 }
