@@ -1,7 +1,8 @@
-// What is removed from Pulumi's CLI before the sandbox compiles it: the SDKs of three clouds, which are a third of its code. This CLI keeps
-// no state in a bucket, uses no cloud's key service, and has no `pulumi logs`. Its engine is unchanged.
+// What is removed from Pulumi's CLI before the sandbox compiles it: the SDKs of three clouds, which are a third of its code, and an OpenAPI
+// parser, which takes a quarter of the remaining time. This CLI keeps no state in a bucket, uses no cloud's key service, and has neither
+// `pulumi logs` nor `pulumi api`. Its engine is unchanged.
 
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const importsOf = (names: string) => new RegExp(`^\\t(\\w+ )?".*/(${names})".*\\n`, "gm");
@@ -10,6 +11,8 @@ const importsOf = (names: string) => new RegExp(`^\\t(\\w+ )?".*/(${names})".*\\
 const REMOVED: Readonly<Record<string, readonly RegExp[]>> = {
     // The published module has no SDK beside it.
     "go.mod": [/^replace .*\n/gm],
+    "cmd/pulumi/pulumi.go": [importsOf("cmd/pulumi/cloud"), /^\t+cloud\.NewAPICmd\(\),\n/m],
+    "cmd/pulumi/cloud/envelope.go": [/^.*\[\]ParamSpec.*\n/m],
     "operations/resources.go": [/\tcase "cloud":.*?(?=\tdefault:)/s],
     "backend/diy/backend.go": [
         importsOf("azureblob|gcsblob|s3blob|authhelpers"),
@@ -26,10 +29,16 @@ const REMOVED: Readonly<Record<string, readonly RegExp[]>> = {
     ],
 };
 
+/** The folder of `pulumi api`, and its files that other commands use. */
+const API = { folder: "cmd/pulumi/cloud", shared: ["envelope.go", "resolve.go"] };
+
 /** Changes a copy of the module's source in place. */
 export function removeClouds(folder: string): void {
     for (const cloud of ["aws", "cloud_aws", "gcp"])
         rmSync(join(folder, `operations/operations_${cloud}.go`));
+    for (const name of readdirSync(join(folder, API.folder))) {
+        if (!API.shared.includes(name)) rmSync(join(folder, API.folder, name), { recursive: true });
+    }
     for (const [name, parts] of Object.entries(REMOVED)) {
         const file = join(folder, name);
         writeFileSync(

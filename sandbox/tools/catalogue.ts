@@ -182,7 +182,7 @@ export const TOOLS: readonly Tool[] = [
     {
         name: "pulumi",
         version: PULUMI_VERSION,
-        recipe: 2,
+        recipe: 3,
         sources: [
             downloaded(
                 [
@@ -196,7 +196,7 @@ export const TOOLS: readonly Tool[] = [
                 ["pulumi-language-nodejs"],
             ),
             compiled({
-                seconds: 180,
+                seconds: 240,
                 binaries: { pulumi: "./cmd/pulumi" },
                 changed: {
                     module: `github.com/pulumi/pulumi/pkg/v3@v${PULUMI_VERSION}`,
@@ -230,7 +230,7 @@ export const TOOLS: readonly Tool[] = [
         recipe: 2,
         sources: [
             compiled({
-                seconds: 180,
+                seconds: 240,
                 binaries: { "pulumi-resource-kubernetes": `./${kubernetesProvider.MAIN_PACKAGE}` },
                 changed: {
                     module: `${kubernetesProvider.MODULE}@${kubernetesProvider.MODULE_VERSION}`,
