@@ -375,6 +375,21 @@ describe("the report", () => {
         });
     });
 
+    test("of a replica counts no time without writes as lag", async () => {
+        const { cluster, answers, verbs } = beside(B);
+        const lagAfter = async (seconds: number, state: Partial<ServerState>) => {
+            await cluster.pass(seconds);
+            answers.state = state;
+            return (await verbs.observe()).lagSeconds;
+        };
+        expect(await lagAfter(1, { lagBytes: 56, replayedSecondsAgo: null })).toBeUndefined();
+        expect(await lagAfter(1, { lagBytes: 56 })).toBe(500);
+        expect(await lagAfter(1, { lagBytes: 0 })).toBe(0);
+        expect(await lagAfter(5, { lagBytes: 56 })).toBe(5);
+        expect(await lagAfter(60, { lagBytes: 56 })).toBe(65);
+        expect(await lagAfter(5, { lagBytes: 56, replayedSecondsAgo: 2 })).toBe(2);
+    });
+
     test.each([
         ["", 0, true],
         ["*", 0, false],

@@ -27,6 +27,8 @@ export function contextOf(member: Member<AgentPart>, network: Network) {
         members: new Members(pod, network, member.name),
         dcs: new Dcs(pod),
         pooler: new Pooler(pod, network),
+        /** When this replica was last seen to have replayed all WAL. */
+        replay: { caughtUpAt: -Infinity },
     };
 }
 

@@ -51,7 +51,7 @@ export async function observe(context: Context, isRefused: boolean): Promise<Obs
     const problems = clusterProblems(context, settings);
     try {
         const state = await server.row<ServerState>(STATE);
-        const part = state.isReplica ? ofReplica(state) : ofPrimary(state);
+        const part = state.isReplica ? ofReplica(context, state) : ofPrimary(state);
         problems.push(...serverProblems(context, state));
         if (state.isReplica && !part.counts && isRefused) problems.push(noLeader(member.name));
         return { ...common, ...part, version: state.version, problems };
@@ -85,15 +85,21 @@ function ofPrimary({ standbyNames, confirming }: ServerState): RolePart {
     return { role: "primary", acceptsWrites: confirming >= needed, counts: true };
 }
 
-function ofReplica({ lagBytes, replayedSecondsAgo }: ServerState): RolePart {
+function ofReplica(
+    { clock, replay }: Context,
+    { lagBytes, replayedSecondsAgo }: ServerState,
+): RolePart {
     const replica = { role: "replica", acceptsWrites: false } as const;
     if (lagBytes === null) return { ...replica, counts: false, unready: "it follows no primary" };
+    if (lagBytes === 0) replay.caughtUpAt = clock.now();
+    // After a time without writes the last transaction is old, although the missing WAL is new.
+    const lag = Math.min(replayedSecondsAgo ?? Infinity, clock.now() - replay.caughtUpAt);
     return {
         ...replica,
         counts: true,
         unready:
             lagBytes > MAX_LAG_BYTES ? `it is more than ${MAX_LAG_MB} MB of WAL behind` : undefined,
-        lagSeconds: lagBytes === 0 ? 0 : (replayedSecondsAgo ?? undefined),
+        lagSeconds: Number.isFinite(lag) ? Math.max(0, lag) : undefined,
     };
 }
 
