@@ -44,7 +44,7 @@ async function runNamed(
         all.filter((file) => name === "all" || path.resolve(name) === path.join(ROOT, file));
     const unknown = names.filter((name) => filesNamed(name).length === 0);
     if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
-    const unproven = unprovenFiles();
+    const unproven = await unprovenFiles();
     const files = [...new Set(names.flatMap(filesNamed))].filter(
         (file) => !missing || unproven.includes(file),
     );
@@ -91,7 +91,7 @@ const program: Command = new Command("test")
     .argument("[names...]", NAMES)
     .option("--quick", "only the unit tests")
     .option("--again", "also the files that an unfinished run has passed")
-    .option("--missing", "only the files that have not passed on committed code")
+    .option("--missing", "only the files that have not passed on the present code")
     .action(async (names: string[], options: Record<string, boolean>) => {
         const runUnnamed = () => (options["quick"] ? vitest(SHORT.unit) : runShort());
         const outcomes = await (names.length > 0 ? runNamed(names, options) : runUnnamed());

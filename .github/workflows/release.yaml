@@ -19,7 +19,8 @@ jobs:
     steps:
       - &checkout
         uses: actions/checkout@v5
-        with: { persist-credentials: false }
+        # The history says whether the recorded tests have run on this code.
+        with: { persist-credentials: false, fetch-depth: 0 }
       # No cache, because other workflows can write to it.
       - &node
         uses: actions/setup-node@v5

@@ -35,7 +35,7 @@ const command: Command = new Command("release")
             repository,
             manifest,
             changelog,
-            unproven: unprovenFiles(),
+            unproven: await unprovenFiles(),
         });
         if (problems.length > 0) command.error(["Nothing was built.", ...problems].join("\n  "));
         pack();

@@ -14,7 +14,7 @@ export interface Candidate {
     readonly repository: string;
     readonly manifest: Manifest;
     readonly changelog: string;
-    /** The test files and benchmarks that have not passed on committed code, according to the record. */
+    /** The test files and benchmarks that have not passed on this code, according to the record. */
     readonly unproven: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export function problemsOf({
         named.url !== `git+https://github.com/${repository}.git` &&
             `The workflow runs in ${repository}, and package.json names ${named.url}: correct the address in every file (CONTRIBUTING.md, Releases).`,
         unproven.length > 0 &&
-            `docs/conformance.json has no pass on committed code for ${unproven[0]!} and ${unproven.length - 1} more: run make test ARGS="all --missing", and commit.`,
+            `docs/conformance.json has no pass on this code for ${unproven[0]!} and ${unproven.length - 1} more: run make test ARGS="all --missing", and commit.`,
     ].flatMap((problem) => problem || []);
 }
 

@@ -55,11 +55,38 @@ export function laterResult(
 export const isGreen = (result: Result | undefined): boolean =>
     result?.failed === 0 && !result.isFlaky;
 
-/** The files that have not passed, or only with uncommitted changes: a second try on these is not known as one. */
-export const unprovenFiles = (results = readResults()): string[] =>
-    Object.values(RECORDED)
+/** A pass with uncommitted changes does not count: a second try on these is not known as one. */
+export const isCommittedPass = (result: Result | undefined): result is Result =>
+    isGreen(result) && !result!.commit.endsWith("+");
+
+/** What users get: the sources of the package and of the program, and the versions of their dependencies. */
+const PRODUCT =
+    /^(components\/|automation\/|cli\/|index\.ts$|package-lock\.json$|scripts\/build\.ts$)/;
+
+/**
+ * The files without a pass on the present code. A pass counts until the product or the file itself changes. A change of the sandbox, of
+ * a helper of the tests or of a page does not end it. A pass on a commit that the checkout lacks does not count.
+ */
+export async function unprovenFiles(results = readResults(), checkout = ROOT): Promise<string[]> {
+    const passes = Object.values(results).filter(isCommittedPass);
+    const changesSince = new Map<string, string[]>();
+    for (const commit of new Set(passes.map(({ commit }) => commit))) {
+        const diff = ["diff", "--name-only", "--no-renames", commit, "--"];
+        const { failed, stdout } = await execa("git", diff, {
+            cwd: checkout,
+            reject: false,
+            lines: true,
+        });
+        if (!failed) changesSince.set(commit, stdout);
+    }
+    return Object.values(RECORDED)
         .flat()
-        .filter((file) => !isGreen(results[file]) || results[file]!.commit.endsWith("+"));
+        .filter((file) => {
+            const result = results[file];
+            const changes = isCommittedPass(result) && changesSince.get(result.commit);
+            return !changes || changes.some((name) => name === file || PRODUCT.test(name));
+        });
+}
 
 /** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
 export function addResult(name: string, result: Result, isWhole: boolean): void {
@@ -93,7 +120,8 @@ export const resultsOf = (files: readonly string[], results: Results): Result[] 
 export async function ageOfRecord(): Promise<string> {
     const files = Object.values(RECORDED).flat();
     const found = resultsOf(files, readResults());
-    const green = `${found.filter(isGreen).length} of ${files.length} files are green in docs/conformance.md.`;
+    const proven = files.length - (await unprovenFiles()).length;
+    const green = `${found.filter(isGreen).length} of ${files.length} files are green in docs/conformance.md, ${proven} of them on the present code.`;
     const [oldest] = found;
     if (!oldest) return green;
     const behind = await git(["rev-list", "--count", `${oldest.commit.replace("+", "")}..HEAD`]);

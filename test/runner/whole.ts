@@ -5,7 +5,7 @@ import { isLack } from "../lacks.js";
 import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
 import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
 import { writePage } from "./page.js";
-import { addResult, commit, isGreen, readResults, RECORDED } from "./record.js";
+import { addResult, commit, isCommittedPass, isGreen, readResults, RECORDED } from "./record.js";
 
 /** Title of a run -> the files that it has passed. A run has its entry until it has passed all. */
 const UNFINISHED = path.join(ROOT, ".unfinished-tests.json");
@@ -55,8 +55,8 @@ export async function runWhole(
 ): Promise<Outcome[]> {
     // Another run may have failed a file since this one passed it. A pass with uncommitted changes counts until they are committed.
     const [recorded, isChanged] = [readResults(), (await commit()).endsWith("+")];
-    const done = (isAgain ? [] : (readProgress()[title] ?? [])).filter(
-        (file) => isGreen(recorded[file]) && (isChanged || !recorded[file]!.commit.endsWith("+")),
+    const done = (isAgain ? [] : (readProgress()[title] ?? [])).filter((file) =>
+        (isChanged ? isGreen : isCommittedPass)(recorded[file]),
     );
     const due = files.filter((file) => !done.includes(file));
     writeProgress(title, done);

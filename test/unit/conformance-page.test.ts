@@ -1,5 +1,9 @@
 // docs/conformance.md, as it is made from the records of conformance runs.
-import { expect, test } from "vitest";
+import { execa } from "execa";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
 import { laterResult, RECORDED, type Results, unprovenFiles } from "../runner/record.js";
@@ -138,16 +142,34 @@ test("a machine that lacks a tool records the failures of a file with skipped te
     expect(laterResult(undefined, partly, true)).toBe(partly);
 });
 
-test("a file is proven only by a pass on committed code", () => {
-    const [passed, changed, failed, ...others] = Object.values(RECORDED).flat() as [
-        string,
-        string,
-        string,
-    ];
-    const results = {
-        [passed]: GREEN,
-        [changed]: { ...GREEN, commit: "abc+" },
-        [failed]: { ...GREEN, failed: 1 },
+test("a file is proven only by a pass on committed code, until the product or the file changes", async () => {
+    const cwd = mkdtempSync(join(tmpdir(), "quorum-record-"));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    const git = async (...args: string[]) =>
+        (await execa("git", ["-c", "user.name=a", "-c", "user.email=a@b.c", ...args], { cwd }))
+            .stdout;
+    const add = async (file: string) => {
+        mkdirSync(dirname(join(cwd, file)), { recursive: true });
+        writeFileSync(join(cwd, file), file);
+        await git("add", file);
+        await git("commit", "--no-gpg-sign", "--message", file);
+        return git("rev-parse", "--short", "HEAD");
     };
-    expect(unprovenFiles(results)).toEqual([changed, failed, ...others]);
+    const all = Object.values(RECORDED).flat();
+    await git("init");
+    const [before, commit] = [await add("README.md"), await add("components/rule.ts")];
+    const cases = [
+        { commit },
+        { commit },
+        { commit: before },
+        { commit: `${commit}+` },
+        { commit: "0000000" },
+        { commit, failed: 1 },
+    ];
+    const results = Object.fromEntries(cases.map((each, i) => [all[i]!, { ...GREEN, ...each }]));
+    await add("docs/page.md");
+    await add(all[1]!);
+    expect(await unprovenFiles(results, cwd)).toEqual(all.slice(1));
+    await git("mv", "components/rule.ts", "docs");
+    expect(await unprovenFiles(results, cwd)).toContain(all[0]);
 });

@@ -38,7 +38,7 @@ describe("a tag", () => {
             "The tag is v1.2, and package.json has the version 1.2.0: use the tag v1.2.0, or change the version.",
             'CHANGELOG.md says nothing about 1.2.0: add a section with the heading "## 1.2.0".',
             "The workflow runs in fork/db, and package.json names git+https://github.com/acme/db.git: correct the address in every file (CONTRIBUTING.md, Releases).",
-            'docs/conformance.json has no pass on committed code for a.ts and 1 more: run make test ARGS="all --missing", and commit.',
+            'docs/conformance.json has no pass on this code for a.ts and 1 more: run make test ARGS="all --missing", and commit.',
         ]);
     });
 
