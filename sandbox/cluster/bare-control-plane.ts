@@ -167,7 +167,7 @@ export async function startControlPlane(): Promise<ControlPlane> {
         });
         const file = join(folder, "kubeconfig");
         writeFileSync(file, kubeconfig);
-        // It ends if the API server is slow to become healthy. Without it, every deletion would wait until its time limit.
+        // It was seen to end on a busy machine. Without it, every deletion would wait until its time limit.
         void keepRunning(binary("kubernetes", "kube-controller-manager"), [
             `--kubeconfig=${file}`,
             "--controllers=garbage-collector-controller,namespace-controller",

@@ -24,21 +24,24 @@ interface Readiness {
     readonly name: string;
     readonly isReady: boolean;
     readonly heardAt: Date;
+    /** Kubernetes removes a new node's taint some seconds after the node has become Ready. Until then it gets no pods. */
+    readonly isTainted: boolean;
 }
 
 async function readiness(sandbox: Sandbox): Promise<Readiness[]> {
     const ready = '.status.conditions[?(@.type=="Ready")]';
-    const path = `{range .items[*]}{.metadata.name} {${ready}.status} {${ready}.lastHeartbeatTime}{"\\n"}{end}`;
+    const path = `{range .items[*]}{.metadata.name} {${ready}.status} {${ready}.lastHeartbeatTime} {.spec.taints[*].key}{"\\n"}{end}`;
     const text = await kubectlOf(sandbox, "get", "nodes", "-o", `jsonpath=${path}`);
     return text
         .split("\n")
         .filter((line) => line !== "")
         .map((line) => {
-            const [name, status, heardAt] = line.split(" ");
+            const [name, status, heardAt, ...taints] = line.split(" ");
             return {
                 name: name!,
                 isReady: status === "True",
                 heardAt: new Date(heardAt ?? ""),
+                isTainted: taints.includes("node.kubernetes.io/not-ready"),
             };
         });
 }
@@ -49,7 +52,7 @@ export async function readyNodes(sandbox: Sandbox = FIRST): Promise<string[]> {
 }
 
 /**
- * Waits until these nodes are Ready.
+ * Waits until these nodes are Ready, and take pods.
  *
  * @param since ignores older reports, because a node that was just switched on may still be Ready from before
  */
@@ -64,6 +67,7 @@ export async function waitForNodes(
     for (;;) {
         const ready = (await readiness(sandbox))
             .filter(({ isReady, heardAt }) => isReady && heardAt.getTime() >= sinceSecond)
+            .filter(({ isTainted }) => !isTainted)
             .map(({ name }) => name);
         const missing = wanted.filter((node) => !ready.includes(node.name));
         if (missing.length === 0) return;

@@ -37,13 +37,7 @@ async function everything(): Promise<string> {
     ].join("\n");
 }
 
-beforeAll(async () => {
-    await ensureSandbox();
-    // Kubernetes removes this taint some seconds after a node has become ready.
-    await eventually("the nodes to lose their first taint", 60, async () => {
-        return !(await everything()).includes("node.kubernetes.io/not-ready");
-    });
-});
+beforeAll(() => ensureSandbox());
 
 describe.each(ENGINES)("%s", (engine) => {
     test(
