@@ -11,7 +11,7 @@ import { unless } from "../cluster/skipped.js";
 import { lackOf } from "../lacks.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { generateSdk, installRequirements, pythonVersion } from "./python.js";
-import { refused, type Result, succeeded } from "./stack.js";
+import { refused, resultOf, succeeded } from "./stack.js";
 
 const EXAMPLE = join(programDirectory, "examples", "python");
 const FIXTURES = join(import.meta.dirname, "fixtures");
@@ -31,20 +31,11 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
             unknown
         >;
 
-    async function run(file: string, args: string[], env = {}): Promise<Result> {
-        const { failed, all } = await execa(
-            "python3",
-            [join(FIXTURES, "inline.py"), file, ...args],
-            {
-                ...place,
-                env: { ...place.env, ...env },
-                all: true,
-                reject: false,
-                timeout: 4 * MINUTES,
-            },
-        );
-        return { isOk: !failed, text: all };
-    }
+    const run = (file: string, args: string[], env = {}) =>
+        resultOf("python3", [join(FIXTURES, "inline.py"), file, ...args], {
+            ...place,
+            env: { ...place.env, ...env },
+        });
     const example = (...args: string[]) => run(join(EXAMPLE, "__main__.py"), args);
 
     /** The update must be refused, and must leave every object as it is. */

@@ -203,20 +203,21 @@ export class Stack {
             },
             ...scenario.environment,
         };
-        const { exitCode, all, timedOut } = await execa(file, args, {
-            cwd: this.folder,
-            env,
-            all: true,
-            reject: false,
-            timeout: TIMEOUT,
-        });
-        // Otherwise it would count as a refusal.
-        if (timedOut) throw new Error(`Stopped after ${TIMEOUT / 1000} s:\n${summaryOf(all)}`);
-        return {
-            isOk: exitCode === 0,
-            text: all.replaceAll(/(?<![\w:/])quorum:(?!index)(?=[a-z])/g, ""),
-        };
+        const { isOk, text } = await resultOf(file, args, { cwd: this.folder, env });
+        return { isOk, text: text.replaceAll(/(?<![\w:/])quorum:(?!index)(?=[a-z])/g, "") };
     }
+}
+
+/** Runs a command. Throws if it does not end by itself, because that would count as a refusal. */
+export async function resultOf(
+    file: string,
+    args: readonly string[],
+    place: { cwd: string; env: Record<string, string> },
+): Promise<Result> {
+    const options = { ...place, all: true, reject: false, timeout: TIMEOUT } as const;
+    const { exitCode, all, timedOut, shortMessage } = await execa(file, args, options);
+    if (timedOut || exitCode === undefined) throw new Error(`${shortMessage!}\n${summaryOf(all)}`);
+    return { isOk: exitCode === 0, text: all };
 }
 
 const summaryOf = (text: string) =>
