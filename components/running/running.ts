@@ -13,7 +13,7 @@ import type {
 } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
 import { POD_ANNOTATION } from "../plan/description";
-import { at } from "../specification/input";
+import { at, sorted } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
 import {
@@ -478,14 +478,8 @@ export const writeReached = ({ stack, asked, specification }: Reached) => ({
     "specification.json": pulumi.jsonStringify(specification, inOrder, 2),
 });
 
-/**
- * Sorts the keys, so that the same values always give the same text. A default that was filled in may be at another position
- * the next time.
- */
-const inOrder = (_: string, value: unknown): unknown =>
-    typeof value === "object" && value !== null && !Array.isArray(value)
-        ? Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)))
-        : value;
+/** The same values must always give the same text. A default that was filled in may be at another position the next time. */
+const inOrder = (_: string, value: unknown): unknown => sorted(value);
 
 const readReached = (data: Readonly<Record<string, string>>): Reached => ({
     stack: data["stack"] ?? "",
