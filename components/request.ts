@@ -83,7 +83,7 @@ export async function requestOf(asked: Asked) {
 
     if (inspection.isLater || isPending) {
         const what = inspection.isLater
-            ? "the running database"
+            ? "whether the database exists, and its state"
             : "the namespace, the rights and the room for new members";
         await pulumi.log.info(
             `${spec.name}: the update checks ${what}, after it has changed the resources that the database depends on.`,

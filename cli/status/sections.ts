@@ -29,6 +29,12 @@ function guarded<Key extends keyof Status>(name: string, read: () => Section<Key
 
 export function backupOf(situation: Situation): Section<"backup"> {
     const { description, backup, reached, now } = situation;
+    if (description?.lacksBackup) {
+        return {
+            ...NONE,
+            backup: [["Backups", `none: Quorum cannot back ${description.title} up`]],
+        };
+    }
     if (!description?.backup) return NONE;
     if (!backup) {
         const problem = {

@@ -15,7 +15,7 @@ export interface Status {
     /** What needs a person, the most urgent first. */
     readonly problems: readonly Problem[];
     readonly members: readonly MemberStatus[];
-    /** The state of the archive, as rows of a label and a text. Left out without the add-on backup. */
+    /** The state of the archive, as rows of a label and a text. Left out if the engine has the add-on backup, and it is off. */
     readonly backup?: readonly (readonly [string, string])[] | undefined;
     /** The earliest ends of the certificates that members have, in RFC 3339. */
     readonly certificates?: { readonly member: string; readonly authority: string } | undefined;

@@ -71,6 +71,7 @@ function descriptionOf({ engine, facts, files }: Cluster): Description {
             podHash: files.pods[name],
         })),
         disks: { canGrow: cannotGrow === undefined, isBoundAtOnce: bindsAtOnce },
+        lacksBackup: engine.backup ? undefined : true,
         backup: backup && {
             hasDumps: engine.backup?.dumps !== undefined,
             periods: periodsOf(backup),

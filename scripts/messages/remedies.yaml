@@ -189,6 +189,10 @@
   for:
     - "none: the add-on backup takes them"
 
+- remedy: Export the data with the engine's own tools. [The page on backups](backup.md) says why Quorum cannot.
+  for:
+    - "none: Quorum cannot back … up"
+
 - remedy:
     The status cannot see the archive of a database that was destroyed. The archive is still in its bucket, and [a new stack can start
     from it](backup.md#a-lost-cluster).

@@ -317,7 +317,7 @@ test("--save-plan and --plan: a database on a Kubernetes cluster of the same upd
         newKubernetes: true,
     });
     expect(succeeded(await stack.preview({}, "--save-plan=plan.json"))).toContain(
-        "the update checks the running database",
+        "the update checks whether the database exists",
     );
     succeeded(await stack.up({}, "--plan=plan.json"));
     expect(succeeded(await stack.preview({}, "--expect-no-changes"))).not.toContain(
