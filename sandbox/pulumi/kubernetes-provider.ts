@@ -2,7 +2,7 @@
 //
 // Pulumi publishes the provider's Go module in few versions. This one is the commit of a release.
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** The release whose source is compiled. The provider reports this version itself. */
@@ -13,8 +13,11 @@ export const MODULE = "github.com/pulumi/pulumi-kubernetes/provider/v4";
 /** The version under which the Go module of the release is published. */
 export const MODULE_VERSION = "v4.0.0-20260115033456-f47bc2d6f199";
 
-/** Dependencies of that release whose own versions can no longer be had, each with a near one that can. */
+const CLIENT = "k8s.io/client-go";
+
+/** Dependencies of that release whose own versions can no longer be had, each with a near one that can. The client keeps its version. */
 export const REPLACED = {
+    [CLIENT]: "v0.33.3",
     "github.com/fluxcd/pkg/ssa": "v0.48.0",
     "github.com/pgavlin/fx/v2": "v2.0.12",
     "github.com/pulumi/esc": "v0.22.0",
@@ -31,7 +34,7 @@ export const MAIN_PACKAGE = "cmd/pulumi-resource-kubernetes";
  * whose compilation takes longer than that of everything else. Quorum has no such resource: one that a program asks for is refused
  * as an unknown type.
  */
-const COMPONENTS = /\bprovider(helmv4|kustomizev2|yamlv2)\b/;
+const COMPONENTS = /^.*\bprovider(helmv4|kustomizev2|yamlv2)\b.*\n/gm;
 
 /**
  * Until January 2026, the provider compared only fields of the status when it waited for the update of a StatefulSet. Before the controller
@@ -44,17 +47,41 @@ const WAIT_FOR_CONTROLLER = `\tif seen, _ := openapi.Pluck(statefulset.Object, "
 \t}
 `;
 
-/** Changes a copy of the module's source in place. */
-export function prepareSource(folder: string): void {
-    const awaiter = join(folder, "pkg/await/statefulset.go");
-    const parts = readFileSync(awaiter, "utf8").split(STATUS);
-    if (parts.length !== 2) {
-        throw new Error(`${awaiter} is not that of release ${RELEASE}`);
-    }
-    writeFileSync(awaiter, parts.join(WAIT_FOR_CONTROLLER + STATUS));
-    const construct = join(folder, "pkg/provider/provider_construct.go");
-    const lines = readFileSync(construct, "utf8").split("\n");
-    writeFileSync(construct, lines.filter((line) => !COMPONENTS.test(line)).join("\n"));
+/** The generator of SDKs for custom resources. It alone imports a large part of the API server. It now answers with an error. */
+const GENERATOR = { import: /^.*openapi\/builder"\n/m, calls: /(?<=:= )builder\..*/g };
+
+/** Of the informers and listers for all Kubernetes kinds, the provider uses only this interface. */
+const INFORMERS = `package informers
+
+import "${CLIENT}/tools/cache"
+
+type GenericInformer interface {
+	Informer() cache.SharedIndexInformer
+	Lister() cache.GenericLister
+}
+`;
+
+function replaceIn(file: string, part: string | RegExp, by: string): void {
+    const text = readFileSync(file, "utf8");
+    if (text.replace(part, by) === text)
+        throw new Error(`${file} is not that of release ${RELEASE}`);
+    writeFileSync(file, text.replace(part, by));
+}
+
+/** Changes the copies of the module's source and of its replaced dependencies in place. */
+export function prepareSource(
+    folder: string,
+    dependencies: Readonly<Record<string, string>>,
+): void {
+    replaceIn(join(folder, "pkg/await/statefulset.go"), STATUS, WAIT_FOR_CONTROLLER + STATUS);
+    replaceIn(join(folder, "pkg/provider/provider_construct.go"), COMPONENTS, "");
+    const generator = join(folder, "pkg/provider/provider_parameterize.go");
+    replaceIn(generator, GENERATOR.import, "");
+    replaceIn(generator, GENERATOR.calls, "(*spec.Swagger)(nil), errors.ErrUnsupported");
+    const informers = join(dependencies[CLIENT]!, "informers");
+    rmSync(informers, { recursive: true });
+    mkdirSync(informers);
+    writeFileSync(join(informers, "generic.go"), INFORMERS);
     // Pulumi's build makes the files that the main package embeds in the same way.
     const main = join(folder, MAIN_PACKAGE);
     const schema = JSON.parse(readFileSync(join(main, "schema.json"), "utf8")) as object;

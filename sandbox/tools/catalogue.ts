@@ -227,7 +227,7 @@ export const TOOLS: readonly Tool[] = [
         // Built only where the CLI cannot download the provider (pulumi/home.ts).
         name: "pulumi-kubernetes",
         version: kubernetesProvider.RELEASE,
-        recipe: 2,
+        recipe: 3,
         sources: [
             compiled({
                 seconds: 240,

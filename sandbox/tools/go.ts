@@ -15,8 +15,8 @@ interface ChangedModule {
     readonly module: string;
     /** Dependency -> the version whose source is compiled in its place. All other dependencies keep their versions. */
     readonly replaced?: Readonly<Record<string, string>>;
-    /** Changes the files in a copy of the module. */
-    readonly prepare: (folder: string) => void;
+    /** Changes the files in a copy of the module, and in the copies of the replaced dependencies. */
+    readonly prepare: (folder: string, dependencies: Readonly<Record<string, string>>) => void;
 }
 
 interface Build {
@@ -133,13 +133,15 @@ async function compile(build: Build, { name, version, work, output }: Order): Pr
             return copy;
         };
         const source = await copyOf(module);
-        prepare(source);
+        const copies: Record<string, string> = {};
         for (const [name, version] of Object.entries(replaced)) {
             const copy = await copyOf(`${name}@${version}`);
             // With its own requirements, Go would raise the versions of other dependencies.
             writeFileSync(join(copy, "go.mod"), `module ${name}\ngo 1.24\n`);
             await go(["mod", "edit", `-replace=${name}=${copy}`, join(source, "go.mod")]);
+            copies[name] = copy;
         }
+        prepare(source, copies);
         for (const [file, name] of Object.entries(build.binaries)) {
             await go(["build", "-C", source, ...flags, "-o", join(output, file), name]);
         }
