@@ -90,6 +90,12 @@ table inet quorum-between {
 }
 `;
 
+/** Deletes a sandbox's links to the others and to this machine. */
+export async function unplugSandbox({ hub, host }: Sandbox): Promise<void> {
+    await succeeds("ip", ["-n", hub.namespace, "link", "delete", LINK]);
+    await removeHostLink(host.link);
+}
+
 /** Connects a sandbox to the others. Safe to run again. */
 export async function joinSandbox(sandbox: Sandbox): Promise<void> {
     const { hub, name } = sandbox;

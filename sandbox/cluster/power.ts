@@ -1,7 +1,7 @@
 // The power of zones, and of whole sandboxes if there are several side by side.
 
 import { SandboxError } from "../failure.js";
-import { joinSandbox } from "./between.js";
+import { joinSandbox, unplugSandbox } from "./between.js";
 import { configureControlPlane, startControlPlane, waitForApiServer } from "./control-plane.js";
 import { imagesOf, isDark, runningForm, setDark, startedSandboxes } from "./marks.js";
 import { buildHubNetwork, hubNetworkStands, removeNetworks, routeToNode } from "./network.js";
@@ -24,9 +24,10 @@ export function zoneNames(): string[] {
     ];
 }
 
-/** Cuts the power of a whole sandbox. Its API server and its load balancers no longer answer. */
+/** Cuts the power of a whole sandbox. Its API server and its load balancers no longer answer, and close no connection. */
 async function switchOff(sandbox: Sandbox): Promise<void> {
     setDark(sandbox, true);
+    await unplugSandbox(sandbox);
     await Promise.all(nodesOf(sandbox).map(powerOffNode));
     await powerOffPart(sandbox.hub);
     await removeNetworks(sandbox);

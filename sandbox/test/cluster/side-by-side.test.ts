@@ -3,7 +3,9 @@
 // Not proven here: the result if Services of two clusters request the same address.
 
 import { execa } from "execa";
+import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
+import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { processesInGroups } from "../../cluster/cgroups.js";
 import {
@@ -161,7 +163,16 @@ test("a cluster without power does not answer, and returns with all of its data"
     const client = (script: string) =>
         worlds[1]!.kubectl("exec", "client", "--", "sh", "-c", script);
     await client("echo kept > /data/greeting; sync");
+    const server = await kubectl(
+        ["config", "view", "-o", "jsonpath={.clusters[0].cluster.server}"],
+        SANDBOXES[1],
+    );
+    const { hostname, port } = new URL(server);
+    const connection = connect(Number(port), hostname).resume();
+    await once(connection, "connect");
     await zoneDown("b");
+    expect(connection.readyState).toBe("open");
+    connection.destroy();
     expect(await askFromHere(addresses[1]!)).toBe("");
     expect(await ask(0, `http://${addresses[1]!}/`)).toBe("");
     await expect(kubectl(["get", "nodes"], SANDBOXES[1])).rejects.toThrow();
