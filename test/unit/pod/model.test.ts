@@ -7,11 +7,12 @@ import { createRequire } from "node:module";
 import path from "node:path";
 import { compileFunction } from "node:vm";
 import { expect, test } from "vitest";
+import { IS_LONG } from "../../long.js";
 import * as subject from "./model/subject.js";
 import { type Faults, randomFrom, type Subject, World } from "./model/world.js";
 
 /** Each history has about four updates with faults. */
-const HISTORIES = Number(process.env["QUORUM_MODEL_RUNS"] ?? 2000);
+const HISTORIES = Number(process.env["QUORUM_MODEL_RUNS"] ?? (IS_LONG ? 2000 : 500));
 /** The number of histories within which the model must find a planted defect. */
 const TO_FIND = 500;
 

@@ -9,6 +9,7 @@ import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { decideInGroup } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
+import { IS_LONG } from "../../../long.js";
 import { asyncModel, asyncWorld, tellToStop } from "./async-model.js";
 import { exhaust, NO_WAY_BACK, type Result, wander } from "./explore.js";
 import { groupModel, type GroupStart, groupWorld } from "./group-model.js";
@@ -20,9 +21,13 @@ const DECIDE = path.resolve(
 );
 
 /** Every state within this many moves is tried, with at most two faults among them. A decision is a move, and so is each of its steps. */
-const LIMIT = { depth: Number(process.env["QUORUM_MODEL_DEPTH"] ?? 8), faults: 2 };
+const LIMIT = { depth: Number(process.env["QUORUM_MODEL_DEPTH"] ?? (IS_LONG ? 8 : 7)), faults: 2 };
 /** Random walks beyond that. Every fifth move is a fault. */
-const WALKS = { walks: Number(process.env["QUORUM_MODEL_WALKS"] ?? 150), length: 100, seed: 1 };
+const WALKS = {
+    walks: Number(process.env["QUORUM_MODEL_WALKS"] ?? (IS_LONG ? 150 : 30)),
+    length: 100,
+    seed: 1,
+};
 const PATIENCE = { timeout: 3_600_000 };
 
 /** A change of the agent's source: the file, a text in it, and its replacement. */
