@@ -157,13 +157,15 @@ test("the next update has no change, and 17 is refused", async () => {
 });
 
 test("a replica that was upgraded by links can lead, and its indexes agree with its tables", async () => {
-    await database.namespace.takeAway([MEMBERS[0]!]);
+    // It has run pg_upgrade.
+    const leader = await postgresql.leader(database.namespace);
+    await database.namespace.takeAway([leader]);
     await eventually(
         "another primary",
         120,
-        async () => (await postgresql.leader(database.namespace)) !== MEMBERS[0],
+        async () => (await postgresql.leader(database.namespace)) !== leader,
     );
-    await database.namespace.bringBack([MEMBERS[0]!]);
+    await database.namespace.bringBack([leader]);
     const check = [
         "pg_amcheck",
         "--host=/run/postgresql",

@@ -9,7 +9,7 @@ import { localDisks } from "../../sandbox/index.js";
 import { quorum } from "../cluster/command.js";
 import { eventually, Namespace } from "../cluster/kubernetes.js";
 import { OLD_IN_NEW_IMAGE } from "../cluster/major-upgrade.js";
-import { testUnless } from "../cluster/skipped.js";
+import { testUnless, unless } from "../cluster/skipped.js";
 import { type Config, succeeded } from "../cluster/stack.js";
 import type { Subject } from "../cluster/subject.js";
 import { mysqlAsync, postgresql } from "../cluster/subjects.js";
@@ -233,7 +233,7 @@ async function stopsAsAnnounced(trial: Trial, subject: Subject, change: Config):
     );
 }
 
-describe("MySQL", () => {
+describe("MySQL", unless(NO_MICROMAMBA), () => {
     const { engine, container, config, image } = mysqlAsync;
     const trial = openTrial({
         cluster: "my-rehearsed",

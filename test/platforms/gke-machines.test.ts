@@ -1,5 +1,5 @@
 // Changes of the nodes and zones of a running PostgreSQL on platform gke, and manual changes in Google's console. gke.test.ts lists what is
-// real and what is a stand-in. The tests take about six minutes, so they run only when they are named.
+// real and what is a stand-in.
 import { expect, test } from "vitest";
 import { EVERY_NODE_POOL, zonalDiskPath } from "../../sandbox/cloud/paths.js";
 import { openGoogleStack, PROJECT } from "../cluster/gke.js";
