@@ -10,12 +10,21 @@ import {
     type Step,
 } from "../cluster/conformance-record.js";
 import { ROOT } from "../lists.js";
-import { type Counts, isGreen, readResults, RECORDED, type Results, resultsOf } from "./record.js";
+import {
+    type Counts,
+    isGreen,
+    readResults,
+    RECORDED,
+    type Results,
+    resultsOf,
+    unprovenFiles,
+} from "./record.js";
 
 const INTRODUCTION = `# Conformance
 
 The results of the last test runs. \`make test ARGS=all\` writes this page; do not edit it by hand. [The record](conformance.json) has the
 commit, result and duration of each file in the [lists](../CONTRIBUTING.md#tests). A \`+\` marks a commit with uncommitted changes.
+The result of a list counts only the files that have passed on the code as it was when this page was written.
 
 The promises are the tests of
 [test/cluster/conformance.ts](../test/cluster/conformance.ts), in their order. Each test runs on real pods over three zones,
@@ -36,33 +45,35 @@ one. This tests the orchestration, but neither the database nor its timing, so n
 export async function writePage(): Promise<void> {
     const filepath = path.join(ROOT, "docs/conformance.md");
     const options = { ...(await resolveConfig(filepath)), filepath };
-    writeFileSync(filepath, await format(conformancePage(readRecords(), readResults()), options));
+    const page = conformancePage(readRecords(), readResults(), await unprovenFiles());
+    writeFileSync(filepath, await format(page, options));
 }
 
 /** The whole page. */
 export function conformancePage(
     records: readonly ConformanceRecord[],
     results: Results = {},
+    unproven: readonly string[] = [],
 ): string {
     const simulators = records.some(({ simulator }) => simulator) ? [SIMULATORS] : [];
     return [
         INTRODUCTION,
         ...simulators,
-        lists(results),
+        lists(results, unproven),
         runs(records),
         promises(records),
         steps(records.filter(({ simulator }) => !simulator)),
     ].join("\n");
 }
 
-function lists(results: Results): string {
+function lists(results: Results, unproven: readonly string[]): string {
     const rows = Object.entries(RECORDED).map(([name, files]) => {
         const found = resultsOf(files, results);
         if (found.length === 0) return [name, "not run", "–", "–", "–", "–"];
         const sum = (key: keyof Counts | "seconds") =>
             found.reduce((all, each) => all + each[key], 0);
-        const part =
-            found.length < files.length ? `only ${found.length} of ${files.length} files` : "green";
+        const proven = files.filter((file) => results[file] && !unproven.includes(file)).length;
+        const part = proven < files.length ? `only ${proven} of ${files.length} files` : "green";
         return [
             name,
             sum("failed") > 0 ? "FAILED" : found.every(isGreen) ? part : "FLAKY",

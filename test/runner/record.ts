@@ -56,16 +56,30 @@ export const isGreen = (result: Result | undefined): boolean =>
     result?.failed === 0 && !result.isFlaky;
 
 /** A pass with uncommitted changes does not count: a second try on these is not known as one. */
-export const isCommittedPass = (result: Result | undefined): result is Result =>
+const isCommittedPass = (result: Result | undefined): result is Result =>
     isGreen(result) && !result!.commit.endsWith("+");
 
-/** What users get: the sources of the package and of the program, and the versions of their dependencies. */
-const PRODUCT =
-    /^(components\/|automation\/|cli\/|index\.ts$|package-lock\.json$|scripts\/build\.ts$)/;
+/** What users get: the sources of the package and of the program, their build, and the versions of their dependencies. */
+const PRODUCT = [
+    ...["components/", "automation/", "cli/", "index.ts", "Pulumi.yaml", "package", "tsconfig"],
+    ...["build", "bundle-libraries", "describe-keys", "load-typescript", "notices"].map(
+        (name) => `scripts/${name}.`,
+    ),
+];
+
+/** The file, and those that may hold its assertions: its direct imports from test/ and bench/, and the page of a tutorial. */
+function sourcesOf(file: string): string[] {
+    const imports = [
+        ...readFileSync(path.join(ROOT, file), "utf8").matchAll(/ from "(\..*)\.js";/g),
+    ]
+        .map(([, name]) => path.join(path.dirname(file), `${name!}.ts`))
+        .filter((name) => /^(test|bench)\//.test(name));
+    return [file, ...imports, file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md")];
+}
 
 /**
- * The files without a pass on the present code. A pass counts until the product or the file itself changes. A change of the sandbox, of
- * a helper of the tests or of a page does not end it. A pass on a commit that the checkout lacks does not count.
+ * The files without a pass on the present code. A pass counts until the product or one of the file's own sources changes. A change of the
+ * sandbox does not end it. A pass on a commit that the checkout lacks does not count.
  */
 export async function unprovenFiles(results = readResults(), checkout = ROOT): Promise<string[]> {
     const passes = Object.values(results).filter(isCommittedPass);
@@ -84,7 +98,9 @@ export async function unprovenFiles(results = readResults(), checkout = ROOT): P
         .filter((file) => {
             const result = results[file];
             const changes = isCommittedPass(result) && changesSince.get(result.commit);
-            return !changes || changes.some((name) => name === file || PRODUCT.test(name));
+            if (!changes) return true;
+            const starts = [...PRODUCT, ...sourcesOf(file)];
+            return changes.some((name) => starts.some((start) => name.startsWith(start)));
         });
 }
 

@@ -5,7 +5,7 @@ import { isLack } from "../lacks.js";
 import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
 import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
 import { writePage } from "./page.js";
-import { addResult, commit, isCommittedPass, isGreen, readResults, RECORDED } from "./record.js";
+import { addResult, commit, isGreen, readResults, RECORDED, unprovenFiles } from "./record.js";
 
 /** Title of a run -> the files that it has passed. A run has its entry until it has passed all. */
 const UNFINISHED = path.join(ROOT, ".unfinished-tests.json");
@@ -53,10 +53,13 @@ export async function runWhole(
     files: readonly string[],
     isAgain: boolean,
 ): Promise<Outcome[]> {
-    // Another run may have failed a file since this one passed it. A pass with uncommitted changes counts until they are committed.
-    const [recorded, isChanged] = [readResults(), (await commit()).endsWith("+")];
-    const done = (isAgain ? [] : (readProgress()[title] ?? [])).filter((file) =>
-        (isChanged ? isGreen : isCommittedPass)(recorded[file]),
+    // Another run may have failed a file since this one passed it, or the code may have changed. A pass with uncommitted changes counts
+    // until they are committed.
+    const [recorded, present, unproven] = [readResults(), await commit(), await unprovenFiles()];
+    const done = (isAgain ? [] : (readProgress()[title] ?? [])).filter(
+        (file) =>
+            !unproven.includes(file) ||
+            (isGreen(recorded[file]) && recorded[file]!.commit === present),
     );
     const due = files.filter((file) => !done.includes(file));
     writeProgress(title, done);

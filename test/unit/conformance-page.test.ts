@@ -112,6 +112,8 @@ test("a list is green only if all its files have passed, and it names every comm
     expect(shown({})[0]).toBe("not run");
     expect(shown(most)[0]).toBe(`only ${others.length} of ${count} files`);
     expect(shown({ ...most, [first!]: { ...GREEN, failed: 1 } })[0]).toBe("FAILED");
+    const onOlderCode = conformancePage([], { ...most, [first!]: GREEN }, others);
+    expect(row(onOlderCode, "benchmarks")![0]).toBe(`only 1 of ${count} files`);
     const later = { ...GREEN, commit: "def", time: "2026-12-29T10:00:00Z" };
     expect(shown({ ...most, [first!]: later })).toEqual([
         "green",
@@ -167,9 +169,20 @@ test("a file is proven only by a pass on committed code, until the product or th
         { commit, failed: 1 },
     ];
     const results = Object.fromEntries(cases.map((each, i) => [all[i]!, { ...GREEN, ...each }]));
-    await add("docs/page.md");
+    await add("docs/limits.md");
     await add(all[1]!);
     expect(await unprovenFiles(results, cwd)).toEqual(all.slice(1));
     await git("mv", "components/rule.ts", "docs");
     expect(await unprovenFiles(results, cwd)).toContain(all[0]);
+    await add("CHANGELOG.md");
+    for (const [file, source] of [
+        ["test/tutorials/kine.test.ts", "docs/tutorials/kine.md"],
+        ["test/engines/kine-mysql.test.ts", "test/cluster/kine.ts"],
+        ["bench/kine.ts", "scripts/load-typescript.cjs"],
+    ] as const) {
+        const passed = { [file]: { ...GREEN, commit: await git("rev-parse", "HEAD") } };
+        expect(await unprovenFiles(passed, cwd)).not.toContain(file);
+        await add(source);
+        expect(await unprovenFiles(passed, cwd)).toContain(file);
+    }
 });
