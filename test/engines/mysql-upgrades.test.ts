@@ -35,6 +35,14 @@ const sql = async (member: string, statements: string) =>
 const leads = (member: string) =>
     eventually(`${member} to lead`, 120, async () => (await primaryOfRecord(namespace)) === member);
 
+/** The agent takes the replica with the least lag, and the next one if an attempt fails. */
+const aReplicaLeads = () =>
+    eventually("a replica to lead", 120, async () => {
+        const primary = await primaryOfRecord(namespace);
+        if (primary !== A) console.log(`${primary} leads`);
+        return primary === B || primary === trial.member("c");
+    });
+
 let acknowledged: readonly number[] = [];
 /** Resolves to the longest time without writes, until the preferred member leads again. Every member must have every acknowledged write. */
 async function gapOf(work: () => Promise<unknown>): Promise<number> {
@@ -112,7 +120,7 @@ test("the primary hands over when its pod is deleted, also while a client holds 
         const client = await openConnection(await namespace.serviceIp(name), password);
         client.on("error", () => undefined);
         await client.query("LOCK TABLES fine WRITE");
-        await Promise.all([namespace.deletePod(A), leads(B)]);
+        await Promise.all([namespace.deletePod(A), aReplicaLeads()]);
     });
     expect(gap).toBeLessThan(LONGEST_GAP);
 });
@@ -131,7 +139,7 @@ test("an XA transaction that the closed primary acknowledges reaches every membe
         // Without this transaction, the successor would lead by then.
         await sleep(500);
         for (const step of ["XA PREPARE 'x'", "XA COMMIT 'x'"]) await client.query(step);
-        await Promise.all([deleting, leads(B)]);
+        await Promise.all([deleting, aReplicaLeads()]);
     });
     for (const member of (await namespace.members()).keys()) {
         expect(await sql(member, "SELECT COUNT(*) FROM app.fine WHERE id = 4711")).toBe("1");
