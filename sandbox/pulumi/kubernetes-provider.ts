@@ -34,7 +34,7 @@ export const MAIN_PACKAGE = "cmd/pulumi-resource-kubernetes";
  * whose compilation takes longer than that of everything else. Quorum has no such resource: one that a program asks for is refused
  * as an unknown type.
  */
-const COMPONENTS = /^.*\bprovider(helmv4|kustomizev2|yamlv2)\b.*\n/gm;
+const COMPONENTS = /^.*\bprovider(?:helmv4|kustomizev2|yamlv2)\b.*\n/gm;
 
 /**
  * Until January 2026, the provider compared only fields of the status when it waited for the update of a StatefulSet. Before the controller
@@ -61,11 +61,11 @@ type GenericInformer interface {
 }
 `;
 
-function replaceIn(file: string, part: string | RegExp, by: string): void {
-    const text = readFileSync(file, "utf8");
-    if (text.replace(part, by) === text)
-        throw new Error(`${file} is not that of release ${RELEASE}`);
-    writeFileSync(file, text.replace(part, by));
+/** Replaces a part that the file has exactly so many times. A pattern must have no capturing group. */
+function replaceIn(file: string, part: string | RegExp, by: string, times = 1): void {
+    const rest = readFileSync(file, "utf8").split(part);
+    if (rest.length !== times + 1) throw new Error(`${file} is not that of release ${RELEASE}`);
+    writeFileSync(file, rest.join(by));
 }
 
 /** Changes the copies of the module's source and of its replaced dependencies in place. */
@@ -74,10 +74,10 @@ export function prepareSource(
     dependencies: Readonly<Record<string, string>>,
 ): void {
     replaceIn(join(folder, "pkg/await/statefulset.go"), STATUS, WAIT_FOR_CONTROLLER + STATUS);
-    replaceIn(join(folder, "pkg/provider/provider_construct.go"), COMPONENTS, "");
+    replaceIn(join(folder, "pkg/provider/provider_construct.go"), COMPONENTS, "", 7);
     const generator = join(folder, "pkg/provider/provider_parameterize.go");
     replaceIn(generator, GENERATOR.import, "");
-    replaceIn(generator, GENERATOR.calls, "(*spec.Swagger)(nil), errors.ErrUnsupported");
+    replaceIn(generator, GENERATOR.calls, "(*spec.Swagger)(nil), errors.ErrUnsupported", 2);
     const informers = join(dependencies[CLIENT]!, "informers");
     rmSync(informers, { recursive: true });
     mkdirSync(informers);
