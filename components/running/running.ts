@@ -474,12 +474,13 @@ function recordIn({ metadata, endpoints }: V1EndpointSlice): ClusterRecord {
 /** The data of the ConfigMap that stores {@link Reached}. */
 export const writeReached = ({ stack, asked, specification }: Reached) => ({
     stack,
-    "asked.json": pulumi.jsonStringify(asked, inOrder, 2),
-    "specification.json": pulumi.jsonStringify(specification, inOrder, 2),
+    "asked.json": jsonInOrder(asked),
+    "specification.json": jsonInOrder(specification),
 });
 
 /** The same values must always give the same text. A default that was filled in may be at another position the next time. */
-const inOrder = (_: string, value: unknown): unknown => sorted(value);
+const jsonInOrder = (input: unknown) =>
+    pulumi.output(input).apply((value) => JSON.stringify(sorted(value), undefined, 2));
 
 const readReached = (data: Readonly<Record<string, string>>): Reached => ({
     stack: data["stack"] ?? "",

@@ -1,7 +1,7 @@
 // Whether a message says what to do. Quorum's messages say it in the imperative, as a command, or as what a value must be.
 
 const VERBS =
-    `add allow ask begin bring build call change check choose compare complete convert correct create delete drop end find finish fix give go
+    `add allow ask begin bring build call change check choose compare complete convert correct create delete drop end export find finish fix give go
     grant index install keep leave let log look lower make move name partition pass put raise read recreate refresh remove rename repair repeat
     reset restart restore revoke run save see set start stop take try turn update upgrade use validate wait write`.split(
         /\s+/,

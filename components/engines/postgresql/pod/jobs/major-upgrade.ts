@@ -89,18 +89,21 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
 /** Resolves when no upgrade is undecided. The job then has the record that says so. */
 async function follow(job: MajorUpgradeJob): Promise<void> {
     const silence = silenceWatch((await job.readRecord()).members, job.pod.clock.now);
-    let seen: MajorUpgrade | undefined;
-    await job.await("the members have not finished this step", async () => {
-        const { upgrade } = await job.lookAtRecord();
-        if (!isUndecided(upgrade)) return true;
-        if (upgrade.step !== seen?.step) await job.step(STEPS[upgrade.step]);
-        // A member that is silent ends the upgrade, and each step has a time limit.
-        job.movesOn();
-        seen = upgrade;
-        const reason = silence(upgrade);
-        if (reason !== undefined) await job.changeRecord(failed(upgrade, reason));
-        return false;
-    });
+    let step = "";
+    await job.await(
+        () => `the members have not finished this step${step && ` (${step})`}`,
+        async () => {
+            const { upgrade } = await job.lookAtRecord();
+            if (!isUndecided(upgrade)) return true;
+            if (STEPS[upgrade.step] !== step) await job.step(STEPS[upgrade.step]);
+            // A member that is silent ends the upgrade, and each step has a time limit.
+            job.movesOn();
+            step = STEPS[upgrade.step];
+            const reason = silence(upgrade);
+            if (reason !== undefined) await job.changeRecord(failed(upgrade, reason));
+            return false;
+        },
+    );
 }
 
 async function finish(job: MajorUpgradeJob, members: Members): Promise<void> {
