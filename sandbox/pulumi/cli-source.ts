@@ -2,29 +2,39 @@
 // parser, which takes a quarter of the remaining time. This CLI keeps no state in a bucket, uses no cloud's key service, and has neither
 // `pulumi logs` nor `pulumi api`. Its engine is unchanged.
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { replaceIn } from "../tools/replace-in.js";
 
-const importsOf = (names: string) => new RegExp(`^\\t(\\w+ )?".*/(${names})".*\\n`, "gm");
+const importsOf = (...names: string[]) =>
+    names.map((name) => new RegExp(`^\\t(?:\\w+ )?".*/${name}".*\\n`, "m"));
 
-/** File -> the parts that are cut out. */
+/** File -> the parts that are cut out. The file has each of them once. */
 const REMOVED: Readonly<Record<string, readonly RegExp[]>> = {
     // The published module has no SDK beside it.
-    "go.mod": [/^replace .*\n/gm],
-    "cmd/pulumi/pulumi.go": [importsOf("cmd/pulumi/cloud"), /^\t+cloud\.NewAPICmd\(\),\n/m],
+    "go.mod": [/^replace .*\/sdk\/.*\n/m, /^replace .*\/clipboard .*\n/m],
+    "cmd/pulumi/pulumi.go": [...importsOf("cmd/pulumi/cloud"), /^\t+cloud\.NewAPICmd\(\),\n/m],
     "cmd/pulumi/cloud/envelope.go": [/^.*\[\]ParamSpec.*\n/m],
     "operations/resources.go": [/\tcase "cloud":.*?(?=\tdefault:)/s],
     "backend/diy/backend.go": [
-        importsOf("azureblob|gcsblob|s3blob|authhelpers"),
-        /\tif p\.Scheme == (gcs|azure)blob\.Scheme \{.*?\n\t\}\n/gs,
+        ...importsOf("azureblob", "gcsblob", "s3blob", "authhelpers"),
+        /\tif p\.Scheme == gcsblob\.Scheme \{.*?\n\t\}\n/s,
+        /\tif p\.Scheme == azureblob\.Scheme \{.*?\n\t\}\n/s,
     ],
     "backend/diy/bucket.go": [
-        importsOf("s3|url"),
+        ...importsOf("s3", "url"),
         /\t\tvar input \*awss3.*?\n\t\t\}\n/s,
         /func fixupS3CopySource.*?\n\}\n/s,
     ],
     "secrets/cloud/manager.go": [
-        importsOf("awskms|azurekeyvault|gcpkms|hashivault|cloudkms/v1|authhelpers"),
+        ...importsOf(
+            "awskms",
+            "azurekeyvault",
+            "gcpkms",
+            "hashivault",
+            "cloudkms/v1",
+            "authhelpers",
+        ),
         /\tcase gcpkms\.Scheme:.*?(?=\tdefault:)/s,
     ],
 };
@@ -39,11 +49,6 @@ export function removeClouds(folder: string): void {
     for (const name of readdirSync(join(folder, API.folder))) {
         if (!API.shared.includes(name)) rmSync(join(folder, API.folder, name), { recursive: true });
     }
-    for (const [name, parts] of Object.entries(REMOVED)) {
-        const file = join(folder, name);
-        writeFileSync(
-            file,
-            parts.reduce((text, part) => text.replace(part, ""), readFileSync(file, "utf8")),
-        );
-    }
+    for (const [name, parts] of Object.entries(REMOVED))
+        for (const part of parts) replaceIn(join(folder, name), part, "");
 }

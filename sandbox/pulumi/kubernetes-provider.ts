@@ -4,6 +4,7 @@
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceIn } from "../tools/replace-in.js";
 
 /** The release whose source is compiled. The provider reports this version itself. */
 export const RELEASE = "4.25.0";
@@ -60,13 +61,6 @@ type GenericInformer interface {
 	Lister() cache.GenericLister
 }
 `;
-
-/** Replaces a part that the file has exactly so many times. A pattern must have no capturing group. */
-function replaceIn(file: string, part: string | RegExp, by: string, times = 1): void {
-    const rest = readFileSync(file, "utf8").split(part);
-    if (rest.length !== times + 1) throw new Error(`${file} is not that of release ${RELEASE}`);
-    writeFileSync(file, rest.join(by));
-}
 
 /** Changes the copies of the module's source and of its replaced dependencies in place. */
 export function prepareSource(
