@@ -104,6 +104,24 @@ export async function unprovenFiles(results = readResults(), checkout = ROOT): P
         });
 }
 
+/**
+ * Which of the files that an unfinished run has passed need not run again. Another run may have failed one since then, or the code may have
+ * changed. A pass with uncommitted changes counts until they are committed.
+ */
+export async function stillPassed(
+    files: readonly string[],
+    results = readResults(),
+    checkout = ROOT,
+): Promise<string[]> {
+    if (files.length === 0) return [];
+    const [present, unproven] = [await commit(checkout), await unprovenFiles(results, checkout)];
+    return files.filter(
+        (file) =>
+            !unproven.includes(file) ||
+            (isGreen(results[file]) && results[file]!.commit === present),
+    );
+}
+
 /** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
 export function addResult(name: string, result: Result, isWhole: boolean): void {
     const old = readResults();

@@ -5,7 +5,7 @@ import { isLack } from "../lacks.js";
 import { LISTS, LONG, ROOT, SHORT } from "../lists.js";
 import { command, hasFailed, type Outcome, prepare, step, vitest } from "./outcome.js";
 import { writePage } from "./page.js";
-import { addResult, commit, isGreen, readResults, RECORDED, unprovenFiles } from "./record.js";
+import { addResult, commit, readResults, RECORDED, stillPassed } from "./record.js";
 
 /** Title of a run -> the files that it has passed. A run has its entry until it has passed all. */
 const UNFINISHED = path.join(ROOT, ".unfinished-tests.json");
@@ -53,14 +53,7 @@ export async function runWhole(
     files: readonly string[],
     isAgain: boolean,
 ): Promise<Outcome[]> {
-    // Another run may have failed a file since this one passed it, or the code may have changed. A pass with uncommitted changes counts
-    // until they are committed.
-    const [recorded, present, unproven] = [readResults(), await commit(), await unprovenFiles()];
-    const done = (isAgain ? [] : (readProgress()[title] ?? [])).filter(
-        (file) =>
-            !unproven.includes(file) ||
-            (isGreen(recorded[file]) && recorded[file]!.commit === present),
-    );
+    const done = isAgain ? [] : await stillPassed(readProgress()[title] ?? []);
     const due = files.filter((file) => !done.includes(file));
     writeProgress(title, done);
     const all = due.every((file) => SHORT.unit.includes(file)) ? [] : await prepare();

@@ -6,7 +6,13 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
-import { laterResult, RECORDED, type Results, unprovenFiles } from "../runner/record.js";
+import {
+    laterResult,
+    RECORDED,
+    type Results,
+    stillPassed,
+    unprovenFiles,
+} from "../runner/record.js";
 
 const step = (name: string, gaps: Partial<Step> = {}): Step => ({
     name,
@@ -144,7 +150,8 @@ test("a machine that lacks a tool records the failures of a file with skipped te
     expect(laterResult(undefined, partly, true)).toBe(partly);
 });
 
-test("a file is proven only by a pass on committed code, until the product or the file changes", async () => {
+/** An empty repository. `add` commits a new file, and resolves to the commit. */
+async function newRepository() {
     const cwd = mkdtempSync(join(tmpdir(), "quorum-record-"));
     onTestFinished(() => rmSync(cwd, { recursive: true }));
     const git = async (...args: string[]) =>
@@ -157,8 +164,25 @@ test("a file is proven only by a pass on committed code, until the product or th
         await git("commit", "--no-gpg-sign", "--message", file);
         return git("rev-parse", "--short", "HEAD");
     };
-    const all = Object.values(RECORDED).flat();
     await git("init");
+    return { cwd, git, add };
+}
+
+test("a continued run repeats a file that has failed since, or that has passed on other code", async () => {
+    const { cwd, add } = await newRepository();
+    const [before, commit] = [await add("README.md"), await add("components/rule.ts")];
+    const cases = [{ commit }, { commit: `${commit}+` }, { commit: before }, { commit, failed: 1 }];
+    const files = Object.values(RECORDED).flat().slice(0, cases.length);
+    const results = Object.fromEntries(cases.map((each, i) => [files[i]!, { ...GREEN, ...each }]));
+    writeFileSync(join(cwd, "README.md"), "changed");
+    expect(await stillPassed(files, results, cwd)).toEqual(files.slice(0, 2));
+    await add("CHANGELOG.md");
+    expect(await stillPassed(files, results, cwd)).toEqual(files.slice(0, 1));
+});
+
+test("a file is proven only by a pass on committed code, until the product or the file changes", async () => {
+    const { cwd, git, add } = await newRepository();
+    const all = Object.values(RECORDED).flat();
     const [before, commit] = [await add("README.md"), await add("components/rule.ts")];
     const cases = [
         { commit },
