@@ -480,7 +480,7 @@ export const writeReached = ({ stack, asked, specification }: Reached) => ({
 
 /** The same values must always give the same text. A default that was filled in may be at another position the next time. */
 const jsonInOrder = (input: unknown) =>
-    pulumi.output(input).apply((value) => JSON.stringify(sorted(value), undefined, 2));
+    pulumi.output({ input }).apply(({ input }) => JSON.stringify(sorted(input), undefined, 2));
 
 const readReached = (data: Readonly<Record<string, string>>): Reached => ({
     stack: data["stack"] ?? "",
