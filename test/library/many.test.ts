@@ -16,7 +16,8 @@ test("more new databases than --parallel has steps come up, and too few steps fo
     expect(refused(await stack.up({}, "--parallel=1"))).toMatch(
         /run it with --parallel \d or more/,
     );
-    succeeded(await stack.up({}, ...flags));
+    // Otherwise the CLI spends most of the time on writing a state of 11 MB after each step.
+    succeeded(await stack.up({ environment: { PULUMI_SKIP_CHECKPOINTS: "true" } }, ...flags));
     expect(cluster.ended.filter((job) => job.endsWith("/membership"))).toHaveLength(count);
     expect(
         (await stack.resources()).filter(
