@@ -52,6 +52,7 @@ describe.each([
         expect(result.exitCode).toBe(0);
         const password = passwordOf(result);
         const uri = `${type}://orders_db:${password}@${HOST}:${port}/orders_db${parameters}`;
+        const connection = `${uri.split("?")[0]}${VERIFYING[engine] ?? VERIFYING_ONLY}`;
         const parts = {
             type,
             provider: engine,
@@ -64,11 +65,10 @@ describe.each([
             ...parts,
             password: { secret: password },
             uri: { secret: uri },
+            connection: { secret: connection },
             ca: AUTHORITY,
         });
-        expect(result.outputs["connection"]).toEqual({
-            secret: `${uri.split("?")[0]}${VERIFYING[engine] ?? VERIFYING_ONLY}`,
-        });
+        expect(result.outputs["connection"]).toEqual({ secret: connection });
 
         const [secret, ...others] = secretsOf(result);
         expect(others).toEqual([]);
@@ -93,6 +93,7 @@ describe.each([
                 port: `${port}`,
                 password,
                 uri,
+                connection,
                 "ca.crt": AUTHORITY,
             },
         });
