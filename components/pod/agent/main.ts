@@ -61,6 +61,7 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         ...verbs.hooks,
         start: async () => {
             const command = await awaitStart(member, verbs);
+            if (!command) return false;
             writeShared(`${pod.paths.run}/command`, command.map((word) => `${word}\0`).join(""));
             return true;
         },
@@ -73,17 +74,25 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     return new Promise(() => undefined);
 }
 
-/** Resolves to the server's command line. */
-export async function awaitStart(member: Member, verbs: AgentVerbs): Promise<readonly string[]> {
-    for (;;) {
+/**
+ * Resolves to the server's command line, or to `undefined` if its container is told to stop first. As process 1, a starting server ignores
+ * SIGTERM until it has a handler. It would join the cluster, and run until Kubernetes kills it at the end of the grace period.
+ */
+export async function awaitStart(
+    member: Member,
+    verbs: AgentVerbs,
+): Promise<readonly string[] | undefined> {
+    const isWanted = () => !member.isStopping;
+    while (isWanted()) {
         try {
             const command = await verbs.start();
             member.waiting = undefined;
-            return command;
+            if (isWanted()) return command;
         } catch (error) {
             await member.waitBecause(`cannot start: ${messageOf(error)}`);
         }
     }
+    return undefined;
 }
 
 /** Resolves when Kubernetes may stop the server. A step that fails does not keep the next one from running. */

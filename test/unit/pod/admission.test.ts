@@ -108,3 +108,16 @@ test("a start that fails is reported once, and tried again", async () => {
     expect(scene.lines).toEqual(["orders-a-0 cannot start: no tools"]);
     expect(member.waiting).toBeUndefined();
 });
+
+test("a container that is told to stop while it waits for its start gets no server", async () => {
+    const member = new Scene().member(A, {});
+    const start = vi.fn((): Promise<readonly string[]> => {
+        member.noteStopping();
+        return Promise.resolve(["serve"]);
+    });
+    const verbs = { start } as Partial<AgentVerbs> as AgentVerbs;
+    expect(await awaitStart(member, verbs)).toBeUndefined();
+    // start.sh asks again until Kubernetes stops it.
+    expect(await awaitStart(member, verbs)).toBeUndefined();
+    expect(start).toHaveBeenCalledOnce();
+});
