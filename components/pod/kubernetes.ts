@@ -60,6 +60,8 @@ export interface Request {
     /** A JSON merge patch. */
     readonly patch?: object;
     readonly isDryRun?: boolean;
+    /** The grace period of a deleted pod, in seconds. Default: the pod's own. */
+    readonly graceSeconds?: number | undefined;
 }
 
 export interface Response {
@@ -120,7 +122,7 @@ export class Kubernetes {
     public delete<K extends Kind>(
         kind: K,
         name: string,
-        options: Pick<Request, "isDryRun"> = {},
+        options: Pick<Request, "isDryRun" | "graceSeconds"> = {},
     ): Promise<KubernetesObject<K> | undefined> {
         return unlessMissing(this.send<K>({ method: "DELETE", kind, name, ...options }));
     }
@@ -187,9 +189,13 @@ export function overHttps({ files, server, seconds = 5, isRare = false }: Login)
     const agent = new Agent({ keepAlive: !isRare });
     const file = (name: string) => readFileSync(files + name, "utf8").trim();
     const send: Transport = async (asked) => {
-        const { method, kind, namespace, name, patch, isDryRun } = asked;
-        const query = patch ? "?fieldManager=quorum" : isDryRun ? "?dryRun=All" : "";
-        const path = `${APIS[kind]}/namespaces/${namespace}/${kind}/${name}${query}`;
+        const { method, kind, namespace, name, patch, isDryRun, graceSeconds } = asked;
+        const query = new URLSearchParams({
+            ...(patch && { fieldManager: "quorum" }),
+            ...(isDryRun && { dryRun: "All" }),
+            ...(graceSeconds !== undefined && { gracePeriodSeconds: `${graceSeconds}` }),
+        }).toString();
+        const path = `${APIS[kind]}/namespaces/${namespace}/${kind}/${name}${query && `?${query}`}`;
         const sent = request(`${server ?? file("server")}/${path}`, {
             method,
             headers: {
