@@ -9,7 +9,7 @@ import type { Kubernetes } from "../kubernetes";
 import { mergedLines, sourcesOf } from "../logs";
 import { clause, kubectl } from "../status/remedies";
 import { descriptionOf } from "../status/reports";
-import { conditionOf, readSnapshot } from "../status/snapshot";
+import { conditionOf, readReports } from "../status/snapshot";
 import { table, type Terminal } from "../terminal";
 import { readStatus } from "./status";
 
@@ -23,7 +23,7 @@ export async function runBackup(
     const noun = kind === "base" ? "backup" : "verification";
     const job = await startJob(kubernetes, cluster, backupNames(cluster.name)[kind]);
     if (!job) {
-        const description = descriptionOf(await readSnapshot(kubernetes, cluster));
+        const description = descriptionOf({ reports: await readReports(kubernetes, cluster) });
         throw new Failure(
             description?.lacksBackup
                 ? `Quorum cannot back ${description.title} up. Export the data with the engine's own tools.`

@@ -78,5 +78,5 @@ function parsed<T>(schema: z.ZodType<T>, json = ""): T | undefined {
 export const reportOf = ({ reports }: Snapshot, member: string): Report | undefined =>
     parsed(REPORT, reports?.data?.[member]);
 
-export const descriptionOf = ({ reports }: Snapshot): Description | undefined =>
+export const descriptionOf = ({ reports }: Pick<Snapshot, "reports">): Description | undefined =>
     parsed(DESCRIPTION, reports?.metadata.annotations?.[DESCRIPTION_ANNOTATION]);

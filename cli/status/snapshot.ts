@@ -54,13 +54,22 @@ export async function readSnapshot(
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
         secrets: withSecrets ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
-        reports: configMap(names.reports),
+        reports: readReports(kubernetes, cluster),
         reached: configMap(names.reached),
         backup: configMap(backupNames(cluster.name).status),
         follower: configMap(followerStatus(cluster).name),
     });
     return { namespace, name: cluster.name, now: kubernetes.now, ...objects };
 }
+
+export const readReports = (
+    kubernetes: Kubernetes,
+    cluster: Cluster,
+): Promise<Snapshot["reports"]> =>
+    kubernetes.find("configmaps", {
+        namespace: cluster.namespace,
+        name: objectNames(cluster).reports,
+    });
 
 async function readNodes(kubernetes: Kubernetes, pods: Snapshot["pods"]) {
     const members = pods.filter(({ metadata }) => metadata.labels?.["quorum.dev/member"]);
