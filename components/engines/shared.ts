@@ -34,6 +34,8 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
     },
     // A member that will not start again does not wait for others before it stops (pod/agent/turns.ts).
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
+    // An agent that starts in a deleted pod ends by itself (pod/agent/main.ts).
+    { apiGroup: "", resource: "pods", names: [`${self.name}-0`], verbs: ["get"] },
     ...(engine.memberAccess?.(facts, self) ?? []),
 ];
 

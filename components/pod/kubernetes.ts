@@ -60,8 +60,6 @@ export interface Request {
     /** A JSON merge patch. */
     readonly patch?: object;
     readonly isDryRun?: boolean;
-    /** The grace period of a deleted pod, in seconds. Default: the pod's own. */
-    readonly graceSeconds?: number | undefined;
 }
 
 export interface Response {
@@ -122,7 +120,7 @@ export class Kubernetes {
     public delete<K extends Kind>(
         kind: K,
         name: string,
-        options: Pick<Request, "isDryRun" | "graceSeconds"> = {},
+        options: Pick<Request, "isDryRun"> = {},
     ): Promise<KubernetesObject<K> | undefined> {
         return unlessMissing(this.send<K>({ method: "DELETE", kind, name, ...options }));
     }
@@ -189,13 +187,9 @@ export function overHttps({ files, server, seconds = 5, isRare = false }: Login)
     const agent = new Agent({ keepAlive: !isRare });
     const file = (name: string) => readFileSync(files + name, "utf8").trim();
     const send: Transport = async (asked) => {
-        const { method, kind, namespace, name, patch, isDryRun, graceSeconds } = asked;
-        const query = new URLSearchParams({
-            ...(patch && { fieldManager: "quorum" }),
-            ...(isDryRun && { dryRun: "All" }),
-            ...(graceSeconds !== undefined && { gracePeriodSeconds: `${graceSeconds}` }),
-        }).toString();
-        const path = `${APIS[kind]}/namespaces/${namespace}/${kind}/${name}${query && `?${query}`}`;
+        const { method, kind, namespace, name, patch, isDryRun } = asked;
+        const query = patch ? "?fieldManager=quorum" : isDryRun ? "?dryRun=All" : "";
+        const path = `${APIS[kind]}/namespaces/${namespace}/${kind}/${name}${query}`;
         const sent = request(`${server ?? file("server")}/${path}`, {
             method,
             headers: {

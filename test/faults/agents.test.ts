@@ -1,8 +1,8 @@
-// The agents of the real engines: what they use at rest, and that a healthy database goes on without them.
+// The agents of the real engines: what they use at rest, that a healthy database goes on without them, and that pods stop while they start.
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { describe, expect, test } from "vitest";
-import { eventually, processesOf, restartsOf, signalPod } from "../cluster/kubernetes.js";
+import { describe, expect, test, vi } from "vitest";
+import { eventually, type Pod, processesOf, restartsOf, signalPod } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { unless } from "../cluster/skipped.js";
 import { mongodb, mysqlGroup, postgresql } from "../cluster/subjects.js";
@@ -93,5 +93,33 @@ for (const subject of SUBJECTS) {
                 });
             },
         );
+
+        // The process is held for a moment, as on a starved node. The pod's grace period is five minutes.
+        test.each([
+            ["agent", AGENT],
+            ["server", `patroni|${subject.process}`],
+        ])("a pod that is deleted while its %s starts ends within a minute", async (_, program) => {
+            const [member, old] = [...(await namespace.members())].at(-1)!;
+            const successorOf = ({ metadata }: Pod) =>
+                vi.waitUntil(
+                    async () => {
+                        const pod = (await namespace.members()).get(member);
+                        return pod?.metadata.uid !== metadata.uid && pod;
+                    },
+                    { timeout: 60_000, interval: 100 },
+                );
+            await namespace.deletePod(member);
+            const starting = await successorOf(old);
+            const pid = await vi.waitUntil(async () => (await processesOf(starting, program))[0], {
+                timeout: 60_000,
+                interval: 5,
+            });
+            process.kill(pid, "SIGSTOP");
+            await namespace.deletePod(member);
+            await sleep(3000);
+            await signalPod(starting, program, "CONT");
+            await successorOf(starting);
+            await namespace.ready(3);
+        });
     });
 }

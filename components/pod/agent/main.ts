@@ -24,6 +24,11 @@ import type { Agent, AgentVerbs } from "./verbs";
 
 /** The end of the grace period that is left for the server's own shutdown, in seconds. */
 const SHUTDOWN_SECONDS = 30;
+/**
+ * The least time between a server's start and its stop, in seconds. As process 1, a server ignores SIGTERM until it has a handler. It would
+ * run until Kubernetes kills it at the end of the grace period.
+ */
+const HANDLER_SECONDS = 10;
 
 /** The member that the environment describes. */
 export const openMember = <Own>(pod: Pod): Member<Own> =>
@@ -50,6 +55,7 @@ export function runAgent({ verbs, commands }: Agent): void {
 
 async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     const { pod, plan } = member;
+    void hasMissedItsStop(member).then((has) => has && process.exit(0));
     const observer = new Observer(member, () => verbs.observe());
     const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
     const growth = new DiskGrowth(member);
@@ -75,9 +81,15 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
 }
 
 /**
- * Resolves to the server's command line, or to `undefined` if its container is told to stop first. As process 1, a starting server ignores
- * SIGTERM until it has a handler. It would join the cluster, and run until Kubernetes kills it at the end of the grace period.
+ * Whether the pod is being deleted, and the database's container has never started. Kubernetes then sends the agent SIGTERM at once, and as
+ * process 1 the agent has ignored it if it had no handler yet. Without an answer of the API server it is false.
  */
+export async function hasMissedItsStop(member: Member): Promise<boolean> {
+    const own = await member.pod.local.find("pods", `${member.name}-0`).catch(() => undefined);
+    return own?.metadata.deletionTimestamp !== undefined && !member.hasContainer;
+}
+
+/** Resolves to the server's command line, or to `undefined` if its container is told to stop first. */
 export async function awaitStart(
     member: Member,
     verbs: AgentVerbs,
@@ -87,7 +99,9 @@ export async function awaitStart(
         try {
             const command = await verbs.start();
             member.waiting = undefined;
-            if (isWanted()) return command;
+            if (!isWanted()) break;
+            member.startedAt = member.pod.clock.now();
+            return command;
         } catch (error) {
             await member.waitBecause(`cannot start: ${messageOf(error)}`);
         }
@@ -97,9 +111,12 @@ export async function awaitStart(
 
 /** Resolves when Kubernetes may stop the server. A step that fails does not keep the next one from running. */
 export async function stop(member: Member, verbs: AgentVerbs): Promise<true> {
-    const since = member.pod.clock.now();
+    const { clock } = member.pod;
+    const since = clock.now();
     const failed = (error: unknown) => member.log(`before its stop: ${messageOf(error)}`);
     member.noteStopping();
+    const early = member.startedAt + HANDLER_SECONDS - since;
+    if (early > 0) await clock.sleep(early);
     await verbs.prepareStop?.().catch(failed);
     const turn = await awaitTurn(member, verbs.turns, since);
     if (member.isStopping) await verbs.stop?.(turn === "ends" ? "end" : "restart").catch(failed);

@@ -31,6 +31,8 @@ export const markersIn = (folder: string): Markers => ({
 
 /** In the folder that the containers share, from the preStop hook until the database's container starts again (scripts/start.sh). */
 const STOPPING = "stopping";
+/** In the same folder, from the start of the database's container (scripts/runner.sh). */
+const STARTED = "started";
 
 const WRITE_ATTEMPTS = 5;
 /** In a major upgrade all members write the record. [Seen: on a busy machine, five conflicts in a row ended an attempt.] */
@@ -44,6 +46,8 @@ export class Member<Own = unknown> {
     public recordReadAt = -Infinity;
     /** Why the database is not started yet. */
     public waiting: Waiting | undefined;
+    /** When this agent has let the server start, by the pod's clock. */
+    public startedAt = -Infinity;
 
     public constructor(
         public readonly pod: Pod,
@@ -54,6 +58,11 @@ export class Member<Own = unknown> {
         private readonly shared: Markers = markersIn(pod.paths.run),
     ) {
         this.name = plan.member;
+    }
+
+    /** Whether the database's container has started in this pod. It may have ended since. */
+    public get hasContainer(): boolean {
+        return this.shared.has(STARTED);
     }
 
     /** Whether the database's container was told to stop. Its server may go on for minutes, until its turn. */

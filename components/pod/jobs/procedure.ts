@@ -113,12 +113,6 @@ async function releaseForming(job: MembershipJob): Promise<void> {
     );
 }
 
-/**
- * The grace period of a member's pod before its disk is emptied. That pod has often just started, and a process 1 ignores SIGTERM until it
- * has a handler. With the pod's own grace period, the update would wait for minutes.
- */
-const RETURN_GRACE_SECONDS = 10;
-
 /** Handles members that were to leave, or have left, and are planned again. */
 async function takeBack(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     const record = await job.readRecord();
@@ -140,7 +134,7 @@ async function takeBack(job: MembershipJob, verbs: MembershipVerbs): Promise<voi
             // An earlier job may have deleted the claim, which Kubernetes removes together with the pod. So the pod must go before new data
             // is stored.
             await job.change(`the pod of ${member} cannot be restarted`, () =>
-                restartPod(job, member, RETURN_GRACE_SECONDS),
+                restartPod(job, member),
             );
             await job.changeRecord(comesBack(member));
         }
@@ -210,12 +204,8 @@ async function retire(job: MembershipJob, verbs: MembershipVerbs, member: string
 }
 
 /** Deletes a member's pod. Its StatefulSet creates the next one. */
-export async function restartPod(
-    { pod }: MembershipJob,
-    member: string,
-    graceSeconds?: number,
-): Promise<void> {
-    await pod.kubernetesOf(member).delete("pods", `${member}-0`, { graceSeconds });
+export async function restartPod({ pod }: MembershipJob, member: string): Promise<void> {
+    await pod.kubernetesOf(member).delete("pods", `${member}-0`);
 }
 
 /** Without this, a later stack would take the data of a retired member over. */

@@ -728,6 +728,14 @@ Role database-a-0-role:
     - apiGroups:
         - ""
       resourceNames:
+        - orders-a-0-0
+      resources:
+        - pods
+      verbs:
+        - get
+    - apiGroups:
+        - ""
+      resourceNames:
         - orders-a-0
       resources:
         - persistentvolumeclaims

@@ -868,6 +868,14 @@ Role database-a-0-role:
       verbs:
         - get
     - apiGroups:
+        - ""
+      resourceNames:
+        - orders-a-0-0
+      resources:
+        - pods
+      verbs:
+        - get
+    - apiGroups:
         - batch
       resourceNames:
         - orders-client

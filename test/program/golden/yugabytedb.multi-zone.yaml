@@ -726,6 +726,14 @@ Role database-a-0-role:
     - apiGroups:
         - ""
       resourceNames:
+        - orders-a-0-0
+      resources:
+        - pods
+      verbs:
+        - get
+    - apiGroups:
+        - ""
+      resourceNames:
         - orders-a-0
       resources:
         - persistentvolumeclaims
@@ -806,6 +814,14 @@ Role database-master-a-0-role:
         - orders-master-a-0
       resources:
         - statefulsets
+      verbs:
+        - get
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-master-a-0-0
+      resources:
+        - pods
       verbs:
         - get
     - apiGroups:

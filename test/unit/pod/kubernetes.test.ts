@@ -56,16 +56,14 @@ async function serving(answers: Answer[], seconds = 20) {
 }
 
 test("requests have the API's paths and share one connection", async () => {
-    const { client, requests, connections } = await serving([FOUND, FOUND, FOUND, FOUND]);
+    const { client, requests, connections } = await serving([FOUND, FOUND, FOUND]);
     expect(await client.get("endpointslices", "orders")).toEqual({ metadata: { uid: "7" } });
     await client.patch("secrets", "orders", { data: { key: null } });
     await client.delete("pods", "orders-a-0-0", { isDryRun: true });
-    await client.delete("pods", "orders-a-0-0", { graceSeconds: 10 });
     expect(requests.map(({ method, url, body }) => `${method!} ${url!} ${body}`)).toEqual([
         "GET /apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/orders ",
         'PATCH /api/v1/namespaces/shop/secrets/orders?fieldManager=quorum {"data":{"key":null}}',
         "DELETE /api/v1/namespaces/shop/pods/orders-a-0-0?dryRun=All ",
-        "DELETE /api/v1/namespaces/shop/pods/orders-a-0-0?gracePeriodSeconds=10 ",
     ]);
     expect(requests[1]!.headers["content-type"]).toBe("application/merge-patch+json");
     expect(connections()).toBe(1);

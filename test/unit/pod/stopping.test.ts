@@ -2,7 +2,7 @@
 // one another. test/engines shows on pods that no row is lost.
 import { rmSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
-import { stop } from "../../../components/pod/agent/main.js";
+import { awaitStart, hasMissedItsStop, stop } from "../../../components/pod/agent/main.js";
 import { closeIfRemoved } from "../../../components/pod/agent/removal.js";
 import { awaitTurn, endTurn } from "../../../components/pod/agent/turns.js";
 import type { AgentVerbs, TurnVerbs } from "../../../components/pod/agent/verbs.js";
@@ -178,6 +178,19 @@ describe("the engine's steps before a stop", () => {
         expect(scene.lines).toEqual(["before its stop: the pooler does not answer"]);
     });
 
+    test.each([
+        [2, 10],
+        [60, 60],
+    ])("leave a server the time to handle SIGTERM: told after %d s, at %d s", async (told, at) => {
+        const scene = new Stopping();
+        const verbs = verbsIn(scene);
+        rmSync(`${scene.pod.paths.run}/stopping`);
+        await awaitStart(scene.first, verbs);
+        await scene.clock.sleep(told);
+        await stop(scene.first, verbs);
+        expect(scene.clock.now()).toBe(at);
+    });
+
     test("do not touch the next server, if the container has restarted during the wait", async () => {
         const scene = new Stopping({}, [A, B]);
         const verbs = verbsIn(scene);
@@ -189,6 +202,18 @@ describe("the engine's steps before a stop", () => {
         expect(verbs.stop).not.toHaveBeenCalled();
         expect(scene.api.record.turn).toBe("");
     });
+});
+
+test.each([
+    ["ends in a deleted pod without a database's container", DELETED, {}, false, true],
+    ["stays for the stop of the database's container", DELETED, { started: "1" }, false, false],
+    ["stays in a pod that is not deleted", {}, {}, false, false],
+    ["stays if the API server does not answer", DELETED, {}, true, false],
+])("an agent that starts %s", async (_, own, files, isAway, ends) => {
+    const scene = new Scene().mount("run", files);
+    scene.api.put("pods", `${A}-0`, own);
+    scene.api.isAway = isAway;
+    expect(await hasMissedItsStop(scene.member(A, {}))).toBe(ends);
 });
 
 describe("the database is closed for writes", () => {

@@ -96,21 +96,6 @@ describe("a member that is planned again while it leaves", () => {
         expect([scene.deleted, scene.set.votes]).toEqual([[`pods/${C}-0`], "111"]);
         expect(scene.api.record).toMatchObject({ members: THREE, leaving: [], retired: [] });
     });
-    test("does not wait for the whole grace period of a pod that ignores SIGTERM", async () => {
-        const scene = new MongoScene([A, B], { retired: [C] });
-        const { before } = scene.api;
-        scene.api.before = (request) => {
-            if (request.method === "DELETE")
-                scene.clock.after(
-                    request.graceSeconds ?? 300,
-                    () => (scene.set.states[C] = "OUTSIDE"),
-                );
-            return before(request);
-        };
-        await scene.membership();
-        expect(scene.set.votes).toBe("111");
-        expect(scene.clock.now()).toBeLessThan(60);
-    });
 });
 
 describe("a retirement that fails gives the vote back", () => {
