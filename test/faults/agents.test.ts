@@ -94,32 +94,48 @@ for (const subject of SUBJECTS) {
             },
         );
 
-        // The process is held for a moment, as on a starved node. The pod's grace period is five minutes.
-        test.each([
-            ["agent", AGENT],
-            ["server", `patroni|${subject.process}`],
-        ])("a pod that is deleted while its %s starts ends within a minute", async (_, program) => {
-            const [member, old] = [...(await namespace.members())].at(-1)!;
+        describe("a pod ends within a minute if it is deleted", () => {
+            const member = `${name}-c-0`;
+            const podNow = async () => (await namespace.members()).get(member);
+            const setImage = (to: string) =>
+                namespace.kubectl("set", "image", `statefulset/${member}`, `${container}=${to}`);
             const successorOf = ({ metadata }: Pod) =>
                 vi.waitUntil(
-                    async () => {
-                        const pod = (await namespace.members()).get(member);
-                        return pod?.metadata.uid !== metadata.uid && pod;
-                    },
+                    () => podNow().then((pod) => pod?.metadata.uid !== metadata.uid && pod),
                     { timeout: 60_000, interval: 100 },
                 );
-            await namespace.deletePod(member);
-            const starting = await successorOf(old);
-            const pid = await vi.waitUntil(async () => (await processesOf(starting, program))[0], {
-                timeout: 60_000,
-                interval: 5,
-            });
-            process.kill(pid, "SIGSTOP");
-            await namespace.deletePod(member);
-            await sleep(3000);
-            await signalPod(starting, program, "CONT");
-            await successorOf(starting);
-            await namespace.ready(3);
+
+            /** Deletes the member's next pod while a program starts in it. The program is held for a moment, as on a starved node. */
+            async function deleteDuringStart(
+                program: string,
+                restart: () => Promise<unknown>,
+                undo?: () => Promise<unknown>,
+            ): Promise<void> {
+                const old = (await podNow())!;
+                await restart();
+                const pod = await successorOf(old);
+                const pid = await vi.waitUntil(async () => (await processesOf(pod, program))[0], {
+                    timeout: 60_000,
+                    interval: 5,
+                });
+                process.kill(pid, "SIGSTOP");
+                await undo?.();
+                await namespace.deletePod(member);
+                await sleep(3000);
+                await signalPod(pod, program, "CONT");
+                await successorOf(pod);
+                await namespace.ready(3);
+            }
+
+            test("while its agent starts, and the database's container has no image yet", () =>
+                deleteDuringStart(
+                    AGENT,
+                    () => setImage("localhost/absent:1"),
+                    () => setImage(image),
+                ));
+
+            test("while its server starts", () =>
+                deleteDuringStart(`patroni|${subject.process}`, () => namespace.deletePod(member)));
         });
     });
 }
