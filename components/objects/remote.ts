@@ -128,9 +128,9 @@ function registerRecordToken(home: Cluster, zone: string): AccountToken {
     const { engine, facts, spec } = home;
     const name = `${objectNames(spec).recordAccess}-${zone}`;
     const someone = facts.members.find((each) => each.zone === zone) ?? facts.first;
-    // Members read StatefulSets in their own Kubernetes cluster.
+    // Members read their StatefulSet and pod in their own Kubernetes cluster.
     const rules = memberAccess(engine, facts, someone).filter(
-        ({ resource }) => resource !== "statefulsets",
+        ({ resource }) => resource !== "statefulsets" && resource !== "pods",
     );
     return registerToken(home, home.metadata(name, "member"), rules);
 }

@@ -55,7 +55,6 @@ export function runAgent({ verbs, commands }: Agent): void {
 
 async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     const { pod, plan } = member;
-    void hasMissedItsStop(member).then((has) => has && process.exit(0));
     const observer = new Observer(member, () => verbs.observe());
     const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
     const growth = new DiskGrowth(member);
@@ -73,6 +72,7 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         },
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
     });
+    every(pod, HANDLER_SECONDS, async () => (await hasMissedItsStop(member)) && process.exit(0));
     every(pod, GROWTH_SECONDS, () => growth.next());
     every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());
@@ -81,12 +81,13 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
 }
 
 /**
- * Whether the pod is being deleted, and the database's container has never started. Kubernetes then sends the agent SIGTERM at once, and as
- * process 1 the agent has ignored it if it had no handler yet. Without an answer of the API server it is false.
+ * Whether the pod is deleted, and the database's container has never started. Kubernetes then sends the agent SIGTERM at once, and as
+ * process 1 the agent has ignored it if it had no handler yet. Rejects if the API server does not answer.
  */
 export async function hasMissedItsStop(member: Member): Promise<boolean> {
-    const own = await member.pod.local.find("pods", `${member.name}-0`).catch(() => undefined);
-    return own?.metadata.deletionTimestamp !== undefined && !member.hasContainer;
+    if (member.hasContainer) return false;
+    const own = await member.pod.local.find("pods", `${member.name}-0`);
+    return (!own || own.metadata.deletionTimestamp !== undefined) && !member.hasContainer;
 }
 
 /** Resolves to the server's command line, or to `undefined` if its container is told to stop first. */
@@ -95,11 +96,13 @@ export async function awaitStart(
     verbs: AgentVerbs,
 ): Promise<readonly string[] | undefined> {
     const isWanted = () => !member.isStopping;
+    member.awaitsStart = true;
     while (isWanted()) {
         try {
             const command = await verbs.start();
             member.waiting = undefined;
             if (!isWanted()) break;
+            member.awaitsStart = false;
             member.startedAt = member.pod.clock.now();
             return command;
         } catch (error) {

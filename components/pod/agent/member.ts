@@ -46,6 +46,8 @@ export class Member<Own = unknown> {
     public recordReadAt = -Infinity;
     /** Why the database is not started yet. */
     public waiting: Waiting | undefined;
+    /** Whether the database's container has asked for a start, and has not got one. It has no server then. */
+    public awaitsStart = false;
     /** When this agent has let the server start, by the pod's clock. */
     public startedAt = -Infinity;
 

@@ -71,6 +71,8 @@ async function awaitedEvent(
 ): Promise<{ readonly until: string } | "needs none" | undefined> {
     const peers = verbs.peers?.(record) ?? record.members;
     if (peers.length < 2 || !peers.includes(member.name)) return "needs none";
+    // It gets no server in this container, and the others may need its server to take part.
+    if (member.awaitsStart) return "needs none";
     const [holder] = without(
         union([record.turn]),
         member.name,

@@ -191,6 +191,14 @@ describe("the engine's steps before a stop", () => {
         expect(scene.clock.now()).toBe(at);
     });
 
+    test("wait for no turn in a container without a server, which the others may need", async () => {
+        const scene = new Stopping({ turn: B }, []);
+        const verbs = verbsIn(scene);
+        expect(await awaitStart(scene.first, verbs)).toBeUndefined();
+        await stop(scene.first, verbs);
+        expect([scene.clock.now(), scene.api.record.turn]).toEqual([0, B]);
+    });
+
     test("do not touch the next server, if the container has restarted during the wait", async () => {
         const scene = new Stopping({}, [A, B]);
         const verbs = verbsIn(scene);
@@ -205,14 +213,13 @@ describe("the engine's steps before a stop", () => {
 });
 
 test.each([
-    ["ends in a deleted pod without a database's container", DELETED, {}, false, true],
-    ["stays for the stop of the database's container", DELETED, { started: "1" }, false, false],
-    ["stays in a pod that is not deleted", {}, {}, false, false],
-    ["stays if the API server does not answer", DELETED, {}, true, false],
-])("an agent that starts %s", async (_, own, files, isAway, ends) => {
+    ["ends in a deleted pod without a database's container", DELETED, {}, true],
+    ["ends in a pod that was deleted by force", undefined, {}, true],
+    ["stays for the stop of the database's container", DELETED, { started: "1" }, false],
+    ["stays in a pod that is not deleted", {}, {}, false],
+])("an agent %s", async (_, own, files, ends) => {
     const scene = new Scene().mount("run", files);
-    scene.api.put("pods", `${A}-0`, own);
-    scene.api.isAway = isAway;
+    if (own) scene.api.put("pods", `${A}-0`, own);
     expect(await hasMissedItsStop(scene.member(A, {}))).toBe(ends);
 });
 
