@@ -332,6 +332,7 @@ describe("a new cluster", () => {
             namespace: "orders",
             credentials: "orders-credentials",
             addons: {},
+            users: {},
             endpoints: {
                 write: "orders.orders.svc.cluster.local:3306",
                 read: "orders-read.orders.svc.cluster.local:3306",
@@ -498,14 +499,17 @@ describe("an update of a running cluster", () => {
     test("to another image checks the members and updates them one by one, without the membership job", async () => {
         const next = await up({ image: "registry.example/mysql:9.7.4" }, first);
         const plan = planBetween(first, next);
-        expect(formatPlan(plan)).toBe(
+        // The reports and the cluster record do not depend on each other, so either may come first.
+        const isReports = ({ name }: { name: string }) => name === "database-reports";
+        expect(formatPlan(plan.filter(isReports))).toContain(
+            'update metadata.annotations["quorum.dev/description"]',
+        );
+        expect(formatPlan(plan.filter((step) => !isReports(step)))).toBe(
             `~  update quorum:index:DatabaseCluster database
        update image
        update pods.orders-a-0
        update pods.orders-b-0
        update pods.orders-c-0
-~  update kubernetes:core/v1:ConfigMap database-reports
-       update metadata.annotations["quorum.dev/description"]
 ~  update kubernetes:discovery.k8s.io/v1:EndpointSlice database-write
        update metadata.annotations["quorum.dev/pods"]
 +- replace kubernetes:batch/v1:Job database-membership-upgrade
