@@ -90,7 +90,7 @@ export const SHORT = {
      */
     others: [
         ...some("engines", "mysql-group postgresql mongodb"),
-        ...some("program", "static-checks manifests refusals admission-policy"),
+        ...some("program", "static-checks manifests refusals admission-policy names package"),
         ...some("library", "entries"),
         ...some("backup", "archive"),
     ],

@@ -11,12 +11,20 @@ export class Connection {
 
     public constructor(private readonly settings: pulumi.Output<ClientSettings>) {}
 
-    /** Returns the answer to a request; `undefined` if there is no kubeconfig, or if the request is refused or fails. */
+    /**
+     * Returns the answer to a request; `undefined` if there is no kubeconfig, or if the request is refused or fails.
+     *
+     * @internal
+     */
     public ask<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
         return this.send(request).catch(() => undefined);
     }
 
-    /** The same with a second try, because a login may expire during a long update. A second failure is thrown. */
+    /**
+     * The same with a second try, because a login may expire during a long update. A second failure is thrown.
+     *
+     * @internal
+     */
     public demand<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
         return this.send(request).catch(() => this.send(request));
     }
