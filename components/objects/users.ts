@@ -99,7 +99,8 @@ export class Users extends pulumi.ComponentResource {
     ) {
         const { engine, facts, spec, named, metadata } = database;
         const name = objectNames(spec).users;
-        super("quorum:index:Users", named(name), {}, { parent: database.parent });
+        // Pulumi passes an alias on only to a child whose name begins with its parent's: here `-users` and `-user-NAME`.
+        super("quorum:index:Users", named(`${spec.name}-user`), {}, { parent: database.parent });
         this.account = registerAccount(database.below(this), metadata(name, COMPONENT), [
             { apiGroup: "", resource: "secrets", names: [name], verbs: ["get"] },
             { ...recordAccess(facts), verbs: ["get"] },

@@ -82,7 +82,7 @@ test("an exporter mounts only its own user's password, and no member's Service s
 
 test("the exporter of Kine's table mounts only Kine's password, and Kine's Service does not select it", async () => {
     const result = await monitored({ addons: '["kine","monitoring"]' });
-    const template = inputOf(result, "Deployment database-monitoring-kine", "spec.template");
+    const template = inputOf(result, "Deployment database-kine-exporter", "spec.template");
     expect(JSON.stringify(template).match(/"secretName":"[^"]*"/g)).toEqual([
         '"secretName":"orders-kine-database"',
     ]);

@@ -17,6 +17,7 @@ test.each<[string, Record<string, unknown>]>([
             addons: ["backup", "kine", "monitoring", "pooler"],
             backup: { store },
             credentials: { rotate: 1 },
+            users: { reports: { access: { app: "read" }, namespaces: ["default"] } },
             access: DOOR,
         },
     ],

@@ -56,9 +56,8 @@ export function registerKineExporter(
         ...each,
         volumeMounts: [...(each.volumeMounts as []), authority],
     }));
-    const addOn = addOnOf(cluster, "monitoring");
     registerInstances(
-        { ...addOn, name: `${addOn.name}-${KINE_TARGET}` },
+        { ...addOnOf(cluster, "monitoring"), name: `${addOnOf(cluster, "kine").name}-exporter` },
         {
             replicas: 1,
             graceSeconds: 5,
