@@ -17,7 +17,9 @@ const SUBJECTS = [
 
 /** Node.js names its process in one of these ways, depending on its release. */
 const AGENT = "node|MainThread";
-const REST_SECONDS = 30;
+const WARM_UP_SECONDS = 30;
+/** Seen: an agent of MySQL at rest used between 9.0 and 10.7 mCPU in five successive periods of 30 s. */
+const REST_SECONDS = 120;
 
 /** The processor time of a process in milliseconds: fields 14 and 15 of its `stat`, in hundredths of a second. */
 function millisecondsOf(pid: number): number {
@@ -44,7 +46,7 @@ for (const subject of SUBJECTS) {
         test("an agent at rest uses at most 10 mCPU and 50 MiB", async () => {
             await trial.up();
             // Node.js compiles an agent's loops in their first rounds.
-            await sleep(REST_SECONDS * 1000);
+            await sleep(WARM_UP_SECONDS * 1000);
             const agents = await Promise.all((await pods()).map((pod) => processesOf(pod, AGENT)));
             const before = agents.flat().map((pid) => [pid, millisecondsOf(pid)] as const);
             await sleep(REST_SECONDS * 1000);
