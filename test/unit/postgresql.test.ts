@@ -213,6 +213,7 @@ describe("access", () => {
                 names: [of.first.name],
                 verbs: ["get"],
             },
+            { apiGroup: "", resource: "pods", names: [`${of.first.name}-0`], verbs: ["get"] },
             { apiGroup: "batch", resource: "cronjobs", names: ["orders-client"], verbs: ["get"] },
             {
                 apiGroup: "",
