@@ -501,8 +501,10 @@ describe("an update of a running cluster", () => {
         const plan = planBetween(first, next);
         // The reports and the cluster record do not depend on each other, so either may come first.
         const isReports = ({ name }: { name: string }) => name === "database-reports";
-        expect(formatPlan(plan.filter(isReports))).toContain(
-            'update metadata.annotations["quorum.dev/description"]',
+        expect(formatPlan(plan.filter(isReports))).toBe(
+            `~  update kubernetes:core/v1:ConfigMap database-reports
+       update metadata.annotations["quorum.dev/description"]
+`,
         );
         expect(formatPlan(plan.filter((step) => !isReports(step)))).toBe(
             `~  update quorum:index:DatabaseCluster database
