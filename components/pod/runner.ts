@@ -6,6 +6,9 @@ import { existsSync, rmSync } from "node:fs";
 import { readText, readTextIfAny, writeShared, writeToPipe } from "./shared-files";
 import { waitFor } from "./wait";
 
+/** The file that the other container writes when it starts. Each start gives it another content. */
+export const STARTED = "started";
+
 /** The seconds beyond a command's time limit after which the other container counts as stopped. */
 const LATE_SECONDS = 10;
 
@@ -49,7 +52,7 @@ export class Runner {
 
     /** Waits for the other container. */
     public static async open(folder: string): Promise<Runner> {
-        const file = `${folder}/started`;
+        const file = `${folder}/${STARTED}`;
         if (!(await waitFor({ seconds: 120, every: 0.1 }, () => existsSync(file)))) {
             throw new Error("the container with the database's programs does not start");
         }
@@ -66,7 +69,7 @@ export class Runner {
 
     /** Whether the other container has restarted. This runner is of no use then. */
     public get isLost(): boolean {
-        return readTextIfAny(`${this.folder}/started`) !== this.started;
+        return readTextIfAny(`${this.folder}/${STARTED}`) !== this.started;
     }
 
     /** The path of a file in the folder that both containers have in memory. */

@@ -6,6 +6,7 @@ import type { AgentPlan } from "../plans";
 import type { Pod } from "../pod";
 import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues } from "../record";
 import type { Waiting } from "../report";
+import { STARTED } from "../runner";
 import { readTextIfAny, writeAt, writeShared } from "../shared-files";
 
 /** Quorum's own small files on the member's disk, by name. */
@@ -31,8 +32,6 @@ export const markersIn = (folder: string): Markers => ({
 
 /** In the folder that the containers share, from the preStop hook until the database's container starts again (scripts/start.sh). */
 const STOPPING = "stopping";
-/** In the same folder, from the start of the database's container (scripts/runner.sh). */
-const STARTED = "started";
 
 const WRITE_ATTEMPTS = 5;
 /** In a major upgrade all members write the record. [Seen: on a busy machine, five conflicts in a row ended an attempt.] */

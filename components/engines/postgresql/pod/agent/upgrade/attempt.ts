@@ -4,7 +4,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { isMajority } from "../../../../../pod/jobs/job";
 import type { Tools } from "../../../../../pod/pod";
 import { type Changes, type MajorUpgrade, union, without } from "../../../../../pod/record";
-import type { Process } from "../../../../../pod/runner";
+import { type Process, STARTED } from "../../../../../pod/runner";
 import { readTextIfAny, writeShared } from "../../../../../pod/shared-files";
 import { waitFor, within } from "../../../../../pod/wait";
 import type { ServerSettings } from "../../plans";
@@ -25,7 +25,7 @@ export const newDataOf = (context: Context): string => `${folderOf(context)}/new
 /** This file has the start time of the server's container while programs of an upgrade may run there. It outlasts a restart of the agent. */
 const usedFile = ({ member }: Context): string => `${member.plan.own.home}/upgrading`;
 const containerOf = ({ member }: Context): string =>
-    readTextIfAny(`${member.pod.paths.run}/started`);
+    readTextIfAny(`${member.pod.paths.run}/${STARTED}`);
 
 export const mayHaveLeftovers = (context: Context): boolean =>
     readTextIfAny(usedFile(context)) === (containerOf(context) || undefined);
