@@ -1,6 +1,7 @@
 // Chooses the member that a connection goes to.
 
 import type { Description } from "../components/plan/description";
+import { podOf } from "../components/plan/names";
 import { MAIN_ROLE } from "../components/plan/topology";
 import type { Cluster } from "./clusters";
 import { Failure } from "./failure";
@@ -71,6 +72,6 @@ export function reachable(cluster: Cluster, member: Member | undefined, lack: st
         throw new Failure(`No member ${lack}. This says why: ${quorum(cluster, "status")}`);
     if (!member.isRemote) return member;
     throw new Failure(
-        `${member.name} is in the Kubernetes cluster of zone ${member.zone}. Use kubectl there, with the pod ${member.name}-0.`,
+        `${member.name} is in the Kubernetes cluster of zone ${member.zone}. Use kubectl there, with the pod ${podOf(member.name)}.`,
     );
 }

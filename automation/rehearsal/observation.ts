@@ -7,7 +7,7 @@ import { falseIfAway, type Kubernetes, type Query, type Resource } from "../../c
 import { mergedLines, sourcesOf } from "../../cli/logs";
 import { asVariable } from "../../components/engines/containers";
 import type { Engine } from "../../components/engines/engine";
-import { objectNames } from "../../components/plan/names";
+import { objectNames, podOf } from "../../components/plan/names";
 import type { ProbeTask, SurveyEnd, TableReading, Writes } from "../../components/pod/jobs/probe";
 import { EMPTY_RECORD, recordOf } from "../../components/pod/record";
 import { waitFor } from "../../components/pod/wait";
@@ -74,7 +74,7 @@ export class Observer {
         await this.await(WRITE_SECONDS, async () => {
             const { preferred, address } = await this.record();
             if (preferred === "") return true;
-            const pod = await this.kubernetes.find("pods", { namespace, name: `${preferred}-0` });
+            const pod = await this.kubernetes.find("pods", { namespace, name: podOf(preferred) });
             return pod?.status?.podIP === address;
         });
     }

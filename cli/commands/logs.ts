@@ -1,6 +1,6 @@
 // `quorum logs`: the logs of members, agents and jobs, merged by time.
 
-import { selectorText } from "../../components/plan/names";
+import { podOf, selectorText } from "../../components/plan/names";
 import { sleep } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
@@ -31,7 +31,7 @@ const OWN_TIME = /^\d\d:\d\d:\d\d /;
 async function checkName(kubernetes: Kubernetes, cluster: Cluster, wanted: string): Promise<void> {
     const situation = situationOf(await readSnapshot(kubernetes, cluster));
     const names = [
-        ...situation.members.flatMap(({ name }) => [name, `${name}-0`]),
+        ...situation.members.flatMap(({ name }) => [name, podOf(name)]),
         ...situation.pods.map(({ metadata }) => metadata.name),
     ];
     if (!names.includes(wanted)) throw noSuchMember(situation, wanted);

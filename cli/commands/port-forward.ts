@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { objectNames } from "../../components/plan/names";
+import { objectNames, podOf } from "../../components/plan/names";
 import { messageOf } from "../../components/pod/log";
 import { openChannels } from "../channels";
 import type { Cluster } from "../clusters";
@@ -41,7 +41,7 @@ export async function forwardPort(
             : reachable(cluster, writerOf(situation), "accepts writes");
         if (name !== previous) print(`New connections go to ${name}.`);
         previous = name;
-        await forward(kubernetes, client, { ...cluster, pod: `${name}-0`, port });
+        await forward(kubernetes, client, { ...cluster, pod: podOf(name), port });
     };
     const server = createServer((client) => {
         client.on("error", () => client.destroy());

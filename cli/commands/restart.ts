@@ -1,5 +1,6 @@
 // `quorum restart`: replaces the members' pods one by one, the primary last. Each member hands over by itself before it stops.
 
+import { podOf } from "../../components/plan/names";
 import { type Clock, SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
@@ -81,7 +82,7 @@ function refuseIfUnsafe(situation: Situation, next: Member): void {
     // The status advises a restart for a server that hangs, however many of them hang.
     const way =
         ["down", "unready"].includes(next.state) && next.pod
-            ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${next.name}-0`)}`
+            ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${podOf(next.name)}`)}`
             : advice;
     const hindrance = startOf(next) && hindranceOf(situation, next);
     const reason =

@@ -2,7 +2,7 @@
 
 import { type Readable, Transform, type Writable } from "node:stream";
 import { WriteStream, ReadStream } from "node:tty";
-import { objectNames } from "../../components/plan/names";
+import { objectNames, podOf } from "../../components/plan/names";
 import { PATHS } from "../../components/pod/paths";
 import { type Channels, openChannels } from "../channels";
 import type { Cluster } from "../clusters";
@@ -52,7 +52,7 @@ export async function runAdminClient(
     if (!report?.server?.acceptsWrites) {
         streams.stderr.write(`No member says that it accepts writes. This is ${name}.\n`);
     }
-    const target = { ...cluster, pod: `${name}-0`, container: situation.description.container };
+    const target = { ...cluster, pod: podOf(name), container: situation.description.container };
     return exec(kubernetes, target, ["--admin", ...args], streams);
 }
 

@@ -1,6 +1,7 @@
 // Puts together what Kubernetes and the agent say about each member, and decides which report still counts. Pure.
 
 import type { DescribedMember, Description } from "../../components/plan/description";
+import { podOf } from "../../components/plan/names";
 import { type ClusterRecord, recordOf } from "../../components/pod/record";
 import { type Report, STALE_SECONDS } from "../../components/pod/report";
 import type { Resource } from "../kubernetes";
@@ -59,7 +60,7 @@ export function situationOf(snapshot: Snapshot): Situation {
 
 function memberOf(snapshot: Snapshot, described: DescribedMember, isPlanned: boolean): Member {
     const { name } = described;
-    const pod = snapshot.pods.find(({ metadata }) => metadata.name === `${name}-0`);
+    const pod = snapshot.pods.find(({ metadata }) => metadata.name === podOf(name));
     const server = pod?.metadata.annotations?.["kubectl.kubernetes.io/default-container"];
     const objects: Objects = {
         ...described,

@@ -1,7 +1,7 @@
 // Why a member does not run, as Kubernetes tells it: by its StatefulSet, claim, pod, node and events. Pure.
 
 import { freeVolume } from "../../components/plan/commands";
-import { objectNames } from "../../components/plan/names";
+import { objectNames, podOf } from "../../components/plan/names";
 import { EMPTY_RECORD } from "../../components/pod/record";
 import type { ContainerStatus, Member, Situation } from "./members";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
@@ -176,7 +176,7 @@ const notCreated: Diagnosis = (situation, { name, pod }) => {
     if (message === "" || seconds < PATIENCE.creating) return undefined;
     return {
         what: `The pod of ${name} has not started for ${duration(seconds)}: ${clause(message)}`,
-        remedy: `Correct that. More is in: ${kubectl(situation, `describe pod ${name}-0`)}`,
+        remedy: `Correct that. More is in: ${kubectl(situation, `describe pod ${podOf(name)}`)}`,
     };
 };
 
@@ -185,6 +185,6 @@ const notStopped: Diagnosis = (situation, { name, pod }) => {
     if (seconds < PATIENCE.stopping) return undefined;
     return {
         what: `The pod of ${name} should have ended ${duration(seconds)} ago: its node or its disk hangs`,
-        remedy: `If its server no longer runs: ${kubectl(situation, `delete pod ${name}-0 --force --grace-period=0`)}`,
+        remedy: `If its server no longer runs: ${kubectl(situation, `delete pod ${podOf(name)} --force --grace-period=0`)}`,
     };
 };

@@ -1,7 +1,7 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
 import { POD_ANNOTATION } from "../../components/plan/description";
-import { objectNames } from "../../components/plan/names";
+import { objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
@@ -178,7 +178,7 @@ function staysOutside(situation: Situation, member: Member): Problem | undefined
 }
 
 const lookInZone = (situation: Situation, { name, zone }: Member): string =>
-    `Look at it in the Kubernetes cluster of zone ${zone}: kubectl --context CONTEXT --namespace ${situation.namespace} describe pod ${name}-0`;
+    `Look at it in the Kubernetes cluster of zone ${zone}: kubectl --context CONTEXT --namespace ${situation.namespace} describe pod ${podOf(name)}`;
 
 function silentAgent(situation: Situation, member: Member): Problem | undefined {
     const { name, state, isRemote, lastReport } = member;

@@ -1,7 +1,7 @@
 // Parts that several engines share: the environment of pods, and access to the API server.
 
 import type { JobFacts, PodFacts } from "../plan/facts";
-import { MAX_SIZE_ANNOTATION, objectNames } from "../plan/names";
+import { MAX_SIZE_ANNOTATION, objectNames, podOf } from "../plan/names";
 import type { Member } from "../plan/topology";
 import type { AccessRule, Condition, Engine } from "./engine";
 
@@ -35,7 +35,7 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
     // A member that will not start again does not wait for others before it stops (pod/agent/turns.ts).
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
     // An agent that starts in a deleted pod ends by itself (pod/agent/main.ts).
-    { apiGroup: "", resource: "pods", names: [`${self.name}-0`], verbs: ["get"] },
+    { apiGroup: "", resource: "pods", names: [podOf(self.name)], verbs: ["get"] },
     ...(engine.memberAccess?.(facts, self) ?? []),
 ];
 

@@ -26,10 +26,12 @@ const ANY_MEMBER = { name: "member", zone: "zone", index: 0, id: 1 };
 
 export function filesOf(engine: Engine, facts: JobFacts): Files {
     const sets = fileSetsOf(engine, facts);
-    const podOf = (member: Member) => podTemplate({ engine, facts, files: { sets }, member });
+    const templateOf = (member: Member) => podTemplate({ engine, facts, files: { sets }, member });
     return {
         sets,
-        pods: Object.fromEntries(facts.members.map((each) => [each.name, planHash(podOf(each))])),
-        roles: planHash(engine.roles.map(({ name: role }) => podOf({ ...ANY_MEMBER, role }))),
+        pods: Object.fromEntries(
+            facts.members.map((each) => [each.name, planHash(templateOf(each))]),
+        ),
+        roles: planHash(engine.roles.map(({ name: role }) => templateOf({ ...ANY_MEMBER, role }))),
     };
 }

@@ -61,6 +61,9 @@ export function oneMemberSelector(spec: Named, member: Member): Record<string, s
     return { "app.kubernetes.io/instance": spec.name, "quorum.dev/member": member.name };
 }
 
+/** The name of a member's pod. Each member has a StatefulSet of its own, with one replica. */
+export const podOf = (member: string): string => `${member}-0`;
+
 /** DNS name of a Service of the cluster. */
 export function serviceAddress(spec: Named, service: string): string {
     return `${service}.${spec.namespace}.svc.${spec.clusterDomain}`;

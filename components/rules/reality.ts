@@ -8,7 +8,7 @@ import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { freeVolume } from "../plan/commands";
-import { objectNames, ownerIn, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
+import { objectNames, ownerIn, podOf, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
 import { engineOf } from "../engines";
@@ -407,7 +407,7 @@ export function checkPasswords(
     if (member !== undefined) {
         const kubectl = `kubectl --namespace ${namespace}`;
         throw new Refusal(
-            `${gone} This command restores it from a running member: ${kubectl} exec ${member.name}-0 --container ${AGENT_CONTAINER} -- node ${programFile("agent")} show-passwords ` +
+            `${gone} This command restores it from a running member: ${kubectl} exec ${podOf(member.name)} --container ${AGENT_CONTAINER} -- node ${programFile("agent")} show-passwords ` +
                 `${engine} | ${kubectl} create --filename - . Then run the update again${adopt ? say(", without quorum:adopt") : ""}.`,
         );
     }

@@ -20,11 +20,12 @@ import {
     identifyingNamespace,
     objectNames,
     ON_DELETE_ANNOTATION,
+    ownerIn,
+    podOf,
+    selectorText,
     STACK_ANNOTATION,
     STACK_ID_ANNOTATION,
     SYSTEM_NAMESPACE,
-    ownerIn,
-    selectorText,
 } from "../plan/names";
 import { prometheusOf } from "../plan/monitoring";
 import { foreignReadsOf, fullName } from "../plan/reads";
@@ -296,7 +297,7 @@ async function readRunning(
             memberOf(
                 each,
                 pods.items.find(
-                    ({ metadata }) => metadata?.name === `${each.metadata?.name ?? ""}-0`,
+                    ({ metadata }) => metadata?.name === podOf(each.metadata?.name ?? ""),
                 ),
             ),
         ),

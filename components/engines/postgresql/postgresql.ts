@@ -12,7 +12,7 @@ import {
     type PodSpec,
 } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
-import { clusterLabels } from "../../plan/names";
+import { clusterLabels, podOf } from "../../plan/names";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { PATHS } from "../../pod/paths";
 import {
@@ -429,7 +429,7 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
         {
             apiGroup: "",
             resource: "pods",
-            names: [`${self.name}-0`],
+            names: [podOf(self.name)],
             verbs: ["patch"],
             only: [STATE_ONLY],
         },

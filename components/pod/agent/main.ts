@@ -4,7 +4,7 @@
 //   node agent.js show-passwords ENGINE   prints the Secret with the passwords, from this pod's files
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { clusterLabels } from "../../plan/names";
+import { clusterLabels, podOf } from "../../plan/names";
 import { messageOf } from "../log";
 import { AGENT_PORT, type AgentPlan } from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
@@ -86,7 +86,7 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
  */
 export async function hasMissedItsStop(member: Member): Promise<boolean> {
     if (member.hasContainer) return false;
-    const own = await member.pod.local.find("pods", `${member.name}-0`);
+    const own = await member.pod.local.find("pods", podOf(member.name));
     return (!own || own.metadata.deletionTimestamp !== undefined) && !member.hasContainer;
 }
 

@@ -2,6 +2,7 @@
 // of its own, so it changes and delays no probe and no decision.
 
 import { quorumCommand, shellWord } from "../../plan/commands";
+import { podOf } from "../../plan/names";
 import type { Observation, Problem } from "../report";
 import type { Member } from "./member";
 import type { Observer } from "./observer";
@@ -83,7 +84,7 @@ export class Obstacles {
 
 /** The command line that runs a program in the database's container of this member. */
 export const commandIn = ({ pod, name }: Member, container: string, ...words: string[]): string =>
-    `kubectl --namespace ${pod.cluster.namespace} exec ${name}-0 --container ${container} -- ${words.map(shellWord).join(" ")}`;
+    `kubectl --namespace ${pod.cluster.namespace} exec ${podOf(name)} --container ${container} -- ${words.map(shellWord).join(" ")}`;
 
 /** The command line that runs the administrator's client on this member. `quorum sql --admin` cannot be sent to a replica. */
 export const adminCommand = (member: Member, container: string, ...args: string[]): string =>

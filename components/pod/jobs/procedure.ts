@@ -5,6 +5,7 @@
 // test/unit/pod/model.test.ts runs it with admission and turns through thousands of histories. Jobs die at any point, two jobs run at once,
 // members restart or lose their disks, and the API server does not answer.
 
+import { podOf } from "../../plan/names";
 import { Refused } from "../log";
 import { isFormed, union, without } from "../record";
 import { allowance, isAllowed, isMajority, unlessRefused } from "./job";
@@ -106,7 +107,7 @@ async function releaseForming(job: MembershipJob): Promise<void> {
                 return;
             // The job may delete pods, but not read them. A dry run of the deletion returns the pod.
             const kubernetes = job.pod.kubernetesOf(forming);
-            const pod = await kubernetes.delete("pods", `${forming}-0`, { isDryRun: true });
+            const pod = await kubernetes.delete("pods", podOf(forming), { isDryRun: true });
             // If this write fails, the pod is looked at again: it may have got a node by then.
             if (pod && !pod.spec.nodeName) await job.pod.records.write(record, { forming: "" });
         },
@@ -205,7 +206,7 @@ async function retire(job: MembershipJob, verbs: MembershipVerbs, member: string
 
 /** Deletes a member's pod. Its StatefulSet creates the next one. */
 export async function restartPod({ pod }: MembershipJob, member: string): Promise<void> {
-    await pod.kubernetesOf(member).delete("pods", `${member}-0`);
+    await pod.kubernetesOf(member).delete("pods", podOf(member));
 }
 
 /** Without this, a later stack would take the data of a retired member over. */

@@ -1,5 +1,6 @@
 // A member that was away for so long that the others no longer have the operations that it lacks (`tooStale`).
 
+import { podOf } from "../../../plan/names";
 import type { Pod } from "../../../pod/pod";
 import { entryOf, type Status } from "./answers";
 import { DATA, DISK } from "./plans";
@@ -11,7 +12,7 @@ export function remedyOfStale({ cluster }: Pod, member: string): string {
     const kubectl = `kubectl --namespace ${cluster.namespace}`;
     return (
         "Remove its data, and it copies everything: " +
-        `${kubectl} exec ${member}-0 --container mongodb -- rm -rf ${DISK}/${DATA}; ${kubectl} delete pod ${member}-0`
+        `${kubectl} exec ${podOf(member)} --container mongodb -- rm -rf ${DISK}/${DATA}; ${kubectl} delete pod ${podOf(member)}`
     );
 }
 

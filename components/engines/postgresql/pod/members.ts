@@ -1,12 +1,13 @@
 // Questions and orders to the members, by Patroni's REST API and by SQL.
 
+import { podOf } from "../../../plan/names";
 import { messageOf } from "../../../pod/log";
 import type { Pod } from "../../../pod/pod";
 import { type ClusterRecord, union, without } from "../../../pod/record";
 import { ADMIN } from "./accounts";
 import { identityOf, type Network, type RestRequest, withSession } from "./network";
 import type { Login, Session } from "./session";
-import { podOf, type Status, View } from "./view";
+import { type Status, View } from "./view";
 
 const REST_SECONDS = 5;
 const SWITCHOVER_SECONDS = 60;

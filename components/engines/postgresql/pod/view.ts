@@ -27,7 +27,6 @@ export interface Status {
 }
 
 /** Patroni, its slots and its streams have the names of pods. */
-export const podOf = (member: string): string => `${member}-0`;
 export const memberOf = (pod: string): string => pod.replace(/-[^-]*$/, "");
 const nameOf = (status: Status): string => memberOf(status.patroni.name);
 

@@ -5,11 +5,8 @@ import type {
     RestRequest,
 } from "../../../../components/engines/postgresql/pod/network.js";
 import type { Login } from "../../../../components/engines/postgresql/pod/session.js";
-import {
-    memberOf,
-    podOf,
-    type Status,
-} from "../../../../components/engines/postgresql/pod/view.js";
+import { memberOf, type Status } from "../../../../components/engines/postgresql/pod/view.js";
+import { podOf } from "../../../../components/plan/names.js";
 import { memberAt } from "../../../../components/pod/pod.js";
 import { A, B, C, Scene } from "../../pod/scene.js";
 import type { RecordValues } from "../../pod/api.js";

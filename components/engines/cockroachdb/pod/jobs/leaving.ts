@@ -1,5 +1,6 @@
 // Decommissions nodes, and undoes that. A member leaves when all of its nodes are decommissioned.
 
+import { podOf } from "../../../../plan/names";
 import { leaves } from "../../../../pod/jobs/members";
 import type { MembershipJob } from "../../../../pod/jobs/verbs";
 import { messageOf, Refused } from "../../../../pod/log";
@@ -137,7 +138,7 @@ export class Decommissioning {
         );
         job.log(
             `if ${member} had been drained already, it stays unready until it is restarted: ` +
-                `kubectl --namespace ${job.pod.cluster.namespace} delete pod ${member}-0`,
+                `kubectl --namespace ${job.pod.cluster.namespace} delete pod ${podOf(member)}`,
         );
     }
 

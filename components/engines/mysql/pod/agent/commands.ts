@@ -1,12 +1,13 @@
 // The agent's commands for people. Each resolves to its answer. The member's server need not be running.
 
+import { podOf } from "../../../../plan/names";
 import { Refused } from "../../../../pod/log";
 import { isFormed } from "../../../../pod/record";
 import { hasOldData, request, REQUEST_SECONDS, withdraw } from "./disk";
 import type { OwnServer } from "./own-server";
 
 const restartOf = ({ member }: OwnServer): string =>
-    `kubectl --namespace ${member.pod.cluster.namespace} delete pod ${member.name}-0`;
+    `kubectl --namespace ${member.pod.cluster.namespace} delete pod ${podOf(member.name)}`;
 
 /** Requests a new copy of this member's data. */
 export async function copyAnew(own: OwnServer): Promise<string> {

@@ -1,6 +1,7 @@
 // What is wrong with a server that answers, and what a person can do about it.
 
 import { X509Certificate } from "node:crypto";
+import { podOf } from "../../../../plan/names";
 import {
     adminCommand,
     changedPassword,
@@ -32,7 +33,7 @@ const printable = (text: string): string =>
 const problem = (what: string, remedy: string): Problem => ({ what: printable(what), remedy });
 
 const logOf = ({ member }: OwnServer): string =>
-    `kubectl --namespace ${member.pod.cluster.namespace} logs ${member.name}-0 --container agent`;
+    `kubectl --namespace ${member.pod.cluster.namespace} logs ${podOf(member.name)} --container agent`;
 
 const ERRORS = ["applier_status_by_coordinator", "applier_status_by_worker", "connection_status"]
     .map(

@@ -6,11 +6,11 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { isIPv6 } from "node:net";
+import { podOf } from "../../../../plan/names";
 import type { ClusterRecord } from "../../../../pod/record";
 import { readTextIfAny, writeShared } from "../../../../pod/shared-files";
 import { ADMIN } from "../accounts";
 import { REST_PORT, SQL_PORT } from "../plans";
-import { podOf } from "../view";
 import type { Context } from "./context";
 
 /** What a reload can change, by the name that the log has for it. */

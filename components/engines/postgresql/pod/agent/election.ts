@@ -2,11 +2,11 @@
 // lead that starts first. So each member writes into the cluster record how far its data goes, before it starts Patroni. When enough have
 // done that, the member with the newest data (newest.ts) starts alone, and the others follow it.
 
+import { podOf } from "../../../../plan/names";
 import { isConflict } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
 import { NO_LAST_LEADER } from "../dcs";
-import { podOf } from "../view";
 import type { Context } from "./context";
 import { canPatroniDecide, electedBy } from "./newest";
 

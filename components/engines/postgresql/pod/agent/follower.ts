@@ -1,10 +1,11 @@
 // Repairs by a replica: it copies all data again if it cannot follow the leader, and it helps Patroni to replace a lost leader.
 
+import { podOf } from "../../../../plan/names";
 import type { ClusterRecord } from "../../../../pod/record";
 import { settingsOf } from "../dcs";
 import { verifiedLogin } from "../members";
 import { withSession } from "../network";
-import { isStreaming, podOf } from "../view";
+import { isStreaming } from "../view";
 import type { Context } from "./context";
 import { missingVoters } from "./votes";
 

@@ -1,12 +1,12 @@
 // The regular work of the member that leads: passwords, the pooler, a full disk, and lost slots.
 
 import { existsSync, readFileSync } from "node:fs";
+import { podOf } from "../../../../plan/names";
 import { type Log, messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
 import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../accounts";
 import type { Traffic } from "../pooler";
 import { named } from "../session";
-import { podOf } from "../view";
 import type { Context } from "./context";
 
 /** The seconds between two rounds. The pause of a pooler during a handover is shorter. */

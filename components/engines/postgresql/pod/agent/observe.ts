@@ -1,9 +1,9 @@
 // What this member reports about its server. At rest that is one query; Patroni is asked only when the server does not answer.
 
+import { podOf } from "../../../../plan/names";
 import { commandIn } from "../../../../pod/agent/obstacles";
 import type { Observation, Problem } from "../../../../pod/report";
 import { MAX_LAG_BYTES, MAX_LAG_MB, type PatroniSettings } from "../plans";
-import { podOf } from "../view";
 import type { Context } from "./context";
 
 export interface ServerState {

@@ -5,11 +5,11 @@
 // without writes, against 1.5 to 1.7 s): the replicas that are not the candidate pause for 2 s, and the old primary starts as a replica
 // only to be stopped again.
 
+import { podOf } from "../../../../plan/names";
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { AgentVerbs } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
 import { waitFor } from "../../../../pod/wait";
-import { podOf } from "../view";
 import type { Context } from "./context";
 
 /**

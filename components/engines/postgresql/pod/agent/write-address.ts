@@ -5,9 +5,9 @@
 // second. Then connections are refused, or get no answer until they time out (measured: 3 s). An address that is replaced in a single write
 // has neither problem.
 
+import { podOf } from "../../../../plan/names";
 import { messageOf, RoundLog } from "../../../../pod/log";
 import { type Changes, type Entries, hasValues } from "../../../../pod/record";
-import { podOf } from "../view";
 import type { Context } from "./context";
 
 /** The seconds until the next round. */

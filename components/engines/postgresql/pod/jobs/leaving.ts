@@ -4,10 +4,11 @@
 // A member that leaves may be the only replica with the last writes. So it is *drained* first: it stops confirming writes, while it still
 // votes in a failover. Then a majority of the others must have all WAL up to that moment.
 
+import { podOf } from "../../../../plan/names";
 import type { MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { without } from "../../../../pod/record";
-import { endOfWal, isStreaming, memberOf, podOf, type Status } from "../view";
+import { endOfWal, isStreaming, memberOf, type Status } from "../view";
 import type { Cluster } from "./cluster";
 
 type LeavingVerbs = Pick<

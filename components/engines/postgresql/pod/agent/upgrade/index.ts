@@ -2,13 +2,13 @@
 // and its next start finishes or undoes the upgrade on the disk, as the record has decided.
 
 import { existsSync, renameSync } from "node:fs";
+import { podOf } from "../../../../../plan/names";
 import { isConflict } from "../../../../../pod/kubernetes";
 import { messageOf, Refused } from "../../../../../pod/log";
 import type { ClusterRecord, MajorUpgrade } from "../../../../../pod/record";
 import { NO_LAST_LEADER } from "../../dcs";
 import { finishUpgrade, MARK } from "../../upgrade/afterwards";
 import { failed, isUndecided } from "../../upgrade/steps";
-import { podOf } from "../../view";
 import type { Context } from "../context";
 import type { Term } from "../write-address";
 import { Attempt, endContainer, folderOf, mayHaveLeftovers, newDataOf } from "./attempt";

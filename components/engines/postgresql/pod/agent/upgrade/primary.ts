@@ -1,5 +1,6 @@
 // The primary's part of a major upgrade (../../upgrade/steps.ts).
 
+import { podOf } from "../../../../../plan/names";
 import { Refused } from "../../../../../pod/log";
 import type { Tools } from "../../../../../pod/pod";
 import { without } from "../../../../../pod/record";
@@ -11,7 +12,6 @@ import { MARK, readOwners } from "../../upgrade/afterwards";
 import { refuseObstacles } from "../../upgrade/obstacles";
 import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
 import { SILENT_SECONDS } from "../../upgrade/steps";
-import { podOf } from "../../view";
 import { OwnServer } from "../own-server";
 import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
 import { type Attempt, folderOf } from "./attempt";

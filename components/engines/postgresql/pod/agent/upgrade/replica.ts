@@ -1,5 +1,6 @@
 // A replica's part of a major upgrade (../../upgrade/steps.ts).
 
+import { podOf } from "../../../../../plan/names";
 import { writeShared } from "../../../../../pod/shared-files";
 import { waitFor } from "../../../../../pod/wait";
 import { superuserLogin } from "../../members";
@@ -7,7 +8,6 @@ import { withSession } from "../../network";
 import type { Session } from "../../session";
 import { commandOf } from "../../upgrade/pg-upgrade";
 import { isUndecided, SILENT_SECONDS } from "../../upgrade/steps";
-import { podOf } from "../../view";
 import { CHECKPOINT_SECONDS } from "../stop";
 import type { Attempt } from "./attempt";
 import { unpack } from "./catalogue";
