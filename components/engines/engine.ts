@@ -448,7 +448,9 @@ export interface Engine {
     /** The npm package by which those programs talk to the database. Left out if they use only the vendor's programs. */
     readonly driver?: Driver;
     readonly member: (facts: PodFacts, member: Member) => MemberPlan;
-    /** Access of a member, in addition to the cluster record, its report and its own StatefulSet. */
+    /** Access of every member in the Kubernetes cluster that has the record, in addition to that record and the reports. */
+    readonly homeAccess?: (facts: PodFacts) => readonly AccessRule[];
+    /** Access of a member in its own Kubernetes cluster, in addition to its StatefulSet and its pod. */
     readonly memberAccess?: (facts: PodFacts, member: Member) => readonly AccessRule[];
     /** What `client.sh` needs in the client pod, for people (client-pod.ts). */
     readonly client: (facts: PodFacts) => Needs;

@@ -22,8 +22,8 @@ export const recordAccess = (facts: PodFacts): AccessRule => ({
     verbs: ["get", "patch"],
 });
 
-/** The rights of a member, except those for its claim. */
-export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): AccessRule[] => [
+/** A member's rights in the Kubernetes cluster that has the record. Members in other clusters get only these there. */
+export const homeAccess = (engine: Engine, facts: PodFacts): AccessRule[] => [
     recordAccess(facts),
     {
         apiGroup: "",
@@ -32,6 +32,12 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
         verbs: ["get", "patch"],
         only: [onlyReports(objectNames(facts.spec).reports)],
     },
+    ...(engine.homeAccess?.(facts) ?? []),
+];
+
+/** The rights of a member, except those for its claim. */
+export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): AccessRule[] => [
+    ...homeAccess(engine, facts),
     // A member that will not start again does not wait for others before it stops (pod/agent/turns.ts).
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
     // An agent that starts in a deleted pod ends by itself (pod/agent/main.ts).

@@ -5,7 +5,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { homeOf, type Member } from "../plan/topology";
-import { memberAccess } from "../engines/shared";
+import { homeAccess } from "../engines/shared";
 import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
@@ -127,12 +127,7 @@ export function registerRemoteClusters(
 function registerRecordToken(home: Cluster, zone: string): AccountToken {
     const { engine, facts, spec } = home;
     const name = `${objectNames(spec).recordAccess}-${zone}`;
-    const someone = facts.members.find((each) => each.zone === zone) ?? facts.first;
-    // Members read their StatefulSet and pod in their own Kubernetes cluster.
-    const rules = memberAccess(engine, facts, someone).filter(
-        ({ resource }) => resource !== "statefulsets" && resource !== "pods",
-    );
-    return registerToken(home, home.metadata(name, "member"), rules);
+    return registerToken(home, home.metadata(name, "member"), homeAccess(engine, facts));
 }
 
 /** The Secret with which the jobs access the other Kubernetes clusters. */

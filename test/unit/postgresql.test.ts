@@ -207,6 +207,7 @@ describe("access", () => {
                 names: ["orders-reports"],
                 verbs: ["get", "patch"],
             },
+            { apiGroup: "batch", resource: "cronjobs", names: ["orders-client"], verbs: ["get"] },
             {
                 apiGroup: "apps",
                 resource: "statefulsets",
@@ -214,7 +215,6 @@ describe("access", () => {
                 verbs: ["get"],
             },
             { apiGroup: "", resource: "pods", names: [`${of.first.name}-0`], verbs: ["get"] },
-            { apiGroup: "batch", resource: "cronjobs", names: ["orders-client"], verbs: ["get"] },
             {
                 apiGroup: "",
                 resource: "configmaps",

@@ -446,7 +446,7 @@ export const mysql: Engine = {
     folder: path.join(__dirname, "pod"),
     driver: "mysql2",
     member,
-    memberAccess: (facts) => [removalAccess(facts)],
+    homeAccess: (facts) => [removalAccess(facts)],
     client: () => ({ credentials: true, certificates: true, scratch: TMP }),
     membership: (facts) => ({ own: jobPlan(facts) }),
     certificates: { keys: "EC", reloaded: true },

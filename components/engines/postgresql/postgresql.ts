@@ -417,7 +417,6 @@ function memberAccess(facts: PodFacts, self: Member): AccessRule[] {
         message: "a member may create only Patroni's ConfigMaps",
     };
     return [
-        removalAccess(facts),
         {
             ...configMaps,
             names: ["config", "leader", "sync"].map(object),
@@ -638,6 +637,7 @@ export const postgresql: Engine = {
     folder: path.join(__dirname, "pod"),
     driver: "pg",
     member,
+    homeAccess: (facts) => [removalAccess(facts)],
     memberAccess,
     client: (facts) => ({ ...programs(facts), credentials: true, certificates: true }),
     membership,

@@ -66,8 +66,7 @@ test("a client whose machine is lost holds its locks for two minutes, and not fo
 });
 
 test("a member can see that the whole database is being removed", () => {
-    const known = facts(specOf());
-    expect(mysql.memberAccess!(known, known.first)).toMatchObject([{ resource: "cronjobs" }]);
+    expect(mysql.homeAccess!(facts(specOf()))).toMatchObject([{ resource: "cronjobs" }]);
 });
 
 describe("disk", () => {
