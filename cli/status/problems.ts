@@ -38,6 +38,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentAgent(situation, member)),
         ...running.map((member) => staysOutside(situation, member)),
         ...failedJobs(situation),
+        ...Object.keys(SERVING_ADDONS).map((addon) => unreadyAddOn(situation, addon)),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         ...members.map((member) => fillingDisk(situation, member)),
@@ -216,6 +217,35 @@ function failedJobs(situation: Situation): Problem[] {
             remedy: `Correct that, and run pulumi up. Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
         };
     });
+}
+
+/** The add-ons through which clients reach the database -> their names in a sentence. */
+const SERVING_ADDONS: Readonly<Record<string, string>> = { kine: "Kine", pooler: "the pooler" };
+
+/** An update creates the Service of an add-on long before its instances. */
+function unreadyAddOn(situation: Situation, addon: string): Problem | undefined {
+    const { services, pods, name } = situation;
+    if (isUpdating(situation) || !services.some((metadata) => componentOf({ metadata }) === addon))
+        return undefined;
+    const instances = pods.filter(
+        (pod) => componentOf(pod) === addon && !pod.metadata.deletionTimestamp,
+    );
+    const unready = instances.filter((pod) => conditionOf(pod, "Ready")?.status !== "True");
+    const stuck = unready.find((pod) => {
+        const since = conditionOf(pod, "Ready")?.lastTransitionTime;
+        return secondsSince(situation, since ?? pod.metadata.creationTimestamp) > START_SECONDS;
+    });
+    if (unready.length < instances.length && !stuck) return undefined;
+    const [title, pod] = [SERVING_ADDONS[addon]!, (stuck ?? unready[0])?.metadata.name];
+    return {
+        what:
+            unready.length === instances.length
+                ? `No instance of ${title} is ready, so its clients cannot reach the database`
+                : `An instance of ${title} is not ready`,
+        remedy: pod
+            ? `Find the cause: ${kubectl(situation, `describe pod ${pod}`)}; ${kubectl(situation, `logs ${pod} --all-containers`)}`
+            : `Restore Deployment ${name}-${addon}: ${REFRESH}`,
+    };
 }
 
 /** The end of the name of a ConfigMap with mounted files (components/engines/files.ts). */

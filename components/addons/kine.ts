@@ -120,9 +120,9 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     }
     const kine: KineAddOn = { ...addOnOf(cluster, "kine"), part };
     const service = registerService(kine, "", "etcd", { port: PORT });
-    const account = registerDatabaseAccount(kine);
-    const ready = cluster.after([account, ...members]);
-    const database = registerDatabase({ ...kine, cluster: ready });
+    // An instance that restarts reads the Secret again. So a new password gets there only just before the job gives it to the database.
+    const account = registerDatabaseAccount({ ...kine, cluster: cluster.after(members) });
+    const database = registerDatabase({ ...kine, cluster: cluster.after([account, ...members]) });
     const certificates = registerServerCertificates(kine, {
         services: [service],
         serviceNames: [kine.name],

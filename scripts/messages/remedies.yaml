@@ -1599,6 +1599,8 @@
 
 - kind: none
   for:
+    - the pooler
+    - password of …
     - accepts writes
     - the cluster; may be left out if there is only
     - a member, or its cluster; may be left out if

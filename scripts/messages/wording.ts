@@ -135,6 +135,7 @@ const placeholderOf = (node: ts.Node): string =>
 
 /** Functions whose result has a better name than their argument. */
 const FORMATS: Readonly<Record<string, string>> = {
+    podOf: "pod",
     duration: "duration",
     formatBytes: "size",
     formatDuration: "duration",

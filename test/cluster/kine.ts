@@ -209,6 +209,13 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await namespace.ready(3);
         });
 
+        test("nothing is lost, and the shop works, while Kine gets a new password", async () => {
+            const password = () => namespace.secret(`${trial.name}-kine-database`, "password");
+            const before = await password();
+            await underLoad("a new password", () => trial.up({ credentials: { rotate: 1 } }));
+            expect(await password()).not.toBe(before);
+        });
+
         test("nothing is lost, and the shop works, while the database is upgraded", () =>
             underLoad("the upgrade", () => trial.up(to)));
 

@@ -8,6 +8,11 @@ import { NO_MICROMAMBA } from "../lacks.js";
 
 const { image, config } = mysqlGroup;
 
+/** What an operator may set for applications. With it, Kine's inserts would never be committed, and its lists would be cut off. */
+const FOR_PEOPLE =
+    "SET autocommit=0, completion_type=1, sql_select_limit=2, max_join_size=100, sql_safe_updates=1";
+
 describe("from 8.4", unless(NO_MICROMAMBA), () => {
-    carriesKine(mysqlGroup, PREVIOUS_MYSQL, { image, version: config["version"] });
+    const from = { ...PREVIOUS_MYSQL, settings: { init_connect: FOR_PEOPLE } };
+    carriesKine(mysqlGroup, from, { image, version: config["version"] });
 });

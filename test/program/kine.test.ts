@@ -30,7 +30,8 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=30s&writeTimeout=30s&max_execution_time=0&transaction_isolation=%27READ-COMMITTED%27",
+        "&timeout=5s&readTimeout=30s&writeTimeout=30s&max_execution_time=0&sql_select_limit=18446744073709551615" +
+        "&autocommit=1&completion_type=0&sql_big_selects=1&sql_safe_updates=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
         "&connect_timeout=5&statement_timeout=0&transaction_timeout=0",
@@ -88,6 +89,9 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
             type.endsWith(":StatefulSet"),
         )) {
             expect(dependsOnTransitively(result, deployment, urn)).toBe(true);
+            // An instance that restarts while members restart must not read a password that the database does not have yet.
+            const secret = named(result, "Secret database-kine-database").urn;
+            expect(dependsOnTransitively(result, secret, urn)).toBe(true);
             expect(dependsOnTransitively(result, urn, deployment)).toBe(false);
         }
     });

@@ -331,7 +331,9 @@ const KINE_READ_SECONDS = 30;
  * - No `tls`: with that parameter Kine would ignore the CA that it is given.
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
  * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
- * - `max_execution_time`: Kine returns a list that the server has cut off as if it were whole.
+ * - `max_execution_time`, `sql_select_limit`: Kine returns a list that the server has cut off as if it were whole.
+ * - `autocommit`, `completion_type`: Kine acknowledges an insert without a commit. `quorum:settings.init_connect` may change both.
+ * - `sql_big_selects`, `sql_safe_updates`: limits for people must not refuse Kine's lists and compactions.
  * - `transaction_isolation`: with MySQL's default, an insert locks the rows that it reads.
  */
 const KINE_PARAMETERS = [
@@ -340,6 +342,11 @@ const KINE_PARAMETERS = [
     `readTimeout=${KINE_READ_SECONDS}s`,
     "writeTimeout=30s",
     "max_execution_time=0",
+    "sql_select_limit=18446744073709551615",
+    "autocommit=1",
+    "completion_type=0",
+    "sql_big_selects=1",
+    "sql_safe_updates=0",
     "transaction_isolation=%27READ-COMMITTED%27",
 ].join("&");
 

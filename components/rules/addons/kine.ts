@@ -65,6 +65,6 @@ export const kine = {
     engineProblems,
     changes,
     removal:
-        "Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. If Kine is added " +
-        "again, control planes need new certificates.",
+        "Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. So does its " +
+        "user kine, whose password no rotation changes any more: lock that user. If Kine is added again, control planes need new certificates.",
 } satisfies AddOn & { changes: unknown };

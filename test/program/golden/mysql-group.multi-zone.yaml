@@ -860,6 +860,14 @@ Role database-a-0-role:
         - get
         - patch
     - apiGroups:
+        - batch
+      resourceNames:
+        - orders-client
+      resources:
+        - cronjobs
+      verbs:
+        - get
+    - apiGroups:
         - apps
       resourceNames:
         - orders-a-0
@@ -873,14 +881,6 @@ Role database-a-0-role:
         - orders-a-0-0
       resources:
         - pods
-      verbs:
-        - get
-    - apiGroups:
-        - batch
-      resourceNames:
-        - orders-client
-      resources:
-        - cronjobs
       verbs:
         - get
     - apiGroups:
@@ -1204,7 +1204,8 @@ StatefulSet database-a-0:
         initContainers:
           - command:
               - node
-              - --max-semi-space-size=1
+              - --min-semi-space-size=2
+              - --max-semi-space-size=2
               - --single-threaded
               - --v8-pool-size=1
               - /quorum/program/agent.js

@@ -886,6 +886,14 @@ Role database-a-0-role:
         - get
         - patch
     - apiGroups:
+        - batch
+      resourceNames:
+        - orders-client
+      resources:
+        - cronjobs
+      verbs:
+        - get
+    - apiGroups:
         - apps
       resourceNames:
         - orders-a-0
@@ -899,14 +907,6 @@ Role database-a-0-role:
         - orders-a-0-0
       resources:
         - pods
-      verbs:
-        - get
-    - apiGroups:
-        - batch
-      resourceNames:
-        - orders-client
-      resources:
-        - cronjobs
       verbs:
         - get
     - apiGroups:
@@ -1329,7 +1329,8 @@ StatefulSet database-a-0:
         initContainers:
           - command:
               - node
-              - --max-semi-space-size=1
+              - --min-semi-space-size=2
+              - --max-semi-space-size=2
               - --single-threaded
               - --v8-pool-size=1
               - /quorum/program/agent.js

@@ -1184,7 +1184,8 @@ StatefulSet database-a-0:
         initContainers:
           - command:
               - node
-              - --max-semi-space-size=1
+              - --min-semi-space-size=2
+              - --max-semi-space-size=2
               - --single-threaded
               - --v8-pool-size=1
               - /quorum/program/agent.js
@@ -1468,7 +1469,8 @@ StatefulSet database-master-a-0:
         initContainers:
           - command:
               - node
-              - --max-semi-space-size=1
+              - --min-semi-space-size=2
+              - --max-semi-space-size=2
               - --single-threaded
               - --v8-pool-size=1
               - /quorum/program/agent.js

@@ -86,6 +86,17 @@ const archive = (baseAge: number, now = NOW * 1000) =>
         checked: { at: now, until: now },
     });
 
+/** Adds an add-on. Each instance has the status of its condition Ready, and the seconds since that has changed. */
+function serves(scene: Scene, addon: string, ...instances: (readonly [string, number])[]): void {
+    const { pods, services } = scene.snapshot;
+    const own = (name: string) => metadata(name, { "app.kubernetes.io/component": addon });
+    const added = instances.map(([status, seconds], at) => ({
+        metadata: own(`orders-${addon}-${at}`),
+        status: { conditions: [{ type: "Ready", status, lastTransitionTime: ago(seconds) }] },
+    }));
+    scene.more = { pods: [...pods, ...added], services: [...services, own(`orders-${addon}`)] };
+}
+
 test.each<[string, (scene: Scene) => unknown, string]>([
     [
         `StatefulSet ${B} is scaled to 0`,
@@ -193,6 +204,21 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         `The pod of ${B} should have ended 90 s ago: its node or its disk hangs`,
         (s) => (s.of(B).podMetadata = { deletionTimestamp: ago(90) }),
         "--force",
+    ],
+    [
+        "No instance of Kine is ready, so its clients cannot reach the database",
+        (s) => serves(s, "kine", ["False", 5], ["False", 5]),
+        "kubectl --namespace shop logs orders-kine-0 --all-containers",
+    ],
+    [
+        "No instance of the pooler is ready, so its clients cannot reach the database",
+        (s) => serves(s, "pooler"),
+        "Restore Deployment orders-pooler: pulumi up --refresh",
+    ],
+    [
+        "An instance of the pooler is not ready",
+        (s) => serves(s, "pooler", ["True", 900], ["False", 900]),
+        "describe pod orders-pooler-1",
     ],
     ["Service orders was deleted", (s) => s.services.shift(), "pulumi up --refresh"],
     ["The cluster record was deleted", (s) => (s.record = undefined), "pulumi up"],
@@ -343,6 +369,7 @@ test("an alarm of the backups needs a person", () => {
 });
 
 test.each<[string, (scene: Scene) => unknown]>([
+    ["an instance of Kine that starts", (s) => serves(s, "kine", ["True", 900], ["False", 20])],
     ["a pod that is being replaced", (s) => (s.of(B).hasPod = false)],
     [
         "a pod that has just begun to wait for a node",

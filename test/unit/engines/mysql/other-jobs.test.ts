@@ -227,7 +227,9 @@ describe("a rotation of passwords", () => {
 
 describe("Kine's job", () => {
     const PASSWORD = keepSecret("password-of-kine");
-    function prepare(scene: MysqlScene) {
+    /** `notes` has a row if this cluster has set the account's password. */
+    function prepare(scene: MysqlScene, notes: object[] = []) {
+        scene.imitation.on(A, /FROM quorum.users/, notes);
         const job = scene.job({
             timeout: 20,
             database: "ki_ne",
@@ -241,25 +243,35 @@ describe("Kine's job", () => {
     test("creates the database, and a user that has no other one and is exempt from policies for people", async () => {
         const scene = new MysqlScene("group");
         expect((await prepare(scene)).hasSucceeded).toBe(true);
-        const exempt =
-            "REQUIRE SSL PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY";
-        // MySQL keeps only one previous password. If the job set the same one twice, that of running instances would end.
+        const exempt = "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY";
+        // The password in the data of another cluster does not stay valid.
         expect(scene.imitation.changes.map((line) => line.replace(`${A}: `, ""))).toEqual([
             "CREATE DATABASE IF NOT EXISTS `ki_ne`",
-            `CREATE USER IF NOT EXISTS 'kine'@'%' IDENTIFIED BY '${PASSWORD}' ${exempt}`,
-            `ALTER USER 'kine'@'%' ${exempt}`,
+            `CREATE USER IF NOT EXISTS 'kine'@'%' IDENTIFIED BY '${PASSWORD}' REQUIRE SSL ${exempt}`,
             "GRANT ALL ON `ki\\_ne`.* TO 'kine'@'%'",
+            expect.stringContaining("CREATE TABLE IF NOT EXISTS quorum.users"),
+            `ALTER USER 'kine'@'%' ${exempt}`,
+            `ALTER USER 'kine'@'%' IDENTIFIED WITH caching_sha2_password BY '${PASSWORD}'`,
+            "ALTER USER 'kine'@'%' DISCARD OLD PASSWORD",
+            "ALTER USER 'kine'@'%' REQUIRE SSL ACCOUNT UNLOCK",
+            expect.stringMatching(
+                /^REPLACE INTO quorum.users VALUES \('password of kine', '.+'\)$/,
+            ),
             "USE `ki_ne`",
             "CREATE TABLE kine",
         ]);
     });
 
-    test("sets the password where the user has another one", async () => {
+    // MySQL keeps only one previous password. If the job set the same one twice, that of running instances would end.
+    test.each([
+        ["keeps the previous password in a rotation", false, ["RETAIN CURRENT PASSWORD"]],
+        ["does not set its own password again", true, []],
+    ])("%s", async (_, hasPassword, ends) => {
         const scene = new MysqlScene("group");
-        scene.imitation.accepts = ({ user }) => user !== "kine";
-        await prepare(scene);
-        expect(scene.imitation.changes).toContain(
-            `${A}: ALTER USER 'kine'@'%' IDENTIFIED BY '${PASSWORD}' RETAIN CURRENT PASSWORD`,
+        scene.imitation.accepts = ({ user }) => user !== "kine" || hasPassword;
+        await prepare(scene, [{ 1: 1 }]);
+        expect(scene.imitation.changes.filter((line) => /ALTER.*(BY|DISCARD)/.test(line))).toEqual(
+            ends.map((end) => `${A}: ALTER USER 'kine'@'%' IDENTIFIED BY '${PASSWORD}' ${end}`),
         );
     });
 

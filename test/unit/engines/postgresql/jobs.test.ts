@@ -181,16 +181,20 @@ describe("Kine's job", () => {
         expect((await prepare(() => [])).changes).toEqual([
             'quorum: CREATE ROLE "kine"',
             PASSWORD,
-            'quorum: CREATE DATABASE "ki_ne" OWNER "kine"',
+            'quorum: CREATE DATABASE "ki_ne" OWNER "kine" TEMPLATE template0 ALLOW_CONNECTIONS false',
             "kine: CREATE TABLE kine ()",
         ]);
     });
 
     test("sets the password of a user that exists", async () => {
-        expect((await prepare(() => [{}])).changes).toEqual([
-            PASSWORD,
-            "kine: CREATE TABLE kine ()",
-        ]);
+        const found = await prepare(({ text }) => (text.includes("pg_auth_members") ? [] : [{}]));
+        expect(found.changes).toEqual([PASSWORD, "kine: CREATE TABLE kine ()"]);
+    });
+
+    test("refuses a user as which another role can act", async () => {
+        const ending = await prepare(() => [{ name: "migrated" }]);
+        expect(ending).toMatchObject({ hasSucceeded: false, changes: [] });
+        expect(JSON.stringify(ending)).toContain("and so control Kubernetes: migrated.");
     });
 
     test("fails if the server does not say whether the user exists", async () => {

@@ -6,10 +6,11 @@ import type { KineAccount } from "../../../../pod/plans";
 import { exactly, FOR_MACHINES } from "../accounts";
 import { literal } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
+import { accountOf, NOTES, setPassword } from "./users";
 
 export async function prepareKine(job: KineJob, servers: Servers, password: string): Promise<void> {
     const { database, user, schema } = job.plan;
-    const [account, identified] = [`'${user}'@'%'`, `IDENTIFIED BY ${literal(password)}`];
+    const account = accountOf(user);
     await job.await(
         "no primary takes writes",
         async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
@@ -18,20 +19,21 @@ export async function prepareKine(job: KineJob, servers: Servers, password: stri
     await servers.run(
         WRITE_SERVICE,
         `CREATE DATABASE IF NOT EXISTS \`${database}\``,
-        `CREATE USER IF NOT EXISTS ${account} ${identified} REQUIRE SSL ${FOR_MACHINES}`,
-        `ALTER USER ${account} REQUIRE SSL ${FOR_MACHINES}`,
+        `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY ${literal(password)} REQUIRE SSL ${FOR_MACHINES}`,
         `GRANT ALL ON \`${exactly(database)}\`.* TO ${account}`,
+        NOTES,
     );
-    // The user has another password in the data of an earlier stack, and after quorum:credentials.rotate. The previous one stays valid for
-    // instances of Kine that are not replaced yet. MySQL keeps one previous password, so the same password must not be set twice.
-    const hasPassword = await job.retry("the primary does not answer", () =>
-        servers.as({ user, password }).acceptsLogin(WRITE_SERVICE),
-    );
-    if (!hasPassword)
-        await servers.run(
-            WRITE_SERVICE,
-            `ALTER USER ${account} ${identified} RETAIN CURRENT PASSWORD`,
+    // After quorum:credentials.rotate, the previous password stays valid for instances of Kine that are not replaced yet. The password in
+    // data that was copied from another cluster must end at once.
+    await job.retry("the password cannot be set", async () => {
+        const { cluster } = await servers.stateOf(WRITE_SERVICE);
+        const note = [`password of ${user}`, cluster].map(literal).join(", ");
+        const own = await servers.ask(WRITE_SERVICE, (sql) =>
+            sql(`SELECT 1 FROM quorum.users WHERE (name, note) = (${note})`),
         );
+        await setPassword(servers, { user, password, keepsPrevious: own.length > 0 });
+        await servers.run(WRITE_SERVICE, `REPLACE INTO quorum.users VALUES (${note})`);
+    });
     await job.step("make the schema");
     await servers.run(WRITE_SERVICE, `USE \`${database}\``, schema);
 }

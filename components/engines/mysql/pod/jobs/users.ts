@@ -22,11 +22,11 @@ const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
 };
 
 /** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
-const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
+export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
 
 const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.user LEFT JOIN quorum.users ON name = user WHERE host = '%'`;
 
-const accountOf = (user: string): string => `${literal(user)}@'%'`;
+export const accountOf = (user: string): string => `${literal(user)}@'%'`;
 
 /** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
 async function endSlowLogins(sql: Sql): Promise<void> {
@@ -37,25 +37,32 @@ async function endSlowLogins(sql: Sql): Promise<void> {
     await disconnect(sql, `${isLogin} AND id IN (${begun.join()})`);
 }
 
+const accepts = (servers: Servers, user: string, password: string): Promise<boolean> =>
+    servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
+
+/** Gives an account a password, and unlocks it. This can run twice. */
+export async function setPassword(
+    servers: Servers,
+    { user, password, keepsPrevious }: NewPassword,
+): Promise<void> {
+    const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
+    const account = `ALTER USER ${accountOf(user)}`;
+    const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
+    const by = `BY ${literal(password)}`;
+    await run(`${account} ${FOR_MACHINES}`);
+    if (!keepsPrevious) {
+        const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
+        return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
+    }
+    await run(unlocking);
+    // MySQL keeps one previous password, so the same password must not be set twice.
+    if (await accepts(servers, user, password)) return;
+    const change = `${account} IDENTIFIED ${by}`;
+    await run(`${change} RETAIN CURRENT PASSWORD`).catch(ifPasswordIsEmpty(() => run(change)));
+}
+
 export function usersVerbs(servers: Servers): UsersVerbs {
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
-    const accepts = (user: string, password: string) =>
-        servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
-    const setPassword = async ({ user, password, keepsPrevious }: NewPassword) => {
-        const account = `ALTER USER ${accountOf(user)}`;
-        const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
-        const by = `BY ${literal(password)}`;
-        await run(`${account} ${FOR_MACHINES}`);
-        if (!keepsPrevious) {
-            const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
-            return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
-        }
-        await run(unlocking);
-        // MySQL keeps one previous password, so the same password must not be set twice.
-        if (await accepts(user, password)) return;
-        const change = `${account} IDENTIFIED ${by}`;
-        await run(`${change} RETAIN CURRENT PASSWORD`).catch(ifPasswordIsEmpty(() => run(change)));
-    };
     return {
         isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
         accounts: async (member) => {
@@ -98,10 +105,11 @@ export function usersVerbs(servers: Servers): UsersVerbs {
             }),
         createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),
         setPasswords: async (passwords) => {
-            for (const each of passwords) await setPassword(each);
+            for (const each of passwords) await setPassword(servers, each);
         },
         logIn: async (user, password) => {
-            if (!(await accepts(user, password))) throw new Error("the primary refuses it");
+            if (!(await accepts(servers, user, password)))
+                throw new Error("the primary refuses it");
         },
     };
 }

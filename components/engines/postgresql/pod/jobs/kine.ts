@@ -2,12 +2,17 @@
 
 import { type Revisions, revisionsQuery, SCRAPE_SECONDS } from "../../../../pod/jobs/kine-exporter";
 import type { KineJob } from "../../../../pod/jobs/verbs";
+import { Refused } from "../../../../pod/log";
 import type { KineAccount } from "../../../../pod/plans";
 import type { Pod } from "../../../../pod/pod";
 import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
 import { adminLogin, verifiedLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
 import { named, type Session } from "../session";
+
+/** The members of a role, except for administrators. A role with CREATEROLE may have made it, and kept a membership. */
+const MEMBERS = `SELECT DISTINCT rolname AS name FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = member
+    WHERE roleid = to_regrole($1) AND NOT rolsuper AND rolname <> '${ADMIN}' ORDER BY 1`;
 
 export async function prepareKine(job: KineJob, password: string, network: Network) {
     const { pod, plan } = job;
@@ -27,7 +32,6 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
         runEach(session, [
             // Kine's statements must see what others committed between them, whatever isolation an operator sets for other databases.
             `ALTER DATABASE ${named(plan.database)} SET default_transaction_isolation = 'read committed'`,
-            `REVOKE CONNECT ON DATABASE ${named(plan.database)} FROM PUBLIC`,
             "SET search_path = public",
             plan.schema,
         ]),
@@ -42,18 +46,30 @@ async function createDatabase(job: KineJob, session: Session, password: string):
         await job.step(`make user ${user}`);
         await session.rows(`CREATE ROLE ${named(user)}`);
     }
+    const others = (await session.rows<{ name: string }>(MEMBERS, user)).map(({ name }) => name);
+    if (others.length > 0) {
+        throw new Refused(
+            `these roles can act as ${user}, and so control Kubernetes: ${others.join(", ")}. ` +
+                `As the superuser, run this for each of them: REVOKE ${named(user)} FROM ROLE_NAME CASCADE`,
+        );
+    }
     // Every run sets the password: in the data of an earlier stack, the user has the password of that stack.
     await runEach(session, [
         HIDE_STATEMENTS,
         `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
+        `GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`,
     ]);
     if (await lacks("SELECT oid FROM pg_database WHERE datname = $1", database)) {
         await job.step(`make database ${database}`);
-        await runEach(session, [
-            `GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`,
-            `CREATE DATABASE ${named(database)} OWNER ${named(user)}`,
-        ]);
+        // Any user's session in template1 would stop the copy. A session that begins before the REVOKE would stay.
+        await session.rows(
+            `CREATE DATABASE ${named(database)} OWNER ${named(user)} TEMPLATE template0 ALLOW_CONNECTIONS false`,
+        );
     }
+    await runEach(session, [
+        `REVOKE CONNECT ON DATABASE ${named(database)} FROM PUBLIC`,
+        `ALTER DATABASE ${named(database)} ALLOW_CONNECTIONS true`,
+    ]);
 }
 
 export async function kineRevisions(
