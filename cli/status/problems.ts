@@ -80,6 +80,11 @@ function undescribed(situation: Situation): Problem {
     };
 }
 
+const deletedService = (name: string): Problem => ({
+    what: `Service ${name} was deleted`,
+    remedy: `Recreate it: ${REFRESH}`,
+});
+
 function missingObjects(situation: Situation): Problem[] {
     const { description, record, services, statefulSets } = situation;
     // The first update creates all of these before the first member.
@@ -88,10 +93,7 @@ function missingObjects(situation: Situation): Problem[] {
         .filter(({ metadata }) => description!.members.some(({ name }) => name === metadata.name))
         .map(({ metadata }) => metadata.name);
     return [
-        ...missing([...description!.services, ...ofMembers], namesOf(services)).map((name) => ({
-            what: `Service ${name} was deleted`,
-            remedy: `Recreate it: ${REFRESH}`,
-        })),
+        ...missing([...description!.services, ...ofMembers], namesOf(services)).map(deletedService),
         ...(record
             ? []
             : [{ what: "The cluster record was deleted", remedy: "Recreate it: pulumi up" }]),
@@ -222,14 +224,20 @@ function failedJobs(situation: Situation): Problem[] {
 /** The add-ons through which clients reach the database -> their names in a sentence. */
 const SERVING_ADDONS: Readonly<Record<string, string>> = { kine: "Kine", pooler: "the pooler" };
 
-/** An update creates the Service of an add-on long before its instances. */
 function unreadyAddOn(situation: Situation, addon: string): Problem | undefined {
-    const { services, pods, name } = situation;
-    if (isUpdating(situation) || !services.some((metadata) => componentOf({ metadata }) === addon))
-        return undefined;
-    const instances = pods.filter(
-        (pod) => componentOf(pod) === addon && !pod.metadata.deletionTimestamp,
+    const name = `${situation.name}-${addon}`;
+    const service = situation.services.find((each) => each.name === name);
+    // An evicted pod stays in the list, beside its replacement.
+    const instances = situation.pods.filter(
+        (pod) =>
+            componentOf(pod) === addon &&
+            !pod.metadata.deletionTimestamp &&
+            !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
     );
+    if (!service) return instances.length > 0 ? deletedService(name) : undefined;
+    // An update creates the Service long before the instances.
+    if (isUpdating(situation) || secondsSince(situation, service.creationTimestamp) < START_SECONDS)
+        return undefined;
     const unready = instances.filter((pod) => conditionOf(pod, "Ready")?.status !== "True");
     const stuck = unready.find((pod) => {
         const since = conditionOf(pod, "Ready")?.lastTransitionTime;
@@ -244,7 +252,7 @@ function unreadyAddOn(situation: Situation, addon: string): Problem | undefined 
                 : `An instance of ${title} is not ready`,
         remedy: pod
             ? `Find the cause: ${kubectl(situation, `describe pod ${pod}`)}; ${kubectl(situation, `logs ${pod} --all-containers`)}`
-            : `Restore Deployment ${name}-${addon}: ${REFRESH}`,
+            : `Restore Deployment ${name}: ${REFRESH}`,
     };
 }
 

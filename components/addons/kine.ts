@@ -7,7 +7,7 @@ import type { ClusterSpec } from "../specification/spec";
 import { objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
 import type { KinePlan } from "../pod/plans";
-import { readText } from "../engines/bundle";
+import { hashOf, readText } from "../engines/bundle";
 import { jobContainers } from "../engines/containers";
 import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
 import { resources } from "../engines/requests";
@@ -136,7 +136,7 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     const deployment = registerInstances(kine, {
         replicas: spec.kine!.replicas,
         graceSeconds: GRACE_SECONDS,
-        annotations: followingForm(part),
+        annotations: followingEndpoint(kine),
         containers: [kineContainer(kine)],
         volumes: [certificatesVolume(kine), ...authorityOf(kine).volumes],
         after: [account, database, certificates],
@@ -180,12 +180,14 @@ function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): k8s.core.v
     );
 }
 
-/** Annotations of pods that use Kine's password. Another {@link KinePart.passwordEnd} makes another password, and replaces these pods. */
-const followingForm = ({ passwordEnd }: KinePart): Record<string, string> =>
-    passwordEnd === undefined ? {} : { "quorum.dev/password-end": passwordEnd };
+/** Annotations of pods that read Kine's Secret when they start. Other parameters or another {@link KinePart.passwordEnd} replace them. */
+const followingEndpoint = ({ cluster, part }: KineAddOn): Record<string, string> => ({
+    "quorum.dev/endpoint": hashOf(part.endpoint(cluster.facts, part.passwordEnd ?? "")),
+});
 
 /** Registers the job that creates Kine's database, its user and the schema, as far as they are missing. */
-function registerDatabase({ cluster, part }: KineAddOn): k8s.batch.v1.Job {
+function registerDatabase(kine: KineAddOn): k8s.batch.v1.Job {
+    const { cluster, part } = kine;
     const { engine, facts, spec } = cluster;
     const names = namesOf(spec);
     const plan: Omit<KinePlan, "own"> = {
@@ -198,7 +200,7 @@ function registerDatabase({ cluster, part }: KineAddOn): k8s.batch.v1.Job {
         name: names.database,
         component: "kine-job",
         // Another password runs the job again.
-        annotations: { ...followingPasswords(spec), ...followingForm(part) },
+        annotations: { ...followingPasswords(spec), ...followingEndpoint(kine) },
         containers: jobContainers(engine, facts, "kine", part.database(facts), plan),
         seconds: spec.membershipTimeout,
         // Every step can run twice.

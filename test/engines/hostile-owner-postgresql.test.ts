@@ -125,7 +125,7 @@ test("a database that the owner has created with Kine's name gets none of Kine's
     await owner("CREATE DATABASE kine");
     await as({ database: "kine" }, "GRANT ALL ON SCHEMA public TO PUBLIC");
     const { exitCode, output } = await scripts.kineJob();
-    expect(output).toContain("must be owner of database kine");
+    expect(output).toContain("database kine exists, and belongs to app");
     expect(exitCode).not.toBe(0);
     expect(await as({ database: "kine" }, "SELECT to_regclass('kine')")).toEqual([null]);
     await owner("DROP DATABASE kine");

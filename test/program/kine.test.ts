@@ -34,7 +34,7 @@ const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string)
         "&autocommit=1&completion_type=0&sql_big_selects=1&sql_safe_updates=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
-        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0",
+        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&synchronous_commit=on",
 };
 
 /** The settings that the add-on brings. A change of them restarts the members. */

@@ -87,12 +87,19 @@ const archive = (baseAge: number, now = NOW * 1000) =>
     });
 
 /** Adds an add-on. Each instance has the status of its condition Ready, and the seconds since that has changed. */
-function serves(scene: Scene, addon: string, ...instances: (readonly [string, number])[]): void {
+function serves(
+    scene: Scene,
+    addon: string,
+    ...instances: [string, number, phase?: string][]
+): void {
     const { pods, services } = scene.snapshot;
     const own = (name: string) => metadata(name, { "app.kubernetes.io/component": addon });
-    const added = instances.map(([status, seconds], at) => ({
+    const added = instances.map(([status, seconds, phase], at) => ({
         metadata: own(`orders-${addon}-${at}`),
-        status: { conditions: [{ type: "Ready", status, lastTransitionTime: ago(seconds) }] },
+        status: {
+            phase,
+            conditions: [{ type: "Ready", status, lastTransitionTime: ago(seconds) }],
+        },
     }));
     scene.more = { pods: [...pods, ...added], services: [...services, own(`orders-${addon}`)] };
 }
@@ -219,6 +226,14 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "An instance of the pooler is not ready",
         (s) => serves(s, "pooler", ["True", 900], ["False", 900]),
         "describe pod orders-pooler-1",
+    ],
+    [
+        "Service orders-kine was deleted",
+        (s) => {
+            serves(s, "kine", ["True", 900]);
+            delete s.more.services;
+        },
+        "pulumi up --refresh",
     ],
     ["Service orders was deleted", (s) => s.services.shift(), "pulumi up --refresh"],
     ["The cluster record was deleted", (s) => (s.record = undefined), "pulumi up"],
@@ -370,6 +385,7 @@ test("an alarm of the backups needs a person", () => {
 
 test.each<[string, (scene: Scene) => unknown]>([
     ["an instance of Kine that starts", (s) => serves(s, "kine", ["True", 900], ["False", 20])],
+    ["an evicted instance", (s) => serves(s, "kine", ["True", 900], ["False", 900, "Failed"])],
     ["a pod that is being replaced", (s) => (s.of(B).hasPod = false)],
     [
         "a pod that has just begun to wait for a node",

@@ -187,12 +187,14 @@ describe("Kine's job", () => {
     });
 
     test("sets the password of a user that exists", async () => {
-        const found = await prepare(({ text }) => (text.includes("pg_auth_members") ? [] : [{}]));
+        const found = await prepare(({ text }) =>
+            text.includes("pg_auth_members") ? [] : [{ owner: "kine" }],
+        );
         expect(found.changes).toEqual([PASSWORD, "kine: CREATE TABLE kine ()"]);
     });
 
     test("refuses a user as which another role can act", async () => {
-        const ending = await prepare(() => [{ name: "migrated" }]);
+        const ending = await prepare(() => [{ name: "migrated", owner: "kine" }]);
         expect(ending).toMatchObject({ hasSucceeded: false, changes: [] });
         expect(JSON.stringify(ending)).toContain("and so control Kubernetes: migrated.");
     });

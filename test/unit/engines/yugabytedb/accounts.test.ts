@@ -100,7 +100,7 @@ test("Kine's database is created, and its own user makes the schema", async () =
     expect((await kine()).hasSucceeded).toBe(true);
     expect(changes()).toEqual([
         `${UNLOGGED} CREATE ROLE kine LOGIN PASSWORD '${PASSWORD}'`,
-        `${UNLOGGED} ALTER ROLE kine PASSWORD '${PASSWORD}'`,
+        `${UNLOGGED} ALTER ROLE kine LOGIN PASSWORD '${PASSWORD}'`,
         "CREATE DATABASE ki_ne OWNER kine",
         "ALTER DATABASE ki_ne SET default_transaction_isolation = 'read committed'",
         KINE.schema,
@@ -116,7 +116,7 @@ test("Kine's user of an earlier stack gets the new password", async () => {
     const { kine, changes } = server(() => "1");
     await kine();
     expect(changes().filter((text) => /ROLE|CREATE DATABASE/.test(text))).toEqual([
-        `${UNLOGGED} ALTER ROLE kine PASSWORD '${PASSWORD}'`,
+        `${UNLOGGED} ALTER ROLE kine LOGIN PASSWORD '${PASSWORD}'`,
     ]);
 });
 

@@ -10,6 +10,8 @@ import { adminLogin, verifiedLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
 import { named, type Session } from "../session";
 
+const OWNER = "SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = $1";
+
 /** The members of a role, except for administrators. A role with CREATEROLE may have made it, and kept a membership. */
 const MEMBERS = `SELECT DISTINCT rolname AS name FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = member
     WHERE roleid = to_regrole($1) AND NOT rolsuper AND rolname <> '${ADMIN}' ORDER BY 1`;
@@ -40,9 +42,13 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
 
 async function createDatabase(job: KineJob, session: Session, password: string): Promise<void> {
     const { user, database } = job.plan;
-    const lacks = async (query: string, name: string) =>
-        (await session.rows(query, name)).length === 0;
-    if (await lacks("SELECT oid FROM pg_roles WHERE rolname = $1", user)) {
+    const [found] = await session.rows<{ owner: string }>(OWNER, database);
+    if (found && found.owner !== user) {
+        throw new Refused(
+            `database ${database} exists, and belongs to ${found.owner}. Kine needs that name: rename the database, or drop it`,
+        );
+    }
+    if ((await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", user)).length === 0) {
         await job.step(`make user ${user}`);
         await session.rows(`CREATE ROLE ${named(user)}`);
     }
@@ -50,7 +56,8 @@ async function createDatabase(job: KineJob, session: Session, password: string):
     if (others.length > 0) {
         throw new Refused(
             `these roles can act as ${user}, and so control Kubernetes: ${others.join(", ")}. ` +
-                `As the superuser, run this for each of them: REVOKE ${named(user)} FROM ROLE_NAME CASCADE`,
+                `As the superuser, run this for each of them: REVOKE ${named(user)} FROM ROLE_NAME CASCADE. ` +
+                `Then: GRANT ${named(user)} TO ${ADMIN} WITH ADMIN TRUE; ALTER ROLE ${named(user)} RESET ALL`,
         );
     }
     // Every run sets the password: in the data of an earlier stack, the user has the password of that stack.
@@ -59,7 +66,7 @@ async function createDatabase(job: KineJob, session: Session, password: string):
         `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
         `GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`,
     ]);
-    if (await lacks("SELECT oid FROM pg_database WHERE datname = $1", database)) {
+    if (!found) {
         await job.step(`make database ${database}`);
         // Any user's session in template1 would stop the copy. A session that begins before the REVOKE would stay.
         await session.rows(

@@ -46,7 +46,7 @@ export async function prepareKine(job: KineJob, password: string): Promise<void>
     await job.await("SQL is not answered", () => answers(job));
     await createUser(job, user, password);
     // In the data of an earlier stack, the user has the password of that stack.
-    await sql(job, `${UNLOGGED} ALTER ROLE ${user} PASSWORD '${password}'`);
+    await sql(job, `${UNLOGGED} ALTER ROLE ${user} LOGIN PASSWORD '${password}'`);
     await createDatabase(job, database, user);
     // Kine's statements must see what others committed between them.
     await sql(
