@@ -235,8 +235,10 @@ function unreadyAddOn(situation: Situation, addon: string): Problem | undefined 
             !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
     );
     if (!service) return instances.length > 0 ? deletedService(name) : undefined;
-    // An update creates the Service long before the instances.
-    if (isUpdating(situation) || secondsSince(situation, service.creationTimestamp) < START_SECONDS)
+    // An update creates the Service at once, and the instances only after it has restarted the members.
+    const isNew = secondsSince(situation, service.creationTimestamp) < START_SECONDS;
+    const isRestarting = situation.members.some(({ state }) => state !== "ready");
+    if (isUpdating(situation) || isNew || (isRestarting && instances.length === 0))
         return undefined;
     const unready = instances.filter((pod) => conditionOf(pod, "Ready")?.status !== "True");
     const stuck = unready.find((pod) => {

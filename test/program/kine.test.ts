@@ -258,7 +258,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         expect(
             removed.messages.filter(({ severity }) => severity === "info").map(({ text }) => text),
         ).toEqual([
-            "orders: Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. If Kine is added again, control planes need new certificates.",
+            "orders: Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. So does its user kine, whose password no rotation changes any more: lock that user. If Kine is added again, control planes need new certificates.",
         ]);
     });
 });

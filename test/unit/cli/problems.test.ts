@@ -386,6 +386,13 @@ test("an alarm of the backups needs a person", () => {
 test.each<[string, (scene: Scene) => unknown]>([
     ["an instance of Kine that starts", (s) => serves(s, "kine", ["True", 900], ["False", 20])],
     ["an evicted instance", (s) => serves(s, "kine", ["True", 900], ["False", 900, "Failed"])],
+    [
+        "an add-on that waits for the restart of a member",
+        (s) => {
+            s.of(B).hasPod = false;
+            serves(s, "kine");
+        },
+    ],
     ["a pod that is being replaced", (s) => (s.of(B).hasPod = false)],
     [
         "a pod that has just begun to wait for a node",

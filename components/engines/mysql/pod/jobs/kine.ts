@@ -24,12 +24,13 @@ export async function prepareKine(job: KineJob, servers: Servers, password: stri
         NOTES,
     );
     // After quorum:credentials.rotate, the previous password stays valid for instances of Kine that are not replaced yet. The password in
-    // data that was copied from another cluster must end at once.
+    // data that was copied from another cluster must end at once, and so must that of a locked user.
     await job.retry("the password cannot be set", async () => {
         const { cluster } = await servers.stateOf(WRITE_SERVICE);
         const note = [`password of ${user}`, cluster].map(literal).join(", ");
         const own = await servers.ask(WRITE_SERVICE, (sql) =>
-            sql(`SELECT 1 FROM quorum.users WHERE (name, note) = (${note})`),
+            sql(`SELECT 1 FROM quorum.users, mysql.user WHERE (name, note) = (${note})
+                AND (user, host, account_locked) = (${literal(user)}, '%', 'N')`),
         );
         await setPassword(servers, { user, password, keepsPrevious: own.length > 0 });
         await servers.run(WRITE_SERVICE, `REPLACE INTO quorum.users VALUES (${note})`);

@@ -53,19 +53,22 @@ async function createDatabase(job: KineJob, session: Session, password: string):
         await session.rows(`CREATE ROLE ${named(user)}`);
     }
     const others = (await session.rows<{ name: string }>(MEMBERS, user)).map(({ name }) => name);
+    // Every run sets the password: in the data of an earlier stack, the user has the password of that stack. A refusal comes afterwards if
+    // Kine may run already, because an instance that restarts reads the new password.
+    if (found || others.length === 0) {
+        await runEach(session, [
+            HIDE_STATEMENTS,
+            `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
+        ]);
+    }
     if (others.length > 0) {
         throw new Refused(
             `these roles can act as ${user}, and so control Kubernetes: ${others.join(", ")}. ` +
                 `As the superuser, run this for each of them: REVOKE ${named(user)} FROM ROLE_NAME CASCADE. ` +
-                `Then: GRANT ${named(user)} TO ${ADMIN} WITH ADMIN TRUE; ALTER ROLE ${named(user)} RESET ALL`,
+                `If Quorum has not created the role ${user}, end its sessions, and drop it and its database`,
         );
     }
-    // Every run sets the password: in the data of an earlier stack, the user has the password of that stack.
-    await runEach(session, [
-        HIDE_STATEMENTS,
-        `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
-        `GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`,
-    ]);
+    await session.rows(`GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`);
     if (!found) {
         await job.step(`make database ${database}`);
         // Any user's session in template1 would stop the copy. A session that begins before the REVOKE would stay.
