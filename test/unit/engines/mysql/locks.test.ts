@@ -110,6 +110,17 @@ describe("the agent of a group's member", () => {
         expect(await run(20, { ...HOLDS, id: 9 })).toEqual(ended);
     });
 
+    test.each([
+        ["a replica, which may be elected", B, 0.3],
+        ["the primary", A, 1],
+    ])("at rest beside %s looks again in time", async (_, primary, seconds) => {
+        const scene = new MysqlScene("group", { ...FORMED, primary });
+        const rounds = new Rounds(scene.ownServer());
+        scene.imitation.on(A, LOCKS, []);
+        for (let count = 0; count < 4; count++) await rounds.next();
+        expect(await rounds.next()).toBe(seconds);
+    });
+
     test("that starts beside a primary ends only a session that replication waits for", async () => {
         expect(await agentIn(new MysqlScene("group"))(4, HOLDS, BLOCKS)).toEqual([`${A}: KILL 8`]);
     });

@@ -62,7 +62,8 @@ export class Rounds {
             const sql = await this.own.held();
             if (!isGroup) pause = ROUND_SECONDS;
             const decision = await (isGroup ? this.inGroup(sql) : this.withoutGroup(sql));
-            if (decision === undefined) return pause;
+            // No write waits for the agent of a group's primary: the successor's agent writes the next address.
+            if (decision === undefined) return this.resting?.isPrimary ? ROUND_SECONDS : pause;
             this.memory = decision.memory;
             this.problems = problemsIn(decision, name);
             const isDone = await this.take(decision.steps, sql);
