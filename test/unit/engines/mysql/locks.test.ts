@@ -111,13 +111,18 @@ describe("the agent of a group's member", () => {
     });
 
     test.each([
-        ["a replica, which may be elected", B, 0.3],
-        ["the primary", A, 1],
-    ])("at rest beside %s looks again in time", async (_, primary, seconds) => {
+        ["a replica, which may be elected", B, 9, 0.3],
+        ["a primary that sessions may still block", A, 2, 0.3],
+        ["the primary", A, 9, 1],
+    ])("at rest beside %s looks again in time", async (_, primary, age, seconds) => {
         const scene = new MysqlScene("group", { ...FORMED, primary });
         const rounds = new Rounds(scene.ownServer());
         scene.imitation.on(A, LOCKS, []);
-        for (let count = 0; count < 4; count++) await rounds.next();
+        for (let second = 0; second < age; second++) {
+            await rounds.next();
+            await scene.clock.sleep(1);
+        }
+        await rounds.next();
         expect(await rounds.next()).toBe(seconds);
     });
 

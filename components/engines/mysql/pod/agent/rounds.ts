@@ -62,8 +62,7 @@ export class Rounds {
             const sql = await this.own.held();
             if (!isGroup) pause = ROUND_SECONDS;
             const decision = await (isGroup ? this.inGroup(sql) : this.withoutGroup(sql));
-            // No write waits for the agent of a group's primary: the successor's agent writes the next address.
-            if (decision === undefined) return this.resting?.isPrimary ? ROUND_SECONDS : pause;
+            if (decision === undefined) return this.leadsAtRest ? ROUND_SECONDS : pause;
             this.memory = decision.memory;
             this.problems = problemsIn(decision, name);
             const isDone = await this.take(decision.steps, sql);
@@ -82,6 +81,11 @@ export class Rounds {
     private get awaitsHandover(): boolean {
         const { handover, primary } = this.record ?? EMPTY_RECORD;
         return handover !== "" && [primary, this.own.member.name].includes(handover);
+    }
+
+    /** Whether the server is a group's open primary. The agent of its successor writes the next address, so this one may look less often. */
+    private get leadsAtRest(): boolean {
+        return this.resting?.isReadOnly === false && this.takeover.isOver;
     }
 
     /** Resolves to `undefined` if nothing has changed. */

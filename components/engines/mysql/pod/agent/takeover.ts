@@ -18,6 +18,11 @@ export class Takeover {
 
     public constructor(private readonly own: OwnServer) {}
 
+    /** Whether the server is the primary, and has applied the transactions of the previous one. */
+    public get isOver(): boolean {
+        return this.dueAt === Infinity;
+    }
+
     /** Runs with every look at the server's place. It asks nothing once the primary has applied the transactions of the previous one. */
     public async look(sql: Sql, { isPrimary }: Place): Promise<void> {
         const { clock, log } = this.own.member.pod;
