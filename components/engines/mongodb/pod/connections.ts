@@ -35,6 +35,12 @@ const OPTIONS: MongoClientOptions = {
     heartbeatFrequencyMS: 3600 * 1000,
 };
 
+/**
+ * By default each client wakes up ten times a second to look at its pool of connections. The driver also checks a connection before each
+ * use. Its constructor does not take this option.
+ */
+const INTERNAL_OPTIONS = { minPoolSizeCheckFrequencyMS: 60 * 1000 };
+
 /** `authorities` returns the certificates that are trusted now. */
 export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
     const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
@@ -47,6 +53,7 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
                 auth: login ?? { username: "quorum", password: pod.password("admin-password") },
             }),
         });
+        Object.assign(client.options, INTERNAL_OPTIONS);
         // After a refused connection the driver would try again until its time is up.
         const opened = new Promise((resolve, reject) => {
             client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));

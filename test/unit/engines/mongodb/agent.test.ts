@@ -135,21 +135,6 @@ test("a member with an empty disk initiates no set in a cluster that is formed",
     expect(scene.set.asked("replSetInitiate")).toEqual([]);
 });
 
-test("an agent at rest seldom looks for duties, but soon after each start of its server", async () => {
-    const scene = new MongoScene();
-    const { member, verbs } = scene.agent(B);
-    const looksWithin = async (seconds: number) => {
-        const before = scene.set.asked("hello").length;
-        await scene.clock.sleep(seconds);
-        return scene.set.asked("hello").length - before;
-    };
-    verbs.run!();
-    await looksWithin(1);
-    expect(await looksWithin(60)).toBe(3);
-    member.startedAt = scene.clock.now();
-    expect(await looksWithin(6)).toBe(1);
-});
-
 test("a returning member removes its old data, once for each return", async () => {
     const scene = new MongoScene([A, B], { returning: { [C]: "7" } });
     const { member, verbs } = scene.agent(C);

@@ -3,9 +3,8 @@
 import { every } from "../../../../pod/agent/loops";
 import type { AgentVerbs, Stop } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
-import { isFormed, without } from "../../../../pod/record";
+import { without } from "../../../../pod/record";
 import { healthyIn, takesPart } from "../answers";
-import { OWED } from "../configuration";
 import { handOver } from "../handover";
 import { reloadCertificates } from "./certificates";
 import { continueForming } from "./forming";
@@ -19,8 +18,6 @@ import { reclaimVote } from "./vote";
 /** The seconds between two looks for a duty, and between two steps while the cluster is formed. */
 const DUTY_SECONDS = 5;
 const FORMING_SECONDS = 0.5;
-/** The seconds between two looks once the running server has taken part, and was owed no vote. Only new certificates wait for them. */
-const RESTING_SECONDS = 20;
 
 export function agentVerbs(server: Server): AgentVerbs {
     const { member, set } = server;
@@ -43,30 +40,16 @@ export function agentVerbs(server: Server): AgentVerbs {
         },
         stop: (why) => stepDown(server, why),
         run: () => {
-            every(member.pod, 1, async () => {
-                if (await continueForming(server)) return FORMING_SECONDS;
-                return isFormed(member.record) && DUTY_SECONDS;
+            const restartIfRemoved = restarter(server);
+            every(member.pod, 1, async () => (await continueForming(server)) && FORMING_SECONDS);
+            every(member.pod, DUTY_SECONDS, async () => {
+                const hello = await set.helloIfAny(member.name);
+                await restartIfRemoved(hello);
+                if (!hello) return;
+                await reclaimVote(server, hello);
+                if (takesPart(hello)) await reloadCertificates(server);
             });
-            every(member.pod, DUTY_SECONDS, dutiesOf(server));
         },
-    };
-}
-
-/** Returns one look for duties. */
-function dutiesOf(server: Server): () => Promise<void> {
-    const { member, set } = server;
-    const restartIfRemoved = restarter(server);
-    let settledAt = -Infinity;
-    return async () => {
-        const now = member.pod.clock.now();
-        if (settledAt > member.startedAt && now - settledAt < RESTING_SECONDS) return;
-        const hello = await set.helloIfAny(member.name);
-        await restartIfRemoved(hello);
-        if (!hello) return;
-        await reclaimVote(server, hello);
-        if (!takesPart(hello)) return;
-        await reloadCertificates(server);
-        if (hello.tags?.[OWED] === undefined) settledAt = now;
     };
 }
 
