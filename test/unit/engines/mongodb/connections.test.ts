@@ -1,7 +1,9 @@
 // The real driver against an imitated server that speaks MongoDB's wire protocol over TLS.
+import { createHook } from "node:async_hooks";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { sender } from "../../../../components/engines/mongodb/pod/connections.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
@@ -79,4 +81,15 @@ onLinux("a password with special characters reaches the login", async () => {
     const { send, commands } = await open(OWN);
     await expect(send({ member: MEMBER }, { buildInfo: 1 })).rejects.toMatchObject({ code: 18 });
     expect(commands).toContain("saslStart");
+});
+
+onLinux("an idle connection does not wake the agent", async () => {
+    const { send } = await open(OWN);
+    await send(ANONYMOUS, { hello: 1 });
+    const created: string[] = [];
+    const hook = createHook({ init: (_, type) => void created.push(type) }).enable();
+    await sleep(1500);
+    hook.disable();
+    // The test and its runner have timers, too. The driver would add ten each second.
+    expect(created.filter((type) => type === "Timeout").length).toBeLessThan(5);
 });
