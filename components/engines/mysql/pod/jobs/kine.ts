@@ -6,7 +6,7 @@ import type { KineAccount } from "../../../../pod/plans";
 import { exactly, FOR_MACHINES } from "../accounts";
 import { literal } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
-import { accountOf, NOTES, setPassword } from "./users";
+import { accountOf, NOTES, setPassword } from "./logins";
 
 export async function prepareKine(job: KineJob, servers: Servers, password: string): Promise<void> {
     const { database, user, schema } = job.plan;

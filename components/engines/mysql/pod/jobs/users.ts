@@ -3,11 +3,12 @@
 import { randomUUID } from "node:crypto";
 import type { AccessLevel, Right } from "../../../../specification/rights";
 import { ENDING } from "../../../../pod/jobs/passwords";
-import type { NewPassword, UsersVerbs } from "../../../../pod/jobs/verbs";
-import { exactly, FOR_MACHINES, ifPasswordIsEmpty } from "../accounts";
+import type { UsersVerbs } from "../../../../pod/jobs/verbs";
+import { exactly } from "../accounts";
 import { literal, type Sql } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
 import { connections, disconnect } from "../statements";
+import { accepts, accountOf, NOTES, setPassword } from "./logins";
 
 /** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
 const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
@@ -21,12 +22,7 @@ const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
     replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
 };
 
-/** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
-export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
-
 const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.user LEFT JOIN quorum.users ON name = user WHERE host = '%'`;
-
-export const accountOf = (user: string): string => `${literal(user)}@'%'`;
 
 /** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
 async function endSlowLogins(sql: Sql): Promise<void> {
@@ -35,30 +31,6 @@ async function endSlowLogins(sql: Sql): Promise<void> {
     if (begun.length === 0) return;
     await sql("DO SLEEP(1)");
     await disconnect(sql, `${isLogin} AND id IN (${begun.join()})`);
-}
-
-const accepts = (servers: Servers, user: string, password: string): Promise<boolean> =>
-    servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
-
-/** Gives an account a password, and unlocks it. This can run twice. */
-export async function setPassword(
-    servers: Servers,
-    { user, password, keepsPrevious }: NewPassword,
-): Promise<void> {
-    const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
-    const account = `ALTER USER ${accountOf(user)}`;
-    const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
-    const by = `BY ${literal(password)}`;
-    await run(`${account} ${FOR_MACHINES}`);
-    if (!keepsPrevious) {
-        const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
-        return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
-    }
-    await run(unlocking);
-    // MySQL keeps one previous password, so the same password must not be set twice.
-    if (await accepts(servers, user, password)) return;
-    const change = `${account} IDENTIFIED ${by}`;
-    await run(`${change} RETAIN CURRENT PASSWORD`).catch(ifPasswordIsEmpty(() => run(change)));
 }
 
 export function usersVerbs(servers: Servers): UsersVerbs {

@@ -9,6 +9,7 @@ import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
 import { adminLogin, verifiedLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
 import { named, type Session } from "../session";
+import { createClosed, opening } from "./new-database";
 
 const OWNER = "SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = $1";
 
@@ -71,15 +72,9 @@ async function createDatabase(job: KineJob, session: Session, password: string):
     await session.rows(`GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`);
     if (!found) {
         await job.step(`make database ${database}`);
-        // Any user's session in template1 would stop the copy. A session that begins before the REVOKE would stay.
-        await session.rows(
-            `CREATE DATABASE ${named(database)} OWNER ${named(user)} TEMPLATE template0 ALLOW_CONNECTIONS false`,
-        );
+        await createClosed(session, database, user);
     }
-    await runEach(session, [
-        `REVOKE CONNECT ON DATABASE ${named(database)} FROM PUBLIC`,
-        `ALTER DATABASE ${named(database)} ALLOW_CONNECTIONS true`,
-    ]);
+    await session.rows(opening(database));
 }
 
 export async function kineRevisions(

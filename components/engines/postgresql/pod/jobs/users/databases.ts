@@ -6,6 +6,7 @@ import type { UsersJob } from "../../../../../pod/jobs/verbs";
 import { ADMIN } from "../../accounts";
 import { runEach } from "../../network";
 import { named, type Session } from "../../session";
+import { createClosed, opening } from "../new-database";
 import { roleOf } from "./roles";
 
 const KINDS = ["SCHEMA", "TABLE", "SEQUENCE"] as const;
@@ -67,10 +68,7 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
     const database = `DATABASE ${named(name)}`;
     if (!found) {
         await job.step(`create database ${name}`);
-        // Every user can connect to template1: an open session would stop the copy, and a large object would be copied.
-        await session.rows(
-            `CREATE ${database} OWNER ${named(owner)} TEMPLATE template0 ALLOW_CONNECTIONS false`,
-        );
+        await createClosed(session, name, owner);
     } else if (found.owner !== owner && name !== pod.cluster.database) {
         if (!found.isOfSuperuser) {
             throw new Refused(
@@ -93,7 +91,7 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
     // A temporary table can take the place of a real one in the owner's functions, so the access `read` has none.
     await session.rows(`GRANT CONNECT ON ${database} TO ${reading!}, ${ADMIN};
         GRANT CONNECT, TEMPORARY ON ${database} TO ${writing.join(", ")};
-        REVOKE ALL ON ${database} FROM PUBLIC; ALTER ${database} ALLOW_CONNECTIONS true`);
+        ${opening(name)}`);
 }
 
 const allowsConnections = async (session: Session, name: string): Promise<boolean> =>
