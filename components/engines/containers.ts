@@ -25,12 +25,7 @@ export const METRICS: Port = { ...METRICS_PORT, scope: "peer" };
  * agent waits most of the time, so it also has a small young generation, and no threads for the garbage collector.
  */
 const NODE_OPTIONS = {
-    agent: [
-        "--min-semi-space-size=2",
-        "--max-semi-space-size=2",
-        "--single-threaded",
-        "--v8-pool-size=1",
-    ],
+    agent: ["--max-semi-space-size=1", "--single-threaded", "--v8-pool-size=1"],
     others: ["--no-concurrent-recompilation", "--no-concurrent-sparkplug"],
 };
 

@@ -1329,8 +1329,7 @@ StatefulSet database-a-0:
         initContainers:
           - command:
               - node
-              - --min-semi-space-size=2
-              - --max-semi-space-size=2
+              - --max-semi-space-size=1
               - --single-threaded
               - --v8-pool-size=1
               - /quorum/program/agent.js
