@@ -80,11 +80,6 @@ function undescribed(situation: Situation): Problem {
     };
 }
 
-const deletedService = (name: string): Problem => ({
-    what: `Service ${name} was deleted`,
-    remedy: `Recreate it: ${REFRESH}`,
-});
-
 function missingObjects(situation: Situation): Problem[] {
     const { description, record, services, statefulSets } = situation;
     // The first update creates all of these before the first member.
@@ -93,7 +88,10 @@ function missingObjects(situation: Situation): Problem[] {
         .filter(({ metadata }) => description!.members.some(({ name }) => name === metadata.name))
         .map(({ metadata }) => metadata.name);
     return [
-        ...missing([...description!.services, ...ofMembers], namesOf(services)).map(deletedService),
+        ...missing([...description!.services, ...ofMembers], namesOf(services)).map((name) => ({
+            what: `Service ${name} was deleted`,
+            remedy: `Recreate it: ${REFRESH}`,
+        })),
         ...(record
             ? []
             : [{ what: "The cluster record was deleted", remedy: "Recreate it: pulumi up" }]),
@@ -227,6 +225,7 @@ const SERVING_ADDONS: Readonly<Record<string, string>> = { kine: "Kine", pooler:
 function unreadyAddOn(situation: Situation, addon: string): Problem | undefined {
     const name = `${situation.name}-${addon}`;
     const service = situation.services.find((each) => each.name === name);
+    if (!service) return undefined;
     // An evicted pod stays in the list, beside its replacement.
     const instances = situation.pods.filter(
         (pod) =>
@@ -234,7 +233,6 @@ function unreadyAddOn(situation: Situation, addon: string): Problem | undefined 
             !pod.metadata.deletionTimestamp &&
             !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
     );
-    if (!service) return instances.length > 0 ? deletedService(name) : undefined;
     // An update creates the Service at once, and the instances only after it has restarted the members.
     const isNew = secondsSince(situation, service.creationTimestamp) < START_SECONDS;
     const isRestarting = situation.members.some(({ state }) => state !== "ready");

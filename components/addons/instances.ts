@@ -86,12 +86,11 @@ type Service = Partial<k8s.types.input.core.v1.ServiceSpec> & {
 /** Registers a Service in front of the instances. */
 export function registerService(
     addOn: ClusterAddOn,
-    suffix: string,
+    name: string,
     portName: string,
     { port, targetPort = port, ...rest }: Service,
 ): k8s.core.v1.Service {
     const { cluster, kind } = addOn;
-    const name = `${addOn.name}${suffix}`;
     return new k8s.core.v1.Service(
         cluster.named(`${name}-service`),
         {

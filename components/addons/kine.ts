@@ -4,7 +4,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
-import { objectNames, serviceAddress } from "../plan/names";
+import { addOnServices, objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
 import type { KinePlan } from "../pod/plans";
 import { hashOf, readText } from "../engines/bundle";
@@ -119,7 +119,7 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         );
     }
     const kine: KineAddOn = { ...addOnOf(cluster, "kine"), part };
-    const service = registerService(kine, "", "etcd", { port: PORT });
+    const service = registerService(kine, addOnServices(spec).kine.clients, "etcd", { port: PORT });
     // An instance that restarts reads the Secret again. So a new password gets there only just before the job gives it to the database.
     const account = registerDatabaseAccount({ ...kine, cluster: cluster.after(members) });
     const database = registerDatabase({ ...kine, cluster: cluster.after([account, ...members]) });

@@ -4,7 +4,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
-import { objectNames, serviceAddress } from "../plan/names";
+import { addOnServices, objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
 import { running } from "../engines/containers";
 import type { ContainerPlan } from "../engines/engine";
@@ -91,18 +91,19 @@ export class Pooler extends pulumi.ComponentResource {
 function registerPooler(cluster: Cluster, { database, logins }: AddOnArgs): PoolerOutput {
     const pooler = addOnOf(cluster, "pooler");
     const { spec } = cluster;
-    const services = PROCESSES.map(({ suffix, port }) =>
-        registerService(pooler, suffix, "postgresql", { port: PORT, targetPort: port }),
+    const names = addOnServices(spec).pooler;
+    const services = PROCESSES.map(({ name, port }) =>
+        registerService(pooler, names[name], "postgresql", { port: PORT, targetPort: port }),
     );
     // With this Service, each instance has an address of its own, also while it starts or stops. A pause must reach all of them.
-    const each = registerService(pooler, "-instances", "admin", {
+    const each = registerService(pooler, names.instances, "admin", {
         port: PROCESSES[0].port,
         clusterIP: "None",
         publishNotReadyAddresses: true,
     });
     const certificates = registerServerCertificates(pooler, {
         services,
-        serviceNames: PROCESSES.map(({ suffix }) => `${pooler.name}${suffix}`),
+        serviceNames: PROCESSES.map(({ name }) => names[name]),
         days: CERTIFICATE_DAYS,
         clients: false,
         // PgBouncer reads the certificate when it starts.
@@ -143,11 +144,10 @@ function registerPooler(cluster: Cluster, { database, logins }: AddOnArgs): Pool
         after: [...database, each, configuration.resource, certificates],
     });
     const settled = (value: string): pulumi.Output<string> => deployment.id.apply(() => value);
-    const endpoint = (suffix: string) =>
-        settled(`${serviceAddress(spec, `${pooler.name}${suffix}`)}:${PORT}`);
+    const endpoint = (service: string) => settled(`${serviceAddress(spec, service)}:${PORT}`);
     return {
-        write: endpoint(""),
-        read: endpoint("-read"),
+        write: endpoint(names.writes),
+        read: endpoint(names.reads),
         certificates: settled(certificatesOf(pooler)),
     };
 }

@@ -4,7 +4,7 @@ import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { periodsOf } from "../plan/backup";
 import { type Description, DESCRIPTION_ANNOTATION } from "../plan/description";
-import { objectNames } from "../plan/names";
+import { addOnServices, objectNames } from "../plan/names";
 import { STORAGE_DRIVERS } from "../rules/storage";
 import type { Cluster } from "./cluster";
 
@@ -62,6 +62,9 @@ function descriptionOf({ engine, facts, files }: Cluster): Description {
         services: [
             ...engine.services.map(({ suffix }) => spec.name + suffix),
             objectNames(spec).peers,
+            ...Object.entries(addOnServices(spec))
+                .filter(([addOn]) => spec.addons.some((each) => each === addOn))
+                .flatMap(([, services]) => Object.values(services)),
         ],
         members: facts.chain.map(({ name, role, zone }) => ({
             name,

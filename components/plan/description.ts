@@ -15,6 +15,7 @@ export interface Description {
     readonly consolePort?: number | undefined;
     /** Whether the Service for writes leads to the address in the cluster record. Otherwise it leads to all ready members. */
     readonly followsRecord: boolean;
+    /** The Services of the database and of its add-ons, without those of single members. */
     readonly services: readonly string[];
     /** The planned members, in the order in which an update restarts them. */
     readonly members: readonly DescribedMember[];

@@ -103,6 +103,16 @@ export const objectNames = (spec: Pick<Named, "name" | "namespace">) => ({
     policy: `${spec.name}.${spec.namespace}.quorum.dev`,
 });
 
+/** The Services through which clients and members reach an add-on. */
+export const addOnServices = ({ name }: Pick<Named, "name">) => ({
+    kine: { clients: `${name}-kine` },
+    pooler: {
+        writes: `${name}-pooler`,
+        reads: `${name}-pooler-read`,
+        instances: `${name}-pooler-instances`,
+    },
+});
+
 /** The beginning of the namespace of a rehearsal's copy (docs/rehearse.md). */
 export const COPY_PREFIX = "quorum-rehearsal-";
 

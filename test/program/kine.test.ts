@@ -230,7 +230,11 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
 
     test("is added to a cluster that has its settings without a change of a member", async () => {
         const plan = planBetween(without, await withKine(engine, {}, without));
-        expect(namesOf(plan, "update")).toEqual(["database", "database-reached"]);
+        expect(namesOf(plan, "update")).toEqual([
+            "database",
+            "database-reached",
+            "database-reports",
+        ]);
         expect(namesOf(plan, "replace")).toEqual([]);
         expect(namesOf(plan, "delete")).toEqual([]);
         expect(namesOf(plan, "create")).toHaveLength(15);

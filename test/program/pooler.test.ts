@@ -1,6 +1,7 @@
 // The add-on pooler in the whole program, on a fake engine: its resources, their rights, and the places of the passwords. The tests do
 // not prove that transactions wait in the pooler: test/engines/postgresql-pooler.test.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
+import { type Description, DESCRIPTION_ANNOTATION } from "../../components/plan/description.js";
 import {
     runProgram,
     secretsSweep,
@@ -9,7 +10,7 @@ import {
     type RunResult,
 } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
-import { inputOf } from "./registered.js";
+import { inputOf, kindAndName } from "./registered.js";
 
 const CONFIG = {
     name: "orders",
@@ -53,10 +54,33 @@ describe("the pooler", () => {
             "database-pooler-read-service",
             "database-pooler-service",
         ]);
-        expect(namesOf(plan, "update")).toEqual(["database", "database-reached"]);
+        expect(namesOf(plan, "update")).toEqual([
+            "database",
+            "database-reached",
+            "database-reports",
+        ]);
         expect(namesOf(plan, "replace")).toEqual([]);
         expect(namesOf(plan, "delete")).toEqual([]);
         expect(effectiveSteps(planBetween(result, await withPooler({}, result)))).toEqual([]);
+    });
+
+    test("quorum status is told of every Service, so that it finds a deleted one", async () => {
+        for (const run of [without, await withPooler({ addons: '["kine","pooler"]' })]) {
+            const annotations = inputOf(
+                run,
+                "ConfigMap database-reports",
+                "metadata.annotations",
+            ) as Record<string, string>;
+            const { services, members } = JSON.parse(
+                annotations[DESCRIPTION_ANNOTATION]!,
+            ) as Description;
+            const registered = run.resources
+                .filter(({ type }) => type.endsWith(":Service"))
+                .map((service) => inputOf(run, kindAndName(service), "metadata.name"));
+            expect([...services, ...members.map(({ name }) => name)].sort()).toEqual(
+                registered.sort(),
+            );
+        }
     });
 
     test("has one process for writes and one for reads, which share the connections", () => {

@@ -230,8 +230,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     [
         "Service orders-kine was deleted",
         (s) => {
-            serves(s, "kine", ["True", 900]);
-            delete s.more.services;
+            s.description = { services: ["orders", "orders-kine"] };
         },
         "pulumi up --refresh",
     ],

@@ -5,6 +5,7 @@
 // pause that was forgotten. Every command has a time limit and no command fails, so no member waits for the pooler for ever.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { addOnServices } from "../../../plan/names";
 import type { Pod } from "../../../pod/pod";
 import { ADMIN, verifierOf } from "./accounts";
 import { type Network, withSession } from "./network";
@@ -60,7 +61,7 @@ export class Pooler {
 
     /** With the dot at the end of the name, the resolver tries no other name. */
     private instances(): Promise<string[]> {
-        const service = this.pod.serviceHost(`${this.pod.cluster.name}-pooler-instances`);
+        const service = this.pod.serviceHost(addOnServices(this.pod.cluster).pooler.instances);
         return this.network.addressesOf(`${service}.`).catch(() => []);
     }
 
