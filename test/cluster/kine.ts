@@ -16,6 +16,7 @@ import {
 } from "../../sandbox/kine.js";
 import { removePrometheus } from "../../sandbox/monitoring/prometheus.js";
 import { awaitShop, deployShop } from "../../sandbox/shop/shop.js";
+import { quorum } from "./command.js";
 import type { EtcdClient } from "./etcd-client.js";
 import type { FaultSubject } from "./faults.js";
 import { kineClients, kineInstances, WITH_KINE } from "./kine-instances.js";
@@ -215,6 +216,39 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await underLoad("a new password", () => trial.up({ credentials: { rotate: 1 } }));
             expect(await password()).not.toBe(before);
         });
+
+        test.runIf(engine === "postgresql")(
+            "the instances keep working if Kine's job refuses a new password",
+            async () => {
+                const asAdmin = async (text: string) => {
+                    const { all, exitCode } = await quorum([
+                        "sql",
+                        trial.name,
+                        "--admin",
+                        "--",
+                        "--command",
+                        text,
+                    ]);
+                    expect(exitCode, all).toBe(0);
+                };
+                const rotated = { credentials: { rotate: 2 } };
+                await asAdmin("GRANT kine TO app");
+                await trial.refused(rotated, "these roles can act as kine");
+                await asAdmin(
+                    "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'kine'",
+                );
+                await eventually("a write on a new connection", 30, () =>
+                    withKine((client) =>
+                        client.put(`/after-refusal/${Date.now()}`, 0).then(() => true),
+                    ),
+                );
+                expect((await quorum(["status", trial.name])).all).toContain(
+                    "The kine-database job has failed",
+                );
+                await asAdmin("REVOKE kine FROM app CASCADE");
+                await underLoad("a new password after a refusal", () => trial.up(rotated));
+            },
+        );
 
         test("nothing is lost, and the shop works, while the database is upgraded", () =>
             underLoad("the upgrade", () => trial.up(to)));

@@ -193,9 +193,9 @@ describe("Kine's job", () => {
         expect(found.changes).toEqual([PASSWORD, "kine: CREATE TABLE kine ()"]);
     });
 
-    test("refuses a user as which another role can act, but does not lock running instances out", async () => {
+    test("refuses a user as which another role can act, and keeps the password of running instances", async () => {
         const ending = await prepare(() => [{ name: "migrated", owner: "kine" }]);
-        expect(ending).toMatchObject({ hasSucceeded: false, changes: [PASSWORD] });
+        expect(ending).toMatchObject({ hasSucceeded: false, changes: [] });
         expect(JSON.stringify(ending)).toContain("and so control Kubernetes: migrated.");
     });
 

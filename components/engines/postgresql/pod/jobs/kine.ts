@@ -41,12 +41,14 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
     );
 }
 
+/** Every refusal comes before the new password: running instances have the previous one, and are replaced only after this job. */
 async function createDatabase(job: KineJob, session: Session, password: string): Promise<void> {
     const { user, database } = job.plan;
     const [found] = await session.rows<{ owner: string }>(OWNER, database);
     if (found && found.owner !== user) {
         throw new Refused(
-            `database ${database} exists, and belongs to ${found.owner}. Kine needs that name: rename the database, or drop it`,
+            `database ${database} exists, and belongs to ${found.owner}. If it has Kine's data, give it and its table back to the role ${user}: ` +
+                "ALTER DATABASE and ALTER TABLE with OWNER TO. Otherwise rename it, and Kine begins with an empty database",
         );
     }
     if ((await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", user)).length === 0) {
@@ -54,14 +56,6 @@ async function createDatabase(job: KineJob, session: Session, password: string):
         await session.rows(`CREATE ROLE ${named(user)}`);
     }
     const others = (await session.rows<{ name: string }>(MEMBERS, user)).map(({ name }) => name);
-    // Every run sets the password: in the data of an earlier stack, the user has the password of that stack. A refusal comes afterwards if
-    // Kine may run already, because an instance that restarts reads the new password.
-    if (found || others.length === 0) {
-        await runEach(session, [
-            HIDE_STATEMENTS,
-            `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
-        ]);
-    }
     if (others.length > 0) {
         throw new Refused(
             `these roles can act as ${user}, and so control Kubernetes: ${others.join(", ")}. ` +
@@ -69,6 +63,11 @@ async function createDatabase(job: KineJob, session: Session, password: string):
                 `If Quorum has not created the role ${user}, end its sessions, and drop it and its database`,
         );
     }
+    // Every run sets the password: in the data of an earlier stack, the user has the password of that stack.
+    await runEach(session, [
+        HIDE_STATEMENTS,
+        `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
+    ]);
     await session.rows(`GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`);
     if (!found) {
         await job.step(`make database ${database}`);
