@@ -225,7 +225,8 @@ const SERVING_ADDONS: Readonly<Record<string, string>> = { kine: "Kine", pooler:
 function unreadyAddOn(situation: Situation, addon: string): Problem | undefined {
     const name = `${situation.name}-${addon}`;
     const service = situation.services.find((each) => each.name === name);
-    if (!service) return undefined;
+    // An update that removes the add-on deletes its Service last.
+    if (!service || !situation.description!.services.includes(name)) return undefined;
     // An evicted pod stays in the list, beside its replacement.
     const instances = situation.pods.filter(
         (pod) =>

@@ -52,7 +52,7 @@ export function registerServerCertificates(
     const ready = cluster.after([...secrets.resources, ...services]);
     const job: Job = {
         name,
-        component: `${kind}-job`,
+        component: `${kind}-certificates`,
         containers: [
             certifying(cluster.facts, {
                 timeout: SECONDS,

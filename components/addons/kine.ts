@@ -198,7 +198,7 @@ function registerDatabase(kine: KineAddOn): k8s.batch.v1.Job {
     };
     return registerJob(cluster, {
         name: names.database,
-        component: "kine-job",
+        component: "kine-database",
         // Another password runs the job again.
         annotations: { ...followingPasswords(spec), ...followingEndpoint(kine) },
         containers: jobContainers(engine, facts, "kine", part.database(facts), plan),

@@ -1,7 +1,6 @@
-// Pulumi passes an alias of a component on to a child only if the child's name begins with its parent's. So every name must, or a rename
-// would delete that child and create it again.
-import { expect, test } from "vitest";
-import { runProgram } from "../../sandbox/pulumi-engine/index.js";
+// Rules for the names and labels of all resources, with every kind of resource that a cluster can have.
+import { beforeAll, describe, expect, test } from "vitest";
+import { runProgram, type RunResult } from "../../sandbox/pulumi-engine/index.js";
 import { GKE, ON_GKE } from "./google.js";
 import { errorsOf } from "./registered.js";
 
@@ -9,7 +8,7 @@ const store = { bucket: "backups", secret: "default/store" };
 const PER_ZONE = { layout: "cluster-per-zone", names: { domain: "db.example.com" } };
 const DOOR = { members: { type: "LoadBalancer", sourceRanges: ["10.0.0.0/8"] } };
 
-test.each<[string, Record<string, unknown>]>([
+describe.each<[string, Record<string, unknown>]>([
     [
         "every add-on",
         {
@@ -38,20 +37,40 @@ test.each<[string, Record<string, unknown>]>([
         "Google Cloud, with a cluster for each zone",
         { engine: "mongodb", ...GKE, ...PER_ZONE, access: DOOR },
     ],
-])("with %s, each name begins with that of its parent", async (_, keys) => {
-    const config = Object.fromEntries(
-        Object.entries({ name: "orders", zones: ["a", "b", "c"], ...keys }).map(([key, value]) => [
-            key,
-            typeof value === "string" ? value : JSON.stringify(value),
-        ]),
-    );
-    const result = await runProgram({ config, preview: true, ...ON_GKE });
-    expect(errorsOf(result)).toEqual([]);
-    const strangers = result.resources.filter(
-        ({ managed, name, parent }) =>
-            managed &&
-            parent.includes("quorum:index:DatabaseCluster") &&
-            !name.startsWith(parent.split("::").at(-1)!),
-    );
-    expect(strangers.map(({ urn }) => urn)).toEqual([]);
+])("with %s", (_, keys) => {
+    let result: RunResult;
+    beforeAll(async () => {
+        const config = Object.fromEntries(
+            Object.entries({ name: "orders", zones: ["a", "b", "c"], ...keys }).map(
+                ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)],
+            ),
+        );
+        result = await runProgram({ config, preview: true, ...ON_GKE });
+        expect(errorsOf(result)).toEqual([]);
+    });
+
+    // Pulumi passes an alias of a component on only to such children. A rename would delete any other child, and create it again.
+    test("each name begins with that of its parent", () => {
+        const strangers = result.resources.filter(
+            ({ managed, name, parent }) =>
+                managed &&
+                parent.includes("quorum:index:DatabaseCluster") &&
+                !name.startsWith(parent.split("::").at(-1)!),
+        );
+        expect(strangers.map(({ urn }) => urn)).toEqual([]);
+    });
+
+    // The status reads the newest job of each component. It has other alarms for backups.
+    test("a scheduled job cannot hide the failure of another job", () => {
+        const componentsOf = (kind: string) =>
+            result.resources
+                .filter(({ type }) => type.endsWith(`:${kind}`))
+                .map(
+                    ({ inputs }) =>
+                        /"app.kubernetes.io\/component":"(.*?)"/.exec(JSON.stringify(inputs))![1],
+                );
+        const scheduled = componentsOf("CronJob").filter((each) => each !== "backup");
+        const shared = componentsOf("Job").filter((each) => scheduled.includes(each));
+        expect(shared).toEqual([...new Set(shared)]);
+    });
 });

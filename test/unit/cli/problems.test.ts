@@ -101,6 +101,7 @@ function serves(
             conditions: [{ type: "Ready", status, lastTransitionTime: ago(seconds) }],
         },
     }));
+    scene.description = { services: ["orders", `orders-${addon}`] };
     scene.more = { pods: [...pods, ...added], services: [...services, own(`orders-${addon}`)] };
 }
 
@@ -390,6 +391,13 @@ test.each<[string, (scene: Scene) => unknown]>([
         (s) => {
             s.of(B).hasPod = false;
             serves(s, "kine");
+        },
+    ],
+    [
+        "an add-on that an update removes",
+        (s) => {
+            serves(s, "pooler");
+            s.description = {};
         },
     ],
     ["a pod that is being replaced", (s) => (s.of(B).hasPod = false)],
