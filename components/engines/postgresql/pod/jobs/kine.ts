@@ -48,7 +48,7 @@ async function createDatabase(job: KineJob, session: Session, password: string):
     if (found && found.owner !== user) {
         throw new Refused(
             `database ${database} exists, and belongs to ${found.owner}. If it has Kine's data, give it and its table back to the role ${user}: ` +
-                "ALTER DATABASE and ALTER TABLE with OWNER TO. Otherwise rename it, and Kine begins with an empty database",
+                "ALTER DATABASE and ALTER TABLE with OWNER TO. Remove the grants and triggers that others have added. Otherwise rename it, and Kine begins with an empty database",
         );
     }
     if ((await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", user)).length === 0) {
