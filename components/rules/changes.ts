@@ -5,7 +5,7 @@ import { allowance, type Override } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries, majorOf } from "../specification/series";
-import { durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
+import { type ClusterSpec, durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
 import { ANY_ZONE, homeOf, MAIN_ROLE, planOf, type Role } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
@@ -513,8 +513,21 @@ const licenceRule: Rule = (old, wanted) =>
  * A change of passwords. The stack's state has only the first passwords, and the job provides the current ones. Without the
  * job, the outputs would return to the first ones.
  */
-const rotateRule: Rule = (old, wanted) => {
+const rotateRule: Rule = (old, wanted, { running }) => {
     const [before, after] = [old, wanted].map(({ credentials }) => credentials?.rotate);
+    const reached = running?.reached?.specification as Partial<ClusterSpec> | undefined;
+    const [finished, begun] = [reached?.credentials?.rotate, reached && running?.record?.rotate];
+    const isUnfinished = Boolean(begun) && Number(begun) !== finished;
+    // Going back would be one more rotation. But add-ons replace their instances only for another number than theirs.
+    if (isUnfinished && (after === undefined || after === finished || after < Number(begun))) {
+        return found({
+            severity: "refused",
+            path: "credentials.rotate",
+            old: Number(begun),
+            new: after,
+            reason: `cannot be taken back: the rotation has begun, and may have changed some passwords. Finish it with the number ${begun!}.`,
+        });
+    }
     const { effect } = wanted.definition.choices.credentials ?? {};
     const gone =
         "cannot be removed again: the outputs would go back to previous passwords. " +
