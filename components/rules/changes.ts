@@ -5,7 +5,7 @@ import { allowance, type Override } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries, majorOf } from "../specification/series";
-import { type ClusterSpec, durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
+import { durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
 import { ANY_ZONE, homeOf, MAIN_ROLE, planOf, type Role } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
@@ -515,17 +515,15 @@ const licenceRule: Rule = (old, wanted) =>
  */
 const rotateRule: Rule = (old, wanted, { running }) => {
     const [before, after] = [old, wanted].map(({ credentials }) => credentials?.rotate);
-    const reached = running?.reached?.specification as Partial<ClusterSpec> | undefined;
-    const [finished, begun] = [reached?.credentials?.rotate, reached && running?.record?.rotate];
-    const isUnfinished = Boolean(begun) && Number(begun) !== finished;
-    // Going back would be one more rotation. But add-ons replace their instances only for another number than theirs.
-    if (isUnfinished && (after === undefined || after === finished || after < Number(begun))) {
+    const begun = running?.record?.rotate;
+    // After a failed update, an add-on's instances may still have an earlier number. They would not be replaced for that number.
+    if (begun && after !== undefined && after < Number(begun)) {
         return found({
             severity: "refused",
             path: "credentials.rotate",
             old: Number(begun),
             new: after,
-            reason: `cannot be taken back: the rotation has begun, and may have changed some passwords. Finish it with the number ${begun!}.`,
+            reason: `cannot go back: that rotation may have changed passwords. Keep the number ${begun}, or raise it.`,
         });
     }
     const { effect } = wanted.definition.choices.credentials ?? {};

@@ -246,7 +246,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                     "The kine-database job has failed",
                 );
                 await asAdmin("REVOKE kine FROM app CASCADE");
-                await trial.refused({}, "Finish it with the number 2");
+                await trial.refused({}, "Keep the number 2");
                 await underLoad("a new password after a refusal", () => trial.up(rotated));
             },
         );

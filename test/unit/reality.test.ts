@@ -207,36 +207,16 @@ describe("after an update that did not complete", () => {
             'quorum:storage.className "fast"',
         );
     });
-    test.each([undefined, 1, 7])(
-        "a rotation that has begun after number %s only goes forward",
-        (before) => {
-            const numbered = (rotate?: number) => ({
-                ...base,
-                ...(rotate && { credentials: { rotate } }),
-            });
-            const isRefused = (rotate: number | undefined, recorded = "3") =>
-                said({
-                    from: numbered(3),
-                    to: numbered(rotate),
-                    completed: false,
-                    running: {
-                        ...healthy,
-                        ...reachedBy(numbered(before)),
-                        record: { ...RECORD, rotate: recorded },
-                    },
-                })
-                    .join()
-                    .includes("Finish it with the number 3");
-            expect([before, undefined, 2].map((rotate) => isRefused(rotate))).toEqual([
-                true,
-                true,
-                true,
-            ]);
-            expect([3, 4].map((rotate) => isRefused(rotate))).toEqual([false, false]);
-            // The update has failed before it has changed the record.
-            expect(isRefused(before, `${before ?? ""}`)).toBe(false);
-        },
-    );
+    test.each([1, 2])("a rotation is not taken back, if number %i was reached", (reached) => {
+        const numbered = (rotate: number) => ({ ...base, credentials: { rotate } });
+        const update = (to: number, recorded: string) => {
+            const record = { ...RECORD, rotate: recorded };
+            const running = { ...healthy, ...reachedBy(numbered(reached)), record };
+            return said({ from: numbered(2), to: numbered(to), completed: false, running }).join();
+        };
+        expect(update(1, "2")).toContain("Keep the number 2, or raise it");
+        expect([update(2, "2"), update(3, "2"), update(1, "1")].join()).not.toContain("error");
+    });
     test("members that were created all the same are announced to leave", () => {
         const more = [...NAMES, "orders-a-1"].map((name) => member(name));
         expect(take({ ...base, replicas: 5 }, { members: more }).join()).toContain(
