@@ -1,7 +1,7 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
 import { POD_ANNOTATION } from "../../components/plan/description";
-import { objectNames, podOf } from "../../components/plan/names";
+import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
@@ -38,7 +38,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentAgent(situation, member)),
         ...running.map((member) => staysOutside(situation, member)),
         ...failedJobs(situation),
-        ...Object.keys(SERVING_ADDONS).map((addon) => unreadyAddOn(situation, addon)),
+        ...servingAddOns(situation).map((addOn) => unreadyAddOn(situation, addOn)),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         ...members.map((member) => fillingDisk(situation, member)),
@@ -219,18 +219,34 @@ function failedJobs(situation: Situation): Problem[] {
     });
 }
 
-/** The add-ons through which clients reach the database -> their names in a sentence. */
-const SERVING_ADDONS: Readonly<Record<string, string>> = { kine: "Kine", pooler: "the pooler" };
+/** An add-on through which clients reach the database. */
+interface ServingAddOn {
+    readonly kind: string;
+    /** Its name in a sentence. */
+    readonly title: string;
+    /** The name of its Service for clients. */
+    readonly name: string;
+}
 
-function unreadyAddOn(situation: Situation, addon: string): Problem | undefined {
-    const name = `${situation.name}-${addon}`;
+function servingAddOns(situation: Situation): ServingAddOn[] {
+    const { kine, pooler } = addOnServices(situation);
+    return [
+        { kind: "kine", title: "Kine", name: kine.clients },
+        { kind: "pooler", title: "the pooler", name: pooler.writes },
+    ];
+}
+
+function unreadyAddOn(
+    situation: Situation,
+    { kind, title, name }: ServingAddOn,
+): Problem | undefined {
     const service = situation.services.find((each) => each.name === name);
     // An update that removes the add-on deletes its Service last.
     if (!service || !situation.description!.services.includes(name)) return undefined;
     // An evicted pod stays in the list, beside its replacement.
     const instances = situation.pods.filter(
         (pod) =>
-            componentOf(pod) === addon &&
+            componentOf(pod) === kind &&
             !pod.metadata.deletionTimestamp &&
             !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
     );
@@ -245,7 +261,7 @@ function unreadyAddOn(situation: Situation, addon: string): Problem | undefined 
         return secondsSince(situation, since ?? pod.metadata.creationTimestamp) > START_SECONDS;
     });
     if (unready.length < instances.length && !stuck) return undefined;
-    const [title, pod] = [SERVING_ADDONS[addon]!, (stuck ?? unready[0])?.metadata.name];
+    const pod = (stuck ?? unready[0])?.metadata.name;
     return {
         what:
             unready.length === instances.length
@@ -253,7 +269,7 @@ function unreadyAddOn(situation: Situation, addon: string): Problem | undefined 
                 : `An instance of ${title} is not ready`,
         remedy: pod
             ? `Find the cause: ${kubectl(situation, `describe pod ${pod}`)}; ${kubectl(situation, `logs ${pod} --all-containers`)}`
-            : `Restore Deployment ${name}: ${REFRESH}`,
+            : `Restore Deployment ${situation.name}-${kind}: ${REFRESH}`,
     };
 }
 

@@ -39,7 +39,7 @@ export interface ClusterAddOn {
     /** The cluster, with its objects below the add-on's component. */
     readonly cluster: Cluster;
     readonly kind: AddonName;
-    /** Name of the Deployment and of the first Service, and prefix of all other names. */
+    /** Name of the Deployment, and prefix of all other names. */
     readonly name: string;
 }
 

@@ -119,13 +119,14 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
         );
     }
     const kine: KineAddOn = { ...addOnOf(cluster, "kine"), part };
-    const service = registerService(kine, addOnServices(spec).kine.clients, "etcd", { port: PORT });
+    const { clients } = addOnServices(spec).kine;
+    const service = registerService(kine, clients, "etcd", { port: PORT });
     // An instance that restarts reads the Secret again. So a new password gets there only just before the job gives it to the database.
     const account = registerDatabaseAccount({ ...kine, cluster: cluster.after(members) });
     const database = registerDatabase({ ...kine, cluster: cluster.after([account, ...members]) });
     const certificates = registerServerCertificates(kine, {
         services: [service],
-        serviceNames: [kine.name],
+        serviceNames: [clients],
         days: CERTIFICATE_DAYS,
         clients: true,
         // Kine reads the certificate for each connection.
@@ -144,7 +145,7 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     if (hasKineExporter(spec, engine)) {
         registerKineExporter(cluster, namesOf(spec).database, [account, database]);
     }
-    const endpoint = `https://${serviceAddress(spec, kine.name)}:${PORT}`;
+    const endpoint = `https://${serviceAddress(spec, clients)}:${PORT}`;
     const settled = <T>(value: pulumi.Input<T>): pulumi.Output<T> =>
         pulumi.all([deployment.id, value]).apply(([, known]) => known as T);
     return {

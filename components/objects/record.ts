@@ -94,8 +94,10 @@ function registerSlice(
 }
 
 /**
- * Registers the result of this update, after all other objects. The next update compares its specification with this result, and so does a
- * later stack that takes the data over.
+ * Registers the result of this update, after the members, their data and their users. The next update compares its specification with this
+ * result, and so does a later stack that takes the data over.
+ *
+ * It does not wait for the add-ons. Applications can write while an add-on fails, so the change rules must already protect that data.
  */
 export function registerReached(
     { spec, named, metadata, options, adoptingProvider }: Cluster,

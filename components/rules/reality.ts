@@ -51,6 +51,7 @@ export function startOf(
     const hasGrown = claims.some(({ size }) => same(size, storage.size));
     const pods = members.flatMap(({ name, pod }) => (pod === undefined ? [] : [[name, pod]]));
     const old: Compared = {
+        // An optional key that only the failed update had may have been applied. So the rules judge its removal.
         ...attempted,
         ...reached,
         // `reached` was read in the new place, where it may be that of another database.

@@ -117,7 +117,7 @@ export interface Quota {
     readonly left: Readonly<Partial<Record<Counted, number>>>;
 }
 
-/** The result of a completed update. It is stored in a ConfigMap, which is the last object that an update writes. */
+/** The result of the last update that completed the database. An add-on of that update may have failed. It is stored in a ConfigMap. */
 export interface Reached {
     /** The stack that ran the update: `project/stack`. */
     readonly stack: string;

@@ -185,9 +185,9 @@ const licenceSchema = z.strictObject({
 
 const credentialsSchema = z.strictObject({
     /**
-     * Every new number changes the passwords of all accounts, including the application's, while the cluster runs. Use 1, then
-     * 2, or the date. The engine's page says how long the previous password stays valid. Once the key is set, it cannot be
-     * removed.
+     * Every higher number changes the passwords of all accounts, including the application's, while the cluster runs. Use 1,
+     * then 2, or the date. The engine's page says how long the previous password stays valid. Once the key is set, it cannot be
+     * lowered or removed.
      *
      * @example 20270131
      */

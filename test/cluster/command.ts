@@ -25,6 +25,10 @@ export const quorum = (
         all: true,
     });
 
+/** Runs the database's own client as the administrator, with these arguments. */
+export const sqlAsAdmin = (name: string, args: readonly string[]) =>
+    quorum(["sql", name, "--admin", "--", ...args]);
+
 /** The output of `quorum status` for the one cluster of a namespace. */
 export const status = async ({ name }: Namespace): Promise<string> =>
     (await quorum(["status", "--namespace", name])).all;

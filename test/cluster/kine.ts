@@ -16,7 +16,7 @@ import {
 } from "../../sandbox/kine.js";
 import { removePrometheus } from "../../sandbox/monitoring/prometheus.js";
 import { awaitShop, deployShop } from "../../sandbox/shop/shop.js";
-import { quorum } from "./command.js";
+import { quorum, sqlAsAdmin } from "./command.js";
 import type { EtcdClient } from "./etcd-client.js";
 import type { FaultSubject } from "./faults.js";
 import { kineClients, kineInstances, WITH_KINE } from "./kine-instances.js";
@@ -221,14 +221,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             "the instances keep working if Kine's job refuses a new password",
             async () => {
                 const asAdmin = async (text: string) => {
-                    const { all, exitCode } = await quorum([
-                        "sql",
-                        trial.name,
-                        "--admin",
-                        "--",
-                        "--command",
-                        text,
-                    ]);
+                    const { all, exitCode } = await sqlAsAdmin(trial.name, ["--command", text]);
                     expect(exitCode, all).toBe(0);
                 };
                 const rotated = { credentials: { rotate: 2 } };

@@ -10,7 +10,7 @@ import { parse, stringify } from "yaml";
 import { health } from "../../automation/health.js";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { WITH_BACKUP } from "../cluster/backup.js";
-import { quorum } from "../cluster/command.js";
+import { quorum, sqlAsAdmin } from "../cluster/command.js";
 import { eventually, type Namespace } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { unless } from "../cluster/skipped.js";
@@ -209,8 +209,7 @@ for (const subject of SUBJECTS) {
                 exitCode: 0,
                 stdout: expect.stringMatching(/\bapp\b/) as string,
             });
-            const asAdmin = (text: string) =>
-                quorum(["sql", name, "--admin", "--", subject.flag, text]);
+            const asAdmin = (text: string) => sqlAsAdmin(name, [subject.flag, text]);
             expect((await asAdmin(subject.who)).all).toContain(subject.admin);
             expect((await asAdmin("no such statement")).exitCode).toBe(1);
             expect((await quorum(["sql", name, "--admin"], viewer)).stderr).toContain("role edit");

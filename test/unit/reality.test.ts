@@ -630,6 +630,12 @@ test("after two incomplete upgrades, an update starts from the newest release th
     }
 });
 
+test("an optional key that only a failed update had counts as applied", () => {
+    const attempted = specOf({ ...base, credentials: { rotate: 1 } });
+    const running = { members: [], claims: [], jobs: [], ...reachedBy(base) };
+    expect(startOf(attempted, false, running).old.credentials).toEqual({ rotate: 1 });
+});
+
 test.each([
     ["mongodb", "down ready ready", "4"],
     ["mongodb", "down down ready", "5"],
