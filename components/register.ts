@@ -177,7 +177,12 @@ function registerResources(
     const addons: AddonOutputs = Object.fromEntries(
         spec.addons.map((addon) => [
             addon,
-            ADDONS[addon](afterBase, { ...addOnArgs, database: withUsers, logins }),
+            ADDONS[addon](afterBase, {
+                ...addOnArgs,
+                database: withUsers,
+                logins,
+                rotated: rotation?.joined,
+            }),
         ]),
     );
 

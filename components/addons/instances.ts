@@ -1,7 +1,7 @@
 // The instances of an add-on. They have no state, so a Deployment spreads them over the zones, and each of them serves every client.
 
 import * as k8s from "@pulumi/kubernetes";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { AddonName, ClusterSpec } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
@@ -28,6 +28,8 @@ export interface AddOnArgs {
     readonly database: readonly pulumi.Resource[];
     /** Left out if the cluster has no users beside the application's. */
     readonly logins?: Logins | undefined;
+    /** The cluster's own passwords after `credentials.rotate`, as one text. Left out without that key. */
+    readonly rotated?: pulumi.Output<string> | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
     /** How the program reads the log of a job, to show its progress. */
@@ -55,11 +57,18 @@ const selectorOf = ({ cluster, kind }: ClusterAddOn): Record<string, string> => 
     "app.kubernetes.io/component": kind,
 });
 
-/** Annotations of a pod that reads passwords when it starts: another number (`credentials.rotate`) replaces the pod. */
-export const followingPasswords = ({
-    credentials,
-}: Pick<ClusterSpec, "credentials">): Record<string, string> =>
-    credentials ? { "quorum.dev/rotated": `${credentials.rotate}` } : {};
+/** Annotations of a pod. Another value replaces the pod. */
+export type Annotations = Readonly<Record<string, pulumi.Input<string>>>;
+
+/**
+ * Annotations of a pod that reads passwords when it starts. They follow the passwords themselves, because one number of
+ * `credentials.rotate` can give several of them, for example with an older state.
+ *
+ * Whoever can read the pod can read the hash. So `secret` must contain a generated password, which nobody can guess.
+ */
+export const followingPasswords = (secret: pulumi.Output<string>): Annotations => ({
+    "quorum.dev/passwords": pulumi.unsecret(secret.apply(hashOf)),
+});
 
 /** Registers a ConfigMap. With the hash of its files as an annotation, a change of them replaces the instances. */
 export function registerConfigMap(
@@ -122,7 +131,7 @@ export interface Instances {
     /** Further labels of the pod. They tell the instances of several Deployments of one add-on apart. */
     readonly labels?: Record<string, string>;
     /** Annotations of the pod. Another value restarts the instances. */
-    readonly annotations?: Record<string, pulumi.Input<string>>;
+    readonly annotations: Annotations;
     readonly initContainers?: k8s.types.input.core.v1.Container[];
     readonly containers: k8s.types.input.core.v1.Container[];
     readonly volumes: k8s.types.input.core.v1.Volume[];
@@ -165,10 +174,7 @@ export function registerInstances(
                     metadata: podMetadata(
                         spec,
                         { ...metadata.labels, ...instances.labels },
-                        {
-                            ...instances.annotations,
-                            ...followingPasswords(spec),
-                        },
+                        instances.annotations,
                     ),
                     spec: {
                         automountServiceAccountToken: false,

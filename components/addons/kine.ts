@@ -7,7 +7,7 @@ import type { ClusterSpec } from "../specification/spec";
 import { addOnServices, objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
 import type { KinePlan } from "../pod/plans";
-import { hashOf, readText } from "../engines/bundle";
+import { readText } from "../engines/bundle";
 import { jobContainers } from "../engines/containers";
 import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
 import { resources } from "../engines/requests";
@@ -18,6 +18,7 @@ import { RESTRICTED } from "../objects/pod";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
 import {
     addOnOf,
+    type Annotations,
     type ClusterAddOn,
     followingPasswords,
     openPorts,
@@ -122,8 +123,14 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     const { clients } = addOnServices(spec).kine;
     const service = registerService(kine, clients, "etcd", { port: PORT });
     // An instance that restarts reads the Secret again. So a new password gets there only just before the job gives it to the database.
-    const account = registerDatabaseAccount({ ...kine, cluster: cluster.after(members) });
-    const database = registerDatabase({ ...kine, cluster: cluster.after([account, ...members]) });
+    const { account, annotations } = registerDatabaseAccount({
+        ...kine,
+        cluster: cluster.after(members),
+    });
+    const database = registerDatabase(
+        { ...kine, cluster: cluster.after([account, ...members]) },
+        annotations,
+    );
     const certificates = registerServerCertificates(kine, {
         services: [service],
         serviceNames: [clients],
@@ -137,13 +144,16 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     const deployment = registerInstances(kine, {
         replicas: spec.kine!.replicas,
         graceSeconds: GRACE_SECONDS,
-        annotations: followingEndpoint(kine),
+        annotations,
         containers: [kineContainer(kine)],
         volumes: [certificatesVolume(kine), ...authorityOf(kine).volumes],
         after: [account, database, certificates],
     });
     if (hasKineExporter(spec, engine)) {
-        registerKineExporter(cluster, namesOf(spec).database, [account, database]);
+        registerKineExporter(cluster, namesOf(spec).database, {
+            annotations,
+            after: [account, database],
+        });
     }
     const endpoint = `https://${serviceAddress(spec, clients)}:${PORT}`;
     const settled = <T>(value: pulumi.Input<T>): pulumi.Output<T> =>
@@ -164,13 +174,16 @@ datastore-cafile: /etc/rancher/k3s/datastore/ca.crt
 datastore-certfile: /etc/rancher/k3s/datastore/client.crt
 datastore-keyfile: /etc/rancher/k3s/datastore/client.key`;
 
-/** Registers a database user that only Kine uses. Its Secret is the only place with the password. */
-function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): k8s.core.v1.Secret {
+/**
+ * Registers a database user that only Kine uses. Its Secret is the only place with the password. The annotations are for the pods that read
+ * this Secret.
+ */
+function registerDatabaseAccount({ cluster, kind, part }: KineAddOn) {
     const { facts, spec, named } = cluster;
     const name = namesOf(spec).database;
     const text = registerPassword(cluster, `${spec.name}-kine`, part.passwordEnd);
     const endpoint = pulumi.secret(text.apply((value) => part.endpoint(facts, value)));
-    return new k8s.core.v1.Secret(
+    const account = new k8s.core.v1.Secret(
         named(name),
         {
             metadata: cluster.metadata(name, kind),
@@ -179,16 +192,14 @@ function registerDatabaseAccount({ cluster, kind, part }: KineAddOn): k8s.core.v
         },
         cluster.options,
     );
+    return { account, annotations: followingPasswords(endpoint) };
 }
 
-/** Annotations of pods that read Kine's Secret when they start. Other parameters or another {@link KinePart.passwordEnd} replace them. */
-const followingEndpoint = ({ cluster, part }: KineAddOn): Record<string, string> => ({
-    "quorum.dev/endpoint": hashOf(part.endpoint(cluster.facts, part.passwordEnd ?? "")),
-});
-
 /** Registers the job that creates Kine's database, its user and the schema, as far as they are missing. */
-function registerDatabase(kine: KineAddOn): k8s.batch.v1.Job {
-    const { cluster, part } = kine;
+function registerDatabase(
+    { cluster, part }: KineAddOn,
+    annotations: Annotations,
+): k8s.batch.v1.Job {
     const { engine, facts, spec } = cluster;
     const names = namesOf(spec);
     const plan: Omit<KinePlan, "own"> = {
@@ -201,7 +212,7 @@ function registerDatabase(kine: KineAddOn): k8s.batch.v1.Job {
         name: names.database,
         component: "kine-database",
         // Another password runs the job again.
-        annotations: { ...followingPasswords(spec), ...followingEndpoint(kine) },
+        annotations,
         containers: jobContainers(engine, facts, "kine", part.database(facts), plan),
         seconds: spec.membershipTimeout,
         // Every step can run twice.

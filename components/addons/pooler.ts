@@ -18,6 +18,7 @@ import { certificatesOf, certificatesVolume, registerServerCertificates } from "
 import {
     type AddOnArgs,
     addOnOf,
+    followingPasswords,
     openPorts,
     reachable,
     registerBudget,
@@ -88,7 +89,7 @@ export class Pooler extends pulumi.ComponentResource {
     }
 }
 
-function registerPooler(cluster: Cluster, { database, logins }: AddOnArgs): PoolerOutput {
+function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnArgs): PoolerOutput {
     const pooler = addOnOf(cluster, "pooler");
     const { spec } = cluster;
     const names = addOnServices(spec).pooler;
@@ -132,6 +133,7 @@ function registerPooler(cluster: Cluster, { database, logins }: AddOnArgs): Pool
         annotations: {
             "quorum.dev/checksum": configuration.checksum,
             ...(passwords && { "quorum.dev/users": passwords }),
+            ...(rotated && followingPasswords(rotated)),
         },
         initContainers: [container(cluster, users)],
         containers: PROCESSES.map((process) => processContainer(spec, process)),

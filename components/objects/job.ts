@@ -32,7 +32,7 @@ export interface JobPod {
     /** Value of the label `app.kubernetes.io/component`. */
     readonly component: string;
     /** Annotations of the pod. Another value runs the job again. */
-    readonly annotations?: Record<string, string>;
+    readonly annotations?: Readonly<Record<string, pulumi.Input<string>>>;
     /** The first one does the work. It also gets {@link env} and {@link mounts}. */
     readonly containers: readonly ContainerPlan[];
     /** Environment in addition to the plan's, also with values that are known only during the update. Another value runs the job again. */

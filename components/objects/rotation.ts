@@ -12,7 +12,7 @@ import { unknownText } from "../running/update";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
-import { rotatedBy } from "./credentials-volume";
+import { keysOf, rotatedBy } from "./credentials-volume";
 import { idAfter } from "./identity";
 import { ofUpdate, registerJob } from "./job";
 
@@ -31,6 +31,9 @@ export function registerRotation(database: Cluster, isSecretNew: boolean): Rotat
 class Rotation extends pulumi.ComponentResource {
     /** The content of the Secret after the job; a secret. */
     public readonly values: pulumi.Output<Record<string, string>>;
+
+    /** All passwords after the job, as one text; a secret. It changes if one of them does. */
+    public readonly joined: pulumi.Output<string>;
 
     public constructor(
         database: Cluster,
@@ -73,6 +76,11 @@ class Rotation extends pulumi.ComponentResource {
             { parent: this },
         );
         this.values = contentOf(secret);
+        this.joined = this.values.apply((values) =>
+            keysOf(engine)
+                .map((key) => values[key])
+                .join(),
+        );
         this.registerOutputs();
     }
 }

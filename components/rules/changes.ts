@@ -515,21 +515,18 @@ const licenceRule: Rule = (old, wanted) =>
  */
 const rotateRule: Rule = (old, wanted, { running }) => {
     const [before, after] = [old, wanted].map(({ credentials }) => credentials?.rotate);
-    const begun = running?.record?.rotate;
-    // After a failed update, an add-on's instances may still have an earlier number. They would not be replaced for that number.
-    if (begun && after !== undefined && after < Number(begun)) {
-        return found({
-            severity: "refused",
-            path: "credentials.rotate",
-            old: Number(begun),
-            new: after,
-            reason: `cannot go back: that rotation may have changed passwords. Keep the number ${begun}, or raise it.`,
-        });
+    // The cluster record also knows of a rotation that has failed, or that an older state lacks.
+    const recorded = running?.record?.rotate;
+    const begun = recorded ? Math.max(Number(recorded), before ?? 0) : before;
+    const change = { path: "credentials.rotate", new: after };
+    if (begun !== undefined && (after === undefined || after < begun)) {
+        const reason =
+            after === undefined
+                ? `cannot be removed again: the outputs would go back to previous passwords. Set it to ${begun}.`
+                : `cannot go back: that rotation may have changed passwords. Keep the number ${begun}, or raise it.`;
+        return [{ ...change, old: begun, severity: "refused", reason }];
     }
     const { effect } = wanted.definition.choices.credentials ?? {};
-    const gone =
-        "cannot be removed again: the outputs would go back to previous passwords. " +
-        `Leave it at ${before!}, and no password changes.`;
     const users = [
         ...(wanted.addons.includes("pooler")
             ? [" The pooler's instances are replaced: their clients connect again."]
@@ -540,15 +537,10 @@ const rotateRule: Rule = (old, wanted, { running }) => {
     ];
     return found(
         before !== after && {
-            path: "credentials.rotate",
+            ...change,
             old: before,
-            new: after,
-            ...(after === undefined
-                ? { severity: "refused", reason: gone }
-                : {
-                      severity: "announced",
-                      reason: `every account of the cluster gets a new password; ${effect!}.${users.join("")}`,
-                  }),
+            severity: "announced",
+            reason: `every account of the cluster gets a new password; ${effect!}.${users.join("")}`,
         },
     );
 };

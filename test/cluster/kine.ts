@@ -212,9 +212,21 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
 
         test("nothing is lost, and the shop works, while Kine gets a new password", async () => {
             const password = () => namespace.secret(`${trial.name}-kine-database`, "password");
-            const before = await password();
-            await underLoad("a new password", () => trial.up({ credentials: { rotate: 1 } }));
-            expect(await password()).not.toBe(before);
+            const instances = async () =>
+                (await kineInstances(namespace)).map(({ metadata }) => metadata.name);
+            const rotate = async (step: string, ...options: string[]) => {
+                const [before, readers] = [await password(), await instances()];
+                await underLoad(step, () => trial.up({ credentials: { rotate: 1 } }, ...options));
+                expect(await password()).not.toBe(before);
+                await eventually("no instance with the previous password", 60, async () =>
+                    (await instances()).every((name) => !readers.includes(name)),
+                );
+            };
+            const older = await trial.stack.state();
+            await rotate("a new password");
+            // This state lacks the new password, so Pulumi generates another one for the same number.
+            await trial.stack.replaceState(older);
+            await rotate("a new password from an older state", "--refresh");
         });
 
         test.runIf(engine === "postgresql")(

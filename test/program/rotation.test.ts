@@ -22,9 +22,12 @@ const CONFIG = {
 const ROTATED = { credentials: '{"rotate":1}' };
 
 /** The Secret that the job has changed. Pulumi reads it, and does not manage it. */
-const afterJob = ({ type, name }: Registration): PropertyMap | undefined =>
+const afterJob = (
+    { type, name }: Registration,
+    password = "of-the-job",
+): PropertyMap | undefined =>
     type === "kubernetes:core/v1:Secret" && name === "database-credentials-rotated"
-        ? { data: new Secret({ "app-password": btoa("of-the-job") }) }
+        ? { data: new Secret({ "app-password": btoa(password) }) }
         : undefined;
 const said = ({ messages }: RunResult, severity: string) =>
     messages.filter((each) => each.severity === severity).map(({ text }) => text);
@@ -104,6 +107,29 @@ describe("another number of credentials.rotate", () => {
         expect(said(gone, "error").join()).toContain("cannot be removed again");
     }, 300_000);
 });
+
+test("other passwords with the same number replace every instance that has read one", async () => {
+    const config = { ...CONFIG, ...ROTATED, addons: '["kine","monitoring","pooler"]' };
+    const templatesWith = async (password: string) => {
+        const computed = (each: Registration) =>
+            each.type.endsWith(":RandomPassword")
+                ? { result: new Secret(password) }
+                : afterJob(each, password);
+        const result = await runProgram({ config, computed });
+        expect(said(result, "error")).toEqual([]);
+        const readers = result.resources.filter(
+            ({ type, name }) =>
+                type.endsWith(":Deployment") ||
+                (type.endsWith(":Job") && name === "database-kine-database"),
+        );
+        return new Map(readers.map(({ name, inputs }) => [name, JSON.stringify(inputs["spec"])]));
+    };
+    const [before, after] = [await templatesWith("the-first"), await templatesWith("the-second")];
+    // Kine, its job and its exporter, the pooler, and three exporters.
+    expect(before.size).toBe(7);
+    expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual([]);
+    expect([...after.values()].join()).not.toContain("the-second");
+}, 300_000);
 
 test("a new cluster has new passwords, and its job finds nothing to do", async () => {
     const result = await runProgram({ config: { ...CONFIG, ...ROTATED } });

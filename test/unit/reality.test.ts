@@ -215,7 +215,13 @@ describe("after an update that did not complete", () => {
             return said({ from: numbered(2), to: numbered(to), completed: false, running }).join();
         };
         expect(update(1, "2")).toContain("Keep the number 2, or raise it");
-        expect([update(2, "2"), update(3, "2"), update(1, "1")].join()).not.toContain("error");
+        expect([update(2, "2"), update(3, "2")].join()).not.toContain("error");
+        // The cluster record was deleted.
+        expect(update(1, "").includes("Keep the number 2")).toBe(reached === 2);
+    });
+    test("a first rotation is not removed, even if only the cluster record knows of it", () => {
+        const running = { ...healthy, ...reachedBy(base), record: { ...RECORD, rotate: "1" } };
+        expect(said({ from: base, to: base, running }).join()).toContain("Set it to 1.");
     });
     test("members that were created all the same are announced to leave", () => {
         const more = [...NAMES, "orders-a-1"].map((name) => member(name));

@@ -8,7 +8,14 @@ import { METRICS_PORT } from "../../pod/metrics";
 import type { ExporterPart } from "../../engines/engine";
 import { resources } from "../../engines/requests";
 import { RESTRICTED, variables } from "../../objects/pod";
-import { type ClusterAddOn, reachable, registerConfigMap, registerInstances } from "../instances";
+import type { Logins } from "../../objects/users";
+import {
+    type ClusterAddOn,
+    followingPasswords,
+    reachable,
+    registerConfigMap,
+    registerInstances,
+} from "../instances";
 
 /** The label of an exporter's pod with the name of its member. The member's Service would select a pod with `quorum.dev/member`. */
 export const TARGET_LABEL = "quorum.dev/target";
@@ -19,7 +26,11 @@ const MEMORY_LIMIT = "256Mi";
 const LOGIN = "/etc/exporter/login";
 const CONFIGURATION = "/etc/exporter/configuration";
 
-export function registerExporters(addOn: ClusterAddOn, exporter: ExporterPart): void {
+export function registerExporters(
+    addOn: ClusterAddOn,
+    exporter: ExporterPart,
+    { bindings }: Logins,
+): void {
     const { cluster } = addOn;
     const files = `${addOn.name}-exporter`;
     const data = exporter.files?.(`${LOGIN}/ca.crt`);
@@ -33,7 +44,10 @@ export function registerExporters(addOn: ClusterAddOn, exporter: ExporterPart): 
                 replicas: 1,
                 graceSeconds: 5,
                 labels: { [TARGET_LABEL]: member.name },
-                annotations: configuration ? { "quorum.dev/checksum": configuration.checksum } : {},
+                annotations: {
+                    ...followingPasswords(bindings[MONITOR_USER]!.password),
+                    ...(configuration && { "quorum.dev/checksum": configuration.checksum }),
+                },
                 containers: [containerOf(addOn, exporter, member)],
                 volumes: [
                     { name: "login", secret: { secretName, items, defaultMode: 0o440 } },

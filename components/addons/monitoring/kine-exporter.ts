@@ -1,6 +1,5 @@
 // The exporter of Kine's table (pod/jobs/kine-exporter.ts). Its pod has Kine's password and no other secret.
 
-import type * as pulumi from "@pulumi/pulumi";
 import type { CompleteSpec } from "../../specification/spec";
 import { objectNames } from "../../plan/names";
 import { allowsExporters } from "../../plan/users";
@@ -11,7 +10,7 @@ import { type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER } from "../..
 import { clusterEnvironment } from "../../engines/shared";
 import type { Cluster } from "../../objects/cluster";
 import { containersOf, volumes } from "../../objects/pod";
-import { addOnOf, registerInstances } from "../instances";
+import { addOnOf, type Instances, registerInstances } from "../instances";
 import { TARGET_LABEL } from "./exporters";
 
 /** The label `member` of its series. */
@@ -30,7 +29,7 @@ export const hasKineExporter = (spec: CompleteSpec, engine: Engine): boolean =>
 export function registerKineExporter(
     cluster: Cluster,
     secret: string,
-    after: readonly pulumi.Resource[],
+    instances: Pick<Instances, "annotations" | "after">,
 ): void {
     const { facts, spec } = cluster;
     const plan: ContainerPlan = {
@@ -67,7 +66,7 @@ export function registerKineExporter(
                 ...volumes(cluster, [plan]),
                 { name: authority.name, configMap: { name: objectNames(spec).certificates } },
             ],
-            after,
+            ...instances,
         },
     );
 }

@@ -29,22 +29,22 @@ export interface MonitoringOutput {
 export class Monitoring extends pulumi.ComponentResource {
     public readonly output: MonitoringOutput;
 
-    public constructor(cluster: Cluster, { database }: AddOnArgs) {
+    public constructor(cluster: Cluster, { database, logins }: AddOnArgs) {
         const { name } = addOnOf(cluster, "monitoring");
         super("quorum:index:Monitoring", cluster.named(name), {}, { parent: cluster.parent });
         // The rules come after the database and go before it, so neither its creation nor its removal raises an alert.
-        this.output = registerMonitoring(cluster.below(this).after(database));
+        this.output = registerMonitoring(cluster.below(this).after(database), logins);
         this.registerOutputs();
     }
 }
 
-function registerMonitoring(cluster: Cluster): MonitoringOutput {
+function registerMonitoring(cluster: Cluster, logins: AddOnArgs["logins"]): MonitoringOutput {
     const { spec, engine } = cluster;
     const policy = registerPolicy(addOnOf(cluster, "monitoring"));
     const addOn = addOnOf(cluster.after([policy]), "monitoring");
     const monitors = [registerMonitor(addOn, "agents", ["member", "backup"], "quorum.dev/member")];
     if (engine.exporter && allowsExporters(spec)) {
-        registerExporters(addOn, engine.exporter);
+        registerExporters(addOn, engine.exporter, logins!);
         monitors.push(registerMonitor(addOn, "exporters", [addOn.kind], TARGET_LABEL));
     }
     registerCustom(addOnOf(cluster.after(monitors), "monitoring"), "rules", "alerts", {
