@@ -181,7 +181,7 @@ function registerResources(
                 ...addOnArgs,
                 database: withUsers,
                 logins,
-                rotated: rotation?.joined,
+                rotated: rotation?.passwords,
             }),
         ]),
     );

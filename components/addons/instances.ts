@@ -2,7 +2,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import type { AddonName, ClusterSpec } from "../specification/spec";
+import type { AddonName } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
 import { hashOf } from "../engines/bundle";
@@ -28,8 +28,8 @@ export interface AddOnArgs {
     readonly database: readonly pulumi.Resource[];
     /** Left out if the cluster has no users beside the application's. */
     readonly logins?: Logins | undefined;
-    /** The cluster's own passwords after `credentials.rotate`, as one text. Left out without that key. */
-    readonly rotated?: pulumi.Output<string> | undefined;
+    /** The cluster's own passwords after `credentials.rotate`. Left out without that key. */
+    readonly rotated?: pulumi.Output<readonly string[]> | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
     /** How the program reads the log of a job, to show its progress. */
@@ -64,10 +64,10 @@ export type Annotations = Readonly<Record<string, pulumi.Input<string>>>;
  * Annotations of a pod that reads passwords when it starts. They follow the passwords themselves, because one number of
  * `credentials.rotate` can give several of them, for example with an older state.
  *
- * Whoever can read the pod can read the hash. So `secret` must contain a generated password, which nobody can guess.
+ * Whoever can read the pod can read the hash. So `secrets` must contain a generated password, which nobody can guess.
  */
-export const followingPasswords = (secret: pulumi.Output<string>): Annotations => ({
-    "quorum.dev/passwords": pulumi.unsecret(secret.apply(hashOf)),
+export const followingPasswords = (secrets: pulumi.Input<string | object>): Annotations => ({
+    "quorum.dev/passwords": pulumi.unsecret(pulumi.jsonStringify(secrets).apply(hashOf)),
 });
 
 /** Registers a ConfigMap. With the hash of its files as an annotation, a change of them replaces the instances. */

@@ -132,8 +132,7 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
         graceSeconds: GRACE_SECONDS,
         annotations: {
             "quorum.dev/checksum": configuration.checksum,
-            ...(passwords && { "quorum.dev/users": passwords }),
-            ...(rotated && followingPasswords(rotated)),
+            ...((rotated ?? passwords) && followingPasswords({ rotated, passwords })),
         },
         initContainers: [container(cluster, users)],
         containers: PROCESSES.map((process) => processContainer(spec, process)),

@@ -32,8 +32,8 @@ class Rotation extends pulumi.ComponentResource {
     /** The content of the Secret after the job; a secret. */
     public readonly values: pulumi.Output<Record<string, string>>;
 
-    /** All passwords after the job, as one text; a secret. It changes if one of them does. */
-    public readonly joined: pulumi.Output<string>;
+    /** Only the passwords in it, in a fixed order; a secret. */
+    public readonly passwords: pulumi.Output<readonly string[]>;
 
     public constructor(
         database: Cluster,
@@ -76,11 +76,7 @@ class Rotation extends pulumi.ComponentResource {
             { parent: this },
         );
         this.values = contentOf(secret);
-        this.joined = this.values.apply((values) =>
-            keysOf(engine)
-                .map((key) => values[key])
-                .join(),
-        );
+        this.passwords = this.values.apply((values) => keysOf(engine).map((key) => values[key]!));
         this.registerOutputs();
     }
 }

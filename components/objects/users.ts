@@ -5,14 +5,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { objectNames } from "../plan/names";
-import {
-    databasesOf,
-    mainDatabase,
-    receiversOf,
-    type User,
-    userSecret,
-    usersOf,
-} from "../plan/users";
+import { databasesOf, mainDatabase, receiversOf, userSecret, usersOf } from "../plan/users";
 import { ENDING } from "../pod/jobs/passwords";
 import type { UsersPlan } from "../pod/plans";
 import { jobContainers } from "../engines/containers";
@@ -81,8 +74,11 @@ export const registerUsers = (database: Cluster, args: UsersArgs): Users | undef
 export interface Logins {
     /** User -> its binding. The outputs are known once the user has logged in. */
     readonly bindings: Readonly<Record<string, BindingOutputs>>;
-    /** The UID of the Secret with all passwords. Another password or user gives it another value. */
-    readonly passwords: pulumi.Output<string>;
+    /**
+     * User -> its password. Unlike the bindings, these outputs depend on no Secret. Before Pulumi replaces a Secret, it deletes each
+     * Deployment whose pods have an output of that Secret.
+     */
+    readonly passwords: Readonly<Record<string, pulumi.Output<string>>>;
     /** The job, and the Secrets of the bindings. */
     readonly resources: readonly pulumi.Resource[];
 }
@@ -123,8 +119,9 @@ export class Users extends pulumi.ComponentResource {
                 [user, registerPassword(cluster, userSecret(spec, user.name), ENDING)] as const,
         );
         if (users.length === 0) return undefined;
-        const passwords = uidOf(registerPasswords(cluster, users));
-        const job = this.registerJob(cluster, "user-passwords", { PASSWORDS_UID: passwords });
+        const passwords = Object.fromEntries(users.map(([{ name }, password]) => [name, password]));
+        const uid = uidOf(registerPasswords(cluster, passwords));
+        const job = this.registerJob(cluster, "user-passwords", { PASSWORDS_UID: uid });
         const resources: pulumi.Resource[] = [job];
         const bindings = users.map(([user, password]) => {
             const database = mainDatabase(user) ?? emptyDatabase;
@@ -177,7 +174,7 @@ export class Users extends pulumi.ComponentResource {
 /** Registers the Secret from which the job and the pooler take the passwords. */
 function registerPasswords(
     { spec, named, metadata, options }: Cluster,
-    users: readonly (readonly [User, pulumi.Output<string>])[],
+    passwords: Logins["passwords"],
 ): k8s.core.v1.Secret {
     const name = objectNames(spec).users;
     return new k8s.core.v1.Secret(
@@ -187,7 +184,7 @@ function registerPasswords(
             type: "Opaque",
             // So every change replaces the Secret, whatever the provider's settings are. Nobody can edit a password by hand either.
             immutable: true,
-            stringData: Object.fromEntries(users.map(([user, password]) => [user.name, password])),
+            stringData: passwords,
         },
         options,
     );

@@ -222,10 +222,10 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                     (await instances()).every((name) => !readers.includes(name)),
                 );
             };
-            const older = await trial.stack.state();
+            const importOlderState = await trial.saveState();
             await rotate("a new password");
             // This state lacks the new password, so Pulumi generates another one for the same number.
-            await trial.stack.replaceState(older);
+            await importOlderState();
             await rotate("a new password from an older state", "--refresh");
         });
 

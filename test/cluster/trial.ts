@@ -72,6 +72,12 @@ export class Trial {
         return this.stack.rehearse({ ...this.config, ...change }, ...options);
     }
 
+    /** Exports the stack's state. Resolves to a function that imports it again. */
+    public async saveState(): Promise<() => Promise<void>> {
+        const state = await this.stack.state();
+        return () => this.stack.replaceState(state);
+    }
+
     /** Destroys the stack. Its data is kept as configured. */
     public async destroy(): Promise<Result> {
         return this.stack.destroy();

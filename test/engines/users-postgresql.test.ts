@@ -190,6 +190,23 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         expect(decoded).toMatch(/INSERT: .*'decoded'.*DELETE: /);
     });
 
+    test("a new user replaces the pooler's instances, and not its Deployment", async () => {
+        const { namespace, name, config } = scene.database;
+        const pooler = async () =>
+            (
+                await namespace.get<{ metadata: { uid: string; generation: number } }>(
+                    "deployment",
+                    `${name}-pooler`,
+                )
+            ).metadata;
+        const before = await pooler();
+        await up({ users: { ...(config["users"] as object), late: { access: { app: "read" } } } });
+        expect(await pooler()).toMatchObject({
+            uid: before.uid,
+            generation: before.generation + 1,
+        });
+    });
+
     test("an extension whose script would search the owner's schema is refused, and so is one that the image lacks", async () => {
         const { stack, config } = scene.database;
         const refusalOf = async (extension: string) => {

@@ -60,6 +60,20 @@ describe.each<[string, Record<string, unknown>]>([
         expect(strangers.map(({ urn }) => urn)).toEqual([]);
     });
 
+    // Pulumi deletes such a workload before it replaces the Secret or ConfigMap. All its pods would stop at once.
+    test("no Deployment or StatefulSet has an output of a Secret or ConfigMap that Pulumi manages", () => {
+        const ofKinds = (kinds: RegExp) =>
+            result.resources.filter(({ managed, type }) => managed && kinds.test(type));
+        const sources = new Set(ofKinds(/:(Secret|ConfigMap)$/).map(({ urn }) => urn));
+        const endangered = ofKinds(/:(Deployment|StatefulSet)$/).filter(
+            ({ propertyDependencies }) =>
+                Object.values(propertyDependencies)
+                    .flat()
+                    .some((urn) => sources.has(urn)),
+        );
+        expect(endangered.map(({ name }) => name)).toEqual([]);
+    });
+
     // The status reads the newest job of each component. It has other alarms for backups.
     test("a scheduled job cannot hide the failure of another job", () => {
         const componentsOf = (kind: string) =>

@@ -29,7 +29,7 @@ const CONFIGURATION = "/etc/exporter/configuration";
 export function registerExporters(
     addOn: ClusterAddOn,
     exporter: ExporterPart,
-    { bindings }: Logins,
+    { passwords }: Logins,
 ): void {
     const { cluster } = addOn;
     const files = `${addOn.name}-exporter`;
@@ -45,7 +45,7 @@ export function registerExporters(
                 graceSeconds: 5,
                 labels: { [TARGET_LABEL]: member.name },
                 annotations: {
-                    ...followingPasswords(bindings[MONITOR_USER]!.password),
+                    ...followingPasswords(passwords[MONITOR_USER]!),
                     ...(configuration && { "quorum.dev/checksum": configuration.checksum }),
                 },
                 containers: [containerOf(addOn, exporter, member)],
