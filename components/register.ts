@@ -9,7 +9,7 @@ import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
-import { isProtected, valueIfKnown } from "./running/update";
+import { isProtected, unknownText, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
 import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
 import { applicationLogin, bindingAfter, bindingOf, registerBinding } from "./objects/binding";
@@ -136,7 +136,7 @@ function registerResources(
     const job = watch.watch(membership.job);
     const newDiskSize =
         running && origin?.enlargesDisk
-            ? origin.first.id.apply(() => largestDisk(request))
+            ? pulumi.output(largestDiskAfter(origin.first, request))
             : undefined;
     const members = registerMembers(
         afterOrigin,
@@ -222,9 +222,17 @@ function registerResources(
     return { outputs, job, ready };
 }
 
-/** Reads the size of the largest disk again. */
-async function largestDisk({ accepted: { spec, plan }, look }: Request): Promise<string> {
-    const running = await look();
+/**
+ * Reads the size of the largest disk again, once a job has succeeded. The result must not be an output of the job: Pulumi would delete the
+ * disks with that size whenever it replaces the job.
+ */
+async function largestDiskAfter(
+    job: pulumi.CustomResource,
+    { accepted: { spec, plan }, look }: Request,
+): Promise<pulumi.Input<string>> {
+    const hasSucceeded = Boolean(await valueIfKnown(job.id));
+    if (!hasSucceeded && pulumi.runtime.isDryRun()) return unknownText();
+    const running = hasSucceeded && (await look());
     if (running) return diskSizesOf(spec, plan, running).largest;
     throw new Refusal(
         `${spec.name}: the size of the first member's disk could not be read from Kubernetes. Run the update again.`,

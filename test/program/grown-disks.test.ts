@@ -12,8 +12,8 @@ import { see } from "./seeing.js";
 const store = { bucket: "backups", secret: "store" };
 const SIZES = { "orders-a-0": "20Gi", "orders-b-0": "40Gi", "orders-c-0": "12Gi" };
 
-async function registered(more: Partial<ClusterSpecInput>) {
-    const claims = Object.entries(SIZES).map(([name, size]) => {
+async function registered(more: Partial<ClusterSpecInput>, sizes: Record<string, string> = SIZES) {
+    const claims = Object.entries(sizes).map(([name, size]) => {
         return { name, size, capacity: size, isBound: true, isLeaving: false };
     });
     const { resources } = await registerHere(() => {
@@ -63,4 +63,15 @@ test("a limit changes no pod and no policy", async () => {
         expect(limited.textOf(kind)).toBe(without.textOf(kind));
     }
     expect(limited.textOf("PersistentVolumeClaim")).toContain('"quorum.dev/max-size":"1Ti"');
+});
+
+// Before Pulumi replaces a job that must not run twice, it deletes each claim with an output of that job.
+test("the disks that wait for the size of a copy are not deleted with its job", async () => {
+    const origin = { cluster: "old/old" };
+    const { ofKind } = await registered({ storage: { maxSize: "100Gi" }, origin }, {});
+    expect(ofKind("Job").map(({ name }) => name)).toContain("database-origin");
+    const sources = ofKind("PersistentVolumeClaim").map(({ propertyDependencies }) =>
+        Object.values(propertyDependencies).flat(),
+    );
+    expect(sources).toEqual([[], [], []]);
 });
