@@ -1,5 +1,6 @@
 // Registers the resources of a database cluster, in the order of their dependencies.
 
+import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { Refusal } from "./specification/refusal";
 import { diskSizesOf } from "./plan/disks";
@@ -17,6 +18,7 @@ import type { Children } from "./objects/children";
 import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { registerBase } from "./objects/base";
+import { hasRun } from "./objects/job";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
 import { registerMajorUpgrade } from "./objects/major-upgrade";
@@ -227,12 +229,17 @@ function registerResources(
  * disks with that size whenever it replaces the job.
  */
 async function largestDiskAfter(
-    job: pulumi.CustomResource,
+    job: k8s.batch.v1.Job,
     { accepted: { spec, plan }, look }: Request,
 ): Promise<pulumi.Input<string>> {
-    const hasSucceeded = Boolean(await valueIfKnown(job.id));
-    if (!hasSucceeded && pulumi.runtime.isDryRun()) return unknownText();
-    const running = hasSucceeded && (await look());
+    // With --continue-on-error, a job that has failed has an ID too.
+    if (!(await valueIfKnown(job.id)) || !(await hasRun(job, {}))) {
+        if (pulumi.runtime.isDryRun()) return unknownText();
+        throw new Refusal(
+            `${spec.name}: the job that copies the origin has failed or was left out, so the size of the other disks is unknown. Correct the cause, and run the update without --target and --exclude.`,
+        );
+    }
+    const running = await look();
     if (running) return diskSizesOf(spec, plan, running).largest;
     throw new Refusal(
         `${spec.name}: the size of the first member's disk could not be read from Kubernetes. Run the update again.`,

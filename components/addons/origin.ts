@@ -2,6 +2,7 @@
 // engine with dumps, that job only checks the origin, and a second one loads the dump into the running cluster. Nothing of this is in a
 // member's pod. The first update after the cluster has its data removes the jobs, and their rights.
 
+import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { originOf } from "../plan/backup";
 import { HOST_LABEL, objectNames, oneMemberSelector } from "../plan/names";
@@ -42,7 +43,7 @@ export function registerOrigin(
 
 class Origin extends pulumi.ComponentResource {
     /** The job that the members and their job wait for. */
-    public readonly first: pulumi.CustomResource;
+    public readonly first: k8s.batch.v1.Job;
     /** Whether that job may enlarge the first member's disk. */
     public readonly enlargesDisk: boolean;
     /** Registers what follows when the cluster is formed. Returns what its clients must wait for. */

@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { setMocks, MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import * as settings from "@pulumi/pulumi/runtime/settings.js";
 import { Deployment } from "./deployment.js";
+import type { ComputedOutputs } from "./provider-outputs.js";
 import type { RunResult } from "./registration.js";
 import { monitorOf } from "./server.js";
 
@@ -14,7 +15,11 @@ const AT = { stack: "test", project: "quorum" };
 const { waitForRPCs } = settings as unknown as { waitForRPCs: () => Promise<void> };
 
 /** Runs the function and returns what it registered. Calls must not overlap, because the SDK supports one program for each process. */
-export async function registerHere(register: () => void, previous?: RunResult): Promise<RunResult> {
+export async function registerHere(
+    register: () => void,
+    previous?: RunResult,
+    computed: ComputedOutputs = () => undefined,
+): Promise<RunResult> {
     const deployment = new Deployment({
         at: AT,
         preview: false,
@@ -22,7 +27,7 @@ export async function registerHere(register: () => void, previous?: RunResult): 
         config: {},
         state: previous?.state ?? new Map(),
         failOn: () => undefined,
-        computed: () => undefined,
+        computed,
         invokes: {},
     });
     const nobody = () => {
@@ -38,7 +43,7 @@ export async function registerHere(register: () => void, previous?: RunResult): 
     Error.stackTraceLimit = 0;
     try {
         register();
-        await Promise.race([waitForRPCs(), failureOf(deployment)]);
+        await Promise.race([waitForRPCs(), failureOf(deployment, failures)]);
     } finally {
         Error.stackTraceLimit = stackTraceLimit;
         process.off("unhandledRejection", note);
@@ -67,9 +72,10 @@ export async function registerHere(register: () => void, previous?: RunResult): 
 
 type Handler = (call: unknown, respond: unknown) => void;
 
-/** Rejects when the deployment has failed. The SDK itself would wait forever. */
-async function failureOf(deployment: Deployment): Promise<void> {
+/** Rejects when the deployment has failed, or the program has `failures`. The SDK itself would wait forever. */
+async function failureOf(deployment: Deployment, failures: readonly unknown[]): Promise<void> {
     while (!deployment.failed) {
+        if (failures.length > 0) throw failures[0];
         await setTimeout(20, undefined, { ref: false });
     }
     const errors = deployment.messages.filter(({ severity }) => severity === "error");

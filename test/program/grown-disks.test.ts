@@ -12,17 +12,25 @@ import { see } from "./seeing.js";
 const store = { bucket: "backups", secret: "store" };
 const SIZES = { "orders-a-0": "20Gi", "orders-b-0": "40Gi", "orders-c-0": "12Gi" };
 
-async function registered(more: Partial<ClusterSpecInput>, sizes: Record<string, string> = SIZES) {
+async function registered(
+    more: Partial<ClusterSpecInput>,
+    sizes: Record<string, string> = SIZES,
+    computed?: Parameters<typeof registerHere>[2],
+) {
     const claims = Object.entries(sizes).map(([name, size]) => {
         return { name, size, capacity: size, isBound: true, isLeaving: false };
     });
-    const { resources } = await registerHere(() => {
-        see({ members: [], claims, jobs: [], takesPolicies: true });
-        new DatabaseCluster("database", {
-            ...{ name: "orders", engine: "postgresql", zones: ["a", "b", "c"], ...more },
-            kubernetes: existingPlatform("kubernetes"),
-        });
-    });
+    const { resources } = await registerHere(
+        () => {
+            see({ members: [], claims, jobs: [], takesPolicies: true });
+            new DatabaseCluster("database", {
+                ...{ name: "orders", engine: "postgresql", zones: ["a", "b", "c"], ...more },
+                kubernetes: existingPlatform("kubernetes"),
+            });
+        },
+        undefined,
+        computed,
+    );
     const ofKind = (kind: string) => resources.filter(({ type }) => type.endsWith(`:${kind}`));
     const textOf = (kind: string) =>
         JSON.stringify(ofKind(kind).map(({ inputs }) => withoutSecrets(inputs)));
@@ -74,4 +82,12 @@ test("the disks that wait for the size of a copy are not deleted with its job", 
         Object.values(propertyDependencies).flat(),
     );
     expect(sources).toEqual([[], [], []]);
+});
+
+test("these disks are not created after that job has failed", async () => {
+    const copy = { storage: { maxSize: "100Gi" }, origin: { cluster: "old/old" } };
+    const failing = registered(copy, {}, ({ name }) =>
+        name === "database-origin" ? { status: { failed: 1 } } : undefined,
+    );
+    await expect(failing).rejects.toThrow("the job that copies the origin has failed");
 });
