@@ -268,6 +268,7 @@ test.each<[string, Scenario]>([
             'd/quorum_member_counts{process="member"}': 0,
         },
     ],
+    ["for the exporter of a member that leaves", { ...replica("d"), "d/pg_up": 0 }],
     [
         "for Kine's table without a control plane",
         { "kine/quorum_kine_revision": 9000, "kine/quorum_kine_compacted_revision": 3000 },

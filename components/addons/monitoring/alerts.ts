@@ -142,7 +142,7 @@ function memberAlerts(series: Series, exporter: Engine["exporter"], hasKine: boo
         QuorumExporterDown: exporterUp !== undefined && {
             severity: "warning",
             minutes: RESTART_MINUTES,
-            expr: `(max by (member) (${exporters}) unless max by (member) (${exporterUp}) > 0) and ${series.byMember("quorum_member_ready")} == 1 or absent(${exporters})${hasKine ? ` or (${kineIsSilent})` : ""}`,
+            expr: `(max by (member) (${exporters}) unless max by (member) (${exporterUp}) > 0) and ${series.byMember("quorum_member_ready")} == 1 and ${series.members} or absent(${exporters})${hasKine ? ` or (${kineIsSilent})` : ""}`,
             summary: "an exporter cannot read the metrics of a server",
         },
     } satisfies Partial<Alerts<AlertName>>;
