@@ -32,6 +32,7 @@ const MONGODB: Dialect = {
         "--eval",
         `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
     ],
+    dropByHand: ["--eval", 'db.dropUser("reports")'],
     client: `HOME=/tmp mongosh --quiet "$(<"$1/connection")&serverSelectionTimeoutMS=10000" --eval 'db.later.findOne()'`,
     keepsPrevious: false,
 };

@@ -38,6 +38,7 @@ const MYSQL: Dialect = {
         `CREATE ROLE almighty; GRANT ALL ON *.* TO almighty; CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty;
             GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
     ],
+    dropByHand: ["--execute", "DROP USER reports"],
     client: `cd "$1"; MYSQL_PWD=$(<password) mysql --host="$(<host)" --user="$(<username)" --ssl-mode=VERIFY_IDENTITY --ssl-ca=ca.crt \\
         --connect-timeout=5 "$(<database)" --execute='SELECT word FROM later'`,
     resistance: (password) =>

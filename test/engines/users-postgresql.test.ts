@@ -38,6 +38,7 @@ const POSTGRESQL: Dialect = {
             ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO reports;
             CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'`,
     ],
+    dropByHand: ["--dbname=app", "--command", "DROP OWNED BY reports; DROP ROLE reports"],
     client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
     keepsPrevious: false,
     config: {

@@ -22,6 +22,8 @@ export interface Dialect {
     readonly forbidden: (user: string) => readonly Statement[];
     /** The administrator's arguments that create the user `reports` with all rights and the password {@link BY_HAND}. */
     readonly createByHand: readonly string[];
+    /** The administrator's arguments that drop that user. */
+    readonly dropByHand: readonly string[];
     /** A line of shell that reads the table `later` by the vendor's client, with nothing but the Secret that is mounted at $1. */
     readonly client: string;
     /** What the user `reports` does before it is removed, to keep its login. */
@@ -230,7 +232,8 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
         // The tests' own clients are in no namespace. The next update lets them in again.
     });
 
-    test("a rotation gives every user a new password, and the same access", async () => {
+    test("a rotation gives every user a new password and the same access, also one that was dropped by hand", async () => {
+        await scene.admin(...dialect.dropByHand);
         const before = await Promise.all(["app", "shop"].map((user) => scene.login(user)));
         await up({ access: {}, credentials: { rotate: 1 } });
         for (const login of before) {

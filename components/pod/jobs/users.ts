@@ -1,4 +1,4 @@
-// The two jobs for `databases` and `users`. The first creates databases, and gives and takes rights. The second only sets passwords. So
+// The two jobs for `databases` and `users`. The first creates databases, and gives and takes rights. The second sets passwords. So
 // nothing that a database's owner can disturb lies between a rotation and the Secrets of other users.
 //
 // The jobs keep no state outside of the database. A note for each account says what the account was given. So the first job finds the users
@@ -85,6 +85,8 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
 export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<void> {
     const passwords = await readPasswords(job);
     const accounts = await Accounts.read(job, verbs);
+    // The first job does not run for a rotation. So an account that an administrator has dropped is created here again.
+    await accounts.giveRights(job.plan.users.filter(({ name }) => accounts.isNew(name)));
     await accounts.setPasswords(passwords);
     const refused: string[] = [];
     for (const [name, password] of Object.entries(passwords)) {
@@ -154,6 +156,11 @@ class Accounts {
         return this.wordsOf(name).some(
             (word) => word === UNKNOWN || (word.startsWith(PASSWORD) && word !== this.ownPassword),
         );
+    }
+
+    /** Whether the account is missing, or nobody has given it a password yet. */
+    public isNew(name: string): boolean {
+        return !this.isForeign(name) && !this.wordsOf(name).includes(this.ownPassword);
     }
 
     private get ownPassword(): string {

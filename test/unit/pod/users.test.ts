@@ -77,7 +77,11 @@ class Server {
 /** User -> the databases that it reads. */
 type Readers = Readonly<Record<string, readonly string[]>>;
 
-function run(server: Server, readers: Readers, { uid = "one", password = "new" } = {}) {
+function run(
+    server: Server,
+    readers: Readers,
+    { uid = "one", password = "new", isRotation = false } = {},
+) {
     const scene = new Scene({ members: [A, B] });
     scene.api.put("endpointslices", "orders-write", { metadata: { uid } });
     const users = Object.entries(readers).map(([name, databases]): Account => ({
@@ -89,7 +93,8 @@ function run(server: Server, readers: Readers, { uid = "one", password = "new" }
     scene.api.put("secrets", "orders-users", { data });
     const plan: UsersPlan = { timeout: 300, own: {}, users, databases: [] };
     const passwords = async () => users.length > 0 && givePasswords(scene.job(plan), server.verbs);
-    return scene.ending(giveRights(scene.job(plan), server.verbs).then(passwords));
+    const rights = isRotation ? Promise.resolve() : giveRights(scene.job(plan), server.verbs);
+    return scene.ending(rights.then(passwords));
 }
 
 function withForeignAccount(): Server {
@@ -170,6 +175,20 @@ test("the previous password stays in a rotation, but not in another cluster's da
     expect(server.accounts.get("bi")!.passwords).toEqual(["second", "first"]);
     await run(server, { bi: ["app"] }, { password: "third", uid: "restored" });
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
+});
+
+test("a rotation gives a dropped account its rights again, whenever the job is killed", async () => {
+    const rotation = { password: "second", isRotation: true };
+    for (let changes = 0, hasSucceeded = false; !hasSucceeded; changes++) {
+        const server = new Server();
+        await run(server, { bi: ["app"] });
+        server.accounts.delete("bi");
+        server.changesLeft = changes;
+        ({ hasSucceeded } = await run(server, { bi: ["app"] }, rotation));
+        server.changesLeft = Infinity;
+        await run(server, { bi: ["app"] }, rotation);
+        expect(server.accounts.get("bi")).toMatchObject({ rights: ["app"], passwords: ["second"] });
+    }
 });
 
 test("a session with the password of another stack ends before any grant, whenever the job is killed", async () => {
