@@ -1190,7 +1190,7 @@
 
 - remedy: "Find out why these users cannot log in: the job's log has the server's answer. Correct that, and run `pulumi up` again."
   for:
-    - "done: these users have logged in: [… / none][. THESE"
+    - "THESE CANNOT LOG IN, although their passwords were set: […"
 
 - remedy: "Give the new `ca.crt` to every client that has a copy of it: [TLS](tls.md#expiry)."
   for:
@@ -1474,6 +1474,7 @@
     - It [compares table …; … % of the data is
     - No comparison has ended yet
     - "these users have their rights: [… / none]"
+    - "these users have logged in: [… / none]"
     - there are no further users to create
     - "These are locked: [… / none]"
     - "… a month; without price: …"

@@ -85,8 +85,7 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
 export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<void> {
     const passwords = await readPasswords(job);
     const accounts = await Accounts.read(job, verbs);
-    // The first job does not run for a rotation. So an account that an administrator has dropped is created here again.
-    await accounts.giveRights(job.plan.users.filter(({ name }) => accounts.isNew(name)));
+    await accounts.restore(job.plan.users);
     await accounts.setPasswords(passwords);
     const refused: string[] = [];
     for (const [name, password] of Object.entries(passwords)) {
@@ -100,10 +99,13 @@ export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<v
             "no user can log in with its password. Run pulumi up again when the primary accepts connections.",
         );
     }
-    const failed = `. THESE CANNOT LOG IN, although their passwords were set: ${listOf(refused)}. The job's log says why`;
-    job.log(
-        `done: these users have logged in: ${listOf(accepted)}${refused.length > 0 ? failed : ""}.`,
-    );
+    const failed = `THESE CANNOT LOG IN, although their passwords were set: ${listOf(refused)}. The job's log says why`;
+    const results = [
+        `these users have logged in: ${listOf(accepted)}`,
+        ...(refused.length > 0 ? [failed] : []),
+        ...new Set(accounts.remarks),
+    ];
+    job.log(`done: ${results.join(". ")}.`);
 }
 
 /** Reads the Secret itself. A mounted copy may be out of date. */
@@ -158,11 +160,6 @@ class Accounts {
         );
     }
 
-    /** Whether the account is missing, or nobody has given it a password yet. */
-    public isNew(name: string): boolean {
-        return !this.isForeign(name) && !this.wordsOf(name).includes(this.ownPassword);
-    }
-
     private get ownPassword(): string {
         return `${PASSWORD}${this.job.record.uid}`;
     }
@@ -198,6 +195,20 @@ class Accounts {
             await this.store(name, union(without(before, ...lost), wanted, [DISCONNECT]));
         }
         await this.disconnect(this.due(users.map(({ name }) => name)));
+    }
+
+    /**
+     * Sets up the accounts that an administrator has dropped or replaced since the first job, which does not run for a rotation. They are
+     * taken over like any foreign account, because a dropped user may still have sessions.
+     */
+    public async restore(users: readonly Account[]): Promise<void> {
+        for (const { name } of users) {
+            if (!this.existing.has(name)) await this.store(name, [UNKNOWN]);
+        }
+        const foreign = users.filter(({ name }) => this.isForeign(name));
+        if (foreign.length === 0) return;
+        await this.lock(foreign.map(({ name }) => name));
+        await this.giveRights(foreign);
     }
 
     public async setPasswords(passwords: Readonly<Record<string, string>>): Promise<void> {

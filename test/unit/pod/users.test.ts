@@ -177,17 +177,19 @@ test("the previous password stays in a rotation, but not in another cluster's da
     expect(server.accounts.get("bi")!.passwords).toEqual(["third"]);
 });
 
-test("a rotation gives a dropped account its rights again, whenever the job is killed", async () => {
+test("a rotation sets a dropped account up again and ends its sessions, whenever the job is killed", async () => {
     const rotation = { password: "second", isRotation: true };
     for (let changes = 0, hasSucceeded = false; !hasSucceeded; changes++) {
         const server = new Server();
         await run(server, { bi: ["app"] });
         server.accounts.delete("bi");
+        const [session] = server.sessions;
         server.changesLeft = changes;
         ({ hasSucceeded } = await run(server, { bi: ["app"] }, rotation));
         server.changesLeft = Infinity;
         await run(server, { bi: ["app"] }, rotation);
         expect(server.accounts.get("bi")).toMatchObject({ rights: ["app"], passwords: ["second"] });
+        expect(server.sessions).not.toContain(session);
     }
 });
 

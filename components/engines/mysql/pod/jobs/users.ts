@@ -44,10 +44,11 @@ export function usersVerbs(servers: Servers): UsersVerbs {
             );
             return new Map(rows.map(({ name, note }) => [name, note]));
         },
+        // A dropped account leaves its note behind. A new account must never have that one, so the note is written first.
         note: (user, text) =>
             run(
-                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
                 `REPLACE INTO quorum.users VALUES (${literal(user)}, ${literal(text)})`,
+                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
             ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
         lock: (user) => run(`ALTER USER ${accountOf(user)} ACCOUNT LOCK`),
