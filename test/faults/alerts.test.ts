@@ -1,7 +1,7 @@
 // The add-on monitoring on real pods, with Debian's Prometheus and Alertmanager. A real fault makes each alert reach Alertmanager, and the
 // alert resolves after its runbook. disk-alerts.test.ts has the alerts about disks.
 //
-// Most faults are awaited with copies of the rules that wait for 20 s only. test/program/alerts.test.ts tests the real waits. The Prometheus
+// Most faults are awaited with copies of the rules that wait for 40 s only. test/program/alerts.test.ts tests the real waits. The Prometheus
 // Operator is an imitation, and there is no Grafana (sandbox/monitoring).
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -329,24 +329,14 @@ for (const subject of SUBJECTS) {
                 }));
         });
 
-        test("members join and leave without a lasting alert, even by the hurried rules", async () => {
+        test("members join and leave without an alert, even by the hurried rules", async () => {
             await monitor.quiet();
             const since = Date.now();
             await trial.up({ replicas: 5 });
             await monitor.scrapes(11);
-            expect(await monitor.firedSince(since, "hurried")).toEqual([]);
             await trial.up({ replicas: 3 });
             await monitor.scrapes(7);
-            // The last scrape of a leaving member may name the other one, by a record that is 15 s old. Prometheus keeps that sample for
-            // two more intervals. So the hurried rule may fire twice, 10 s apart.
-            const late = [trial.member("a", 1), trial.member("b", 1)].map(
-                (member) => `QuorumMemberDown ${member}`,
-            );
-            const fired = await monitor.firedSince(since, "hurried");
-            expect(fired.filter((alert) => !late.includes(alert))).toEqual([]);
-            const range = `[${Math.ceil((Date.now() - since) / 1000)}s]`;
-            const firing = `ALERTS{namespace="${name}", alertstate="firing"}${range}`;
-            expect(await monitor.query(`count_over_time(${firing}) > 2`)).toEqual([]);
+            expect(await monitor.firedSince(since, "hurried")).toEqual([]);
         });
 
         test("an upgrade raises no alert", async () => {

@@ -31,9 +31,10 @@ export type PrometheusRule = Named<{
 
 /**
  * For tests, whose faults cannot last for ten minutes each. Prometheus scrapes more often, and gets a second copy of each rule. That copy
- * has this label, and waits for a short time only.
+ * has this label, and waits for a short time only. The wait is longer than a sample of a member that left can be out of date: its record may be
+ * 15 s old, and Prometheus keeps the sample for two more intervals.
  */
-export const HURRY = { interval: "10s", for: "20s", labels: { hurried: "true" } } as const;
+export const HURRY = { interval: "10s", for: "40s", labels: { hurried: "true" } } as const;
 
 function refuseOthers(others: object): void {
     const [field] = Object.keys(others);
