@@ -7,6 +7,8 @@ import {
 } from "../../components/index.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import { valueAt, withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
+import type { ComputedOutputs } from "../../sandbox/pulumi-engine/provider-outputs.js";
+import { deletedWithOthers } from "./deleted-first.js";
 import { see } from "./seeing.js";
 
 const store = { bucket: "backups", secret: "store" };
@@ -15,7 +17,7 @@ const SIZES = { "orders-a-0": "20Gi", "orders-b-0": "40Gi", "orders-c-0": "12Gi"
 async function registered(
     more: Partial<ClusterSpecInput>,
     sizes: Record<string, string> = SIZES,
-    computed?: Parameters<typeof registerHere>[2],
+    computed?: ComputedOutputs,
 ) {
     const claims = Object.entries(sizes).map(([name, size]) => {
         return { name, size, capacity: size, isBound: true, isLeaving: false };
@@ -34,7 +36,7 @@ async function registered(
     const ofKind = (kind: string) => resources.filter(({ type }) => type.endsWith(`:${kind}`));
     const textOf = (kind: string) =>
         JSON.stringify(ofKind(kind).map(({ inputs }) => withoutSecrets(inputs)));
-    return { ofKind, textOf };
+    return { resources, ofKind, textOf };
 }
 
 test("only a claim below storage.size is set, and a new one gets the largest size", async () => {
@@ -73,18 +75,23 @@ test("a limit changes no pod and no policy", async () => {
     expect(limited.textOf("PersistentVolumeClaim")).toContain('"quorum.dev/max-size":"1Ti"');
 });
 
-// Before Pulumi replaces a job that must not run twice, it deletes each claim with an output of that job.
-test("the disks that wait for the size of a copy are not deleted with its job", async () => {
-    const origin = { cluster: "old/old" };
-    const { ofKind } = await registered({ storage: { maxSize: "100Gi" }, origin }, {});
-    expect(ofKind("Job").map(({ name }) => name)).toContain("database-origin");
-    const sources = ofKind("PersistentVolumeClaim").map(({ propertyDependencies }) =>
-        Object.values(propertyDependencies).flat(),
-    );
-    expect(sources).toEqual([[], [], []]);
+// names.test.ts checks the same where nothing runs yet.
+test.each<[string, Partial<ClusterSpecInput>, Record<string, string>]>([
+    ["a copy of a cluster", { origin: { cluster: "old/old" } }, {}],
+    ["a restore", { origin: { archive: "old", store } }, {}],
+    ["a followed server", { origin: { server: { host: "old.example.com", secret: "old" } } }, {}],
+    [
+        "a new member and every add-on",
+        { replicas: 4, addons: ["backup", "kine", "monitoring", "pooler"], backup: { store } },
+        SIZES,
+    ],
+])("with %s, no disk that may grow is deleted with another resource", async (_, keys, sizes) => {
+    const result = await registered({ storage: { maxSize: "100Gi" }, ...keys }, sizes);
+    expect(result.ofKind("PersistentVolumeClaim").length).toBeGreaterThan(2);
+    expect(deletedWithOthers(result)).toEqual([]);
 });
 
-test("these disks are not created after that job has failed", async () => {
+test("the disks that wait for the size of a copy are not created after its job has failed", async () => {
     const copy = { storage: { maxSize: "100Gi" }, origin: { cluster: "old/old" } };
     const failing = registered(copy, {}, ({ name }) =>
         name === "database-origin" ? { status: { failed: 1 } } : undefined,

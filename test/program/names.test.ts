@@ -1,6 +1,7 @@
 // Rules for the names and labels of all resources, with every kind of resource that a cluster can have.
 import { beforeAll, describe, expect, test } from "vitest";
 import { runProgram, type RunResult } from "../../sandbox/pulumi-engine/index.js";
+import { deletedWithOthers } from "./deleted-first.js";
 import { GKE, ON_GKE } from "./google.js";
 import { errorsOf } from "./registered.js";
 
@@ -60,18 +61,8 @@ describe.each<[string, Record<string, unknown>]>([
         expect(strangers.map(({ urn }) => urn)).toEqual([]);
     });
 
-    // Pulumi deletes such a workload before it replaces the Secret or ConfigMap. All its pods would stop at once.
-    test("no Deployment or StatefulSet has an output of a Secret or ConfigMap that Pulumi manages", () => {
-        const ofKinds = (kinds: RegExp) =>
-            result.resources.filter(({ managed, type }) => managed && kinds.test(type));
-        const sources = new Set(ofKinds(/:(Secret|ConfigMap)$/).map(({ urn }) => urn));
-        const endangered = ofKinds(/:(Deployment|StatefulSet)$/).filter(
-            ({ propertyDependencies }) =>
-                Object.values(propertyDependencies)
-                    .flat()
-                    .some((urn) => sources.has(urn)),
-        );
-        expect(endangered.map(({ name }) => name)).toEqual([]);
+    test("the replacement of another resource deletes no disk and no server", () => {
+        expect(deletedWithOthers(result)).toEqual([]);
     });
 
     // The status reads the newest job of each component. It has other alarms for backups.
