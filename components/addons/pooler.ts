@@ -118,13 +118,12 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
     registerBudget(pooler);
     const files = `${pooler.name}-configuration`;
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
-    const passwords = logins?.passwords;
     const users: ContainerPlan = {
         name: "users",
         ...running(cluster.facts, "agent", "pooler-users", USERS),
         env: clusterEnvironment(cluster.facts),
         credentials: true,
-        secrets: passwords && { [PATHS.userPasswords]: objectNames(spec).users },
+        secrets: logins && { [PATHS.userPasswords]: objectNames(spec).users },
         scratch: { [SCRATCH]: PRIVATE },
     };
     const deployment = registerInstances(pooler, {
@@ -132,7 +131,8 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
         graceSeconds: GRACE_SECONDS,
         annotations: {
             "quorum.dev/checksum": configuration.checksum,
-            ...((rotated ?? passwords) && followingPasswords({ rotated, passwords })),
+            // An instance that began during a failed update has other passwords, also if the next update returns to the previous ones.
+            ...((rotated ?? logins) && followingPasswords({ rotated, users: logins?.uid })),
         },
         initContainers: [container(cluster, users)],
         containers: PROCESSES.map((process) => processContainer(spec, process)),

@@ -12,6 +12,7 @@ import { jobContainers } from "../engines/containers";
 import { recordAccess } from "../engines/shared";
 import { progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
+import { unknownText, valueIfKnown } from "../running/update";
 import { type Account, registerAccount } from "./account";
 import { bindingAfter, bindingOf, type BindingOutputs, registerBinding } from "./binding";
 import type { Cluster } from "./cluster";
@@ -79,6 +80,8 @@ export interface Logins {
      * Deployment whose pods have an output of that Secret.
      */
     readonly passwords: Readonly<Record<string, pulumi.Output<string>>>;
+    /** The UID of the Secret with these passwords. It depends on no Secret either. */
+    readonly uid: pulumi.Output<string>;
     /** The job, and the Secrets of the bindings. */
     readonly resources: readonly pulumi.Resource[];
 }
@@ -138,7 +141,8 @@ export class Users extends pulumi.ComponentResource {
             resources.push(...secrets);
             return [user.name, bindingAfter(binding, secrets)] as const;
         });
-        return { bindings: Object.fromEntries(bindings), passwords, resources };
+        const detached = pulumi.output(valueIfKnown(uid).then((known) => known ?? unknownText()));
+        return { bindings: Object.fromEntries(bindings), passwords, uid: detached, resources };
     }
 
     private registerJob(cluster: Cluster, command: Command, env = {}): k8s.batch.v1.Job {

@@ -32,7 +32,8 @@ const MONGODB: Dialect = {
         "--eval",
         `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
     ],
-    dropByHand: ["--eval", 'db.dropUser("reports")'],
+    dropByHand: (user) => ["--eval", `db.dropUser("${user}")`],
+    dropDatabase: (name) => ["--eval", `db.getSiblingDB("${name}").dropDatabase()`],
     client: `HOME=/tmp mongosh --quiet "$(<"$1/connection")&serverSelectionTimeoutMS=10000" --eval 'db.later.findOne()'`,
     keepsPrevious: false,
 };

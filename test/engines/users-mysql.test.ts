@@ -26,6 +26,7 @@ const MYSQL: Dialect = {
         "CREATE DATABASE our1archive",
         "GRANT SELECT ON billing.* TO stat_reader",
         `DELETE FROM quorum.users WHERE name = '${user}'`,
+        `REVOKE quorum_managed FROM ${user}`,
         "ALTER USER migrator IDENTIFIED BY 'known-Aa1'",
         "CREATE DEFINER = quorum VIEW stolen AS SELECT 1",
         "SET GLOBAL max_connections = 10",
@@ -35,10 +36,11 @@ const MYSQL: Dialect = {
     ],
     createByHand: [
         "--execute",
-        `CREATE ROLE almighty; GRANT ALL ON *.* TO almighty; CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty;
+        `CREATE ROLE IF NOT EXISTS almighty; GRANT ALL ON *.* TO almighty; CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty;
             GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
     ],
-    dropByHand: ["--execute", "DROP USER reports"],
+    dropByHand: (user) => ["--execute", `DROP USER ${user}`],
+    dropDatabase: (name) => ["--execute", `DROP DATABASE ${name}`],
     client: `cd "$1"; MYSQL_PWD=$(<password) mysql --host="$(<host)" --user="$(<username)" --ssl-mode=VERIFY_IDENTITY --ssl-ca=ca.crt \\
         --connect-timeout=5 "$(<database)" --execute='SELECT word FROM later'`,
     resistance: (password) =>
@@ -50,7 +52,18 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
     test("empty passwords do not hold up a rotation", async () => {
         for (const user of ["app", "reports"])
             await scene.run(user, "app", "ALTER USER USER() IDENTIFIED BY ''");
-        succeeded(await scene.database.up({ credentials: { rotate: 2 } }));
+        succeeded(await scene.database.up({ credentials: { rotate: 3 } }));
+        await scene.checkAccess();
+    });
+
+    test("the session of a dropped user ends before the next account with its name gets rights", async () => {
+        const { database } = scene;
+        const session = await logIn(await scene.login("migrator"), "billing");
+        await scene.admin(...MYSQL.dropByHand("migrator"));
+        const migrator = { access: { billing: "owner", app: "read" } };
+        succeeded(await database.up({ users: { ...USERS, migrator } }));
+        await expect(session.run("SELECT word FROM app.early")).rejects.toThrow();
+        await session.close();
         await scene.checkAccess();
     });
 

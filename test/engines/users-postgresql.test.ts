@@ -34,11 +34,16 @@ const POSTGRESQL: Dialect = {
         "--dbname=app",
         "--command",
         `CREATE ROLE reports LOGIN SUPERUSER REPLICATION PASSWORD '${BY_HAND}' IN ROLE pg_read_all_data;
-            CREATE SCHEMA of_admin; GRANT ALL ON SCHEMA of_admin TO app; GRANT ALL ON early TO reports;
+            CREATE SCHEMA IF NOT EXISTS of_admin; GRANT ALL ON SCHEMA of_admin TO app; GRANT ALL ON early TO reports;
             ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO reports;
-            CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'`,
+            DO $$BEGIN CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'; EXCEPTION WHEN duplicate_object THEN END$$`,
     ],
-    dropByHand: ["--dbname=app", "--command", "DROP OWNED BY reports; DROP ROLE reports"],
+    dropByHand: (user) =>
+        [
+            ...["app", "billing"].flatMap((each) => [`\\connect ${each}`, `DROP OWNED BY ${user}`]),
+            `DROP ROLE ${user}`,
+        ].flatMap((command) => ["--command", command]),
+    dropDatabase: (name) => ["--command", `DROP DATABASE ${name}`],
     client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
     keepsPrevious: false,
     config: {
@@ -90,7 +95,7 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         const restless = await logIn(await scene.login("shop"), "billing");
         const loop = `DO $$ BEGIN LOOP ALTER ROLE shop PASSWORD NULL; PERFORM pg_sleep(1); COMMIT; END LOOP; END $$`;
         const looping = restless.run(loop).catch(String);
-        await up({ credentials: { rotate: 2 } });
+        await up({ credentials: { rotate: 3 } });
         await scene.admin(
             "--command",
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop'",

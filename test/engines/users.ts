@@ -22,8 +22,10 @@ export interface Dialect {
     readonly forbidden: (user: string) => readonly Statement[];
     /** The administrator's arguments that create the user `reports` with all rights and the password {@link BY_HAND}. */
     readonly createByHand: readonly string[];
-    /** The administrator's arguments that drop that user. */
-    readonly dropByHand: readonly string[];
+    /** The administrator's arguments that drop a user. */
+    readonly dropByHand: (user: string) => readonly string[];
+    /** The administrator's arguments that drop a database. */
+    readonly dropDatabase: (name: string) => readonly string[];
     /** A line of shell that reads the table `later` by the vendor's client, with nothing but the Secret that is mounted at $1. */
     readonly client: string;
     /** What the user `reports` does before it is removed, to keep its login. */
@@ -233,7 +235,7 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
     });
 
     test("a rotation gives every user a new password and the same access, also one that was dropped by hand", async () => {
-        await scene.admin(...dialect.dropByHand);
+        await scene.admin(...dialect.dropByHand("reports"));
         const before = await Promise.all(["app", "shop"].map((user) => scene.login(user)));
         await up({ access: {}, credentials: { rotate: 1 } });
         for (const login of before) {
@@ -241,6 +243,25 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
             expect(await mayLogIn(login, "app")).toBe(dialect.keepsPrevious);
         }
         await scene.checkAccess();
+    });
+
+    test("a rotation ends what was left of an owner that was dropped, also with its database, and of an account that replaced a user", async () => {
+        const gone = { access: { scrap: "owner" } };
+        await up({ databases: { ...CONFIG.databases, scrap: {} }, users: { ...USERS, gone } });
+        const session = await logIn(await scene.login("migrator"), "billing");
+        await session.run(dialect.read("later"));
+        await scene.admin(...dialect.dropDatabase("scrap"));
+        for (const user of ["gone", "migrator", "reports"])
+            await scene.admin(...dialect.dropByHand(user));
+        await scene.admin(...dialect.createByHand);
+        await up({ credentials: { rotate: 2 } });
+        await expect(session.run(dialect.read("later"))).rejects.toThrow();
+        await session.close();
+        const reports = await scene.login("reports");
+        expect(await mayLogIn({ ...reports, password: BY_HAND }, "app")).toBe(false);
+        await scene.run("gone", "scrap", ...dialect.create("later"));
+        await scene.checkAccess();
+        await up(CONFIG);
     });
 
     more?.(scene);

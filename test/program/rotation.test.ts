@@ -19,6 +19,7 @@ const CONFIG = {
     version: "18",
     addons: '["kine","pooler"]',
 };
+const READER = { access: { app: "read" } };
 const ROTATED = { credentials: '{"rotate":1}' };
 
 /** The Secret that the job has changed. Pulumi reads it, and does not manage it. */
@@ -129,6 +130,23 @@ test("other passwords with the same number replace every instance that has read 
     expect(before.size).toBe(7);
     expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual([]);
     expect([...after.values()].join()).not.toContain("the-second");
+}, 300_000);
+
+// That happens when the update that removes the user fails. An instance may have begun without the user meanwhile.
+test("the pooler's instances are replaced when a user returns with the password that it had", async () => {
+    const update = (users: object, previous?: RunResult) =>
+        runProgram({
+            config: { ...CONFIG, users: JSON.stringify(users) },
+            computed: ({ type }) =>
+                type.endsWith(":RandomPassword") ? { result: new Secret("the-same") } : undefined,
+            previous,
+        });
+    const [shop, both] = [{ shop: READER }, { shop: READER, reports: READER }];
+    const first = await update(both);
+    const last = await update(both, await update(shop, first));
+    const template = (result: RunResult) =>
+        inputOf(result, "Deployment database-pooler", "spec.template.metadata");
+    expect(template(last)).not.toEqual(template(first));
 }, 300_000);
 
 test("a new cluster has new passwords, and its job finds nothing to do", async () => {

@@ -1,5 +1,6 @@
 // The two jobs for `databases` and `users`. The first creates databases, and gives and takes rights. The second sets passwords. So
-// nothing that a database's owner can disturb lies between a rotation and the Secrets of other users.
+// nothing that a database's owner can disturb lies between a rotation and the Secrets of other users. The exception is a user that an
+// administrator has dropped: the second job sets that one up again.
 //
 // The jobs keep no state outside of the database. A note for each account says what the account was given. So the first job finds the users
 // that it must lock also after an interruption, and in the data of a restore or of an earlier stack.
@@ -7,7 +8,7 @@
 import { ACCESS_LEVELS } from "../../specification/rights";
 import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
-import type { Account } from "../plans";
+import type { Account, Database } from "../plans";
 import { union, without } from "../record";
 import type { UsersJob, UsersVerbs } from "./verbs";
 
@@ -54,11 +55,7 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     const removed = without(accounts.managed, ...names);
 
     await accounts.lock([...removed, ...names.filter((name) => accounts.isForeign(name))]);
-    for (const { name } of databases) {
-        await accounts.attempt(`database ${name} cannot be created`, async () =>
-            verbs.createDatabase?.(name),
-        );
-    }
+    await accounts.createDatabases(databases);
     await accounts.giveRights(users);
     for (const database of databases) {
         const remarks = await accounts.attempt(
@@ -85,7 +82,7 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
 export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<void> {
     const passwords = await readPasswords(job);
     const accounts = await Accounts.read(job, verbs);
-    await accounts.restore(job.plan.users);
+    await accounts.restore();
     await accounts.setPasswords(passwords);
     const refused: string[] = [];
     for (const [name, password] of Object.entries(passwords)) {
@@ -178,6 +175,14 @@ class Accounts {
         await this.disconnect(this.due(this.managed));
     }
 
+    public async createDatabases(databases: readonly Database[]): Promise<void> {
+        for (const { name } of databases) {
+            await this.attempt(`database ${name} cannot be created`, async () =>
+                this.verbs.createDatabase?.(name),
+            );
+        }
+    }
+
     public async giveRights(users: readonly Account[]): Promise<void> {
         const { job, verbs } = this;
         for (const user of users) {
@@ -199,15 +204,19 @@ class Accounts {
 
     /**
      * Sets up the accounts that an administrator has dropped or replaced since the first job, which does not run for a rotation. They are
-     * taken over like any foreign account, because a dropped user may still have sessions.
+     * taken over like any foreign account, because a dropped user may still have sessions. Their databases may have been dropped with them.
      */
-    public async restore(users: readonly Account[]): Promise<void> {
+    public async restore(): Promise<void> {
+        const { users, databases } = this.job.plan;
         for (const { name } of users) {
             if (!this.existing.has(name)) await this.store(name, [UNKNOWN]);
         }
         const foreign = users.filter(({ name }) => this.isForeign(name));
         if (foreign.length === 0) return;
         await this.lock(foreign.map(({ name }) => name));
+        await this.createDatabases(
+            databases.filter(({ name }) => foreign.some(({ access }) => name in access)),
+        );
         await this.giveRights(foreign);
     }
 

@@ -108,7 +108,7 @@ export interface NewPassword {
 export interface UsersVerbs {
     /** Whether a primary accepts writes. */
     isWritable(): Promise<boolean>;
-    /** Name -> note of each account. The note is empty if there is none. */
+    /** Name -> note of each account. The note is empty if there is none, or if it was written for an earlier account with that name. */
     accounts(member?: string): Promise<ReadonlyMap<string, string>>;
     /** Stores a note that the user cannot change. An account that is missing is created, locked and without any right. */
     note(user: string, text: string): Promise<void>;

@@ -22,7 +22,13 @@ const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
     replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
 };
 
-const ACCOUNTS = `SELECT user AS name, COALESCE(note, '') AS note FROM mysql.user LEFT JOIN quorum.users ON name = user WHERE host = '%'`;
+/** A role without rights. A note outlasts DROP USER and this role does not, so a note counts only for an account that has the role. */
+const MARK = "quorum_managed";
+
+/** The name of a dropped account is listed too, because its sessions go on, and would get the rights of the next account with that name. */
+const ACCOUNTS = `SELECT user AS name, IF(from_user IS NULL, '', COALESCE(note, '')) AS note FROM mysql.user LEFT JOIN quorum.users ON name = user
+    LEFT JOIN mysql.role_edges ON from_user = '${MARK}' AND to_user = user AND to_host = host WHERE host = '%'
+    UNION ALL SELECT name, '' FROM quorum.users WHERE name NOT IN (SELECT user FROM mysql.user WHERE host = '%')`;
 
 /** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
 async function endSlowLogins(sql: Sql): Promise<void> {
@@ -38,7 +44,7 @@ export function usersVerbs(servers: Servers): UsersVerbs {
     return {
         isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
         accounts: async (member) => {
-            if (member === undefined) await run(NOTES);
+            if (member === undefined) await run(NOTES, `CREATE ROLE IF NOT EXISTS ${MARK}`);
             const rows = await servers.ask(member ?? WRITE_SERVICE, (sql) =>
                 sql<Record<"name" | "note", string>>(ACCOUNTS),
             );
@@ -49,13 +55,14 @@ export function usersVerbs(servers: Servers): UsersVerbs {
             run(
                 `REPLACE INTO quorum.users VALUES (${literal(user)}, ${literal(text)})`,
                 `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
+                `GRANT ${MARK} TO ${accountOf(user)}`,
             ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
-        lock: (user) => run(`ALTER USER ${accountOf(user)} ACCOUNT LOCK`),
+        lock: (user) => run(`ALTER USER IF EXISTS ${accountOf(user)} ACCOUNT LOCK`),
         revoke: (user) =>
             servers.change(WRITE_SERVICE, async (sql) => {
                 const roles = await sql<{ name: string; host: string }>(
-                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%'`,
+                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%' AND from_user <> '${MARK}'`,
                 );
                 for (const { name, host } of roles) {
                     await sql(`REVOKE ${literal(name)}@${literal(host)} FROM ${accountOf(user)}`);

@@ -45,8 +45,9 @@ async function refusePrepared(session: Session): Promise<void> {
     );
 }
 
+/** The session of a dropped role has no name any more, but an owner's session keeps its rights. So all of those end too. */
 const disconnection = (user: string): string =>
-    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(user)}`;
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(user)} OR (usename IS NULL AND usesysid IS NOT NULL)`;
 
 export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVerbs {
     const { pod } = job;
