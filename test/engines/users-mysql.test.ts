@@ -26,7 +26,8 @@ const MYSQL: Dialect = {
         "CREATE DATABASE our1archive",
         "GRANT SELECT ON billing.* TO stat_reader",
         `DELETE FROM quorum.users WHERE name = '${user}'`,
-        `REVOKE quorum_managed FROM ${user}`,
+        `REVOKE SHOW VIEW ON \`quorum-user-${user}\`.* FROM ${user}`,
+        `CREATE DATABASE \`quorum-user-${user}\``,
         "ALTER USER migrator IDENTIFIED BY 'known-Aa1'",
         "CREATE DEFINER = quorum VIEW stolen AS SELECT 1",
         "SET GLOBAL max_connections = 10",
@@ -64,6 +65,22 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
         succeeded(await database.up({ users: { ...USERS, migrator } }));
         await expect(session.run("SELECT word FROM app.early")).rejects.toThrow();
         await session.close();
+        await scene.checkAccess();
+    });
+
+    test("an account that has replaced a user is locked or taken over, also one that was another user before", async () => {
+        const { database } = scene;
+        const [first, second] = [{ access: { app: "owner" } }, { access: { app: "read" } }];
+        succeeded(await database.up({ users: { ...USERS, first, second } }));
+        const login = await scene.login("first");
+        await scene.admin(
+            "--execute",
+            `DROP USER second; RENAME USER first TO second;
+                CREATE USER first IDENTIFIED BY '${login.password}'; GRANT ALL ON app.* TO first`,
+        );
+        succeeded(await database.up({ users: { ...USERS, second } }));
+        for (const username of ["first", "second"])
+            expect(await isAllowed(runAs({ ...login, username }, "app", "SELECT 1"))).toBe(false);
         await scene.checkAccess();
     });
 

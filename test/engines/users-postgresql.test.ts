@@ -84,6 +84,11 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         const temporary = "CREATE TEMPORARY TABLE later ()";
         expect(await isAllowed(scene.run("reports", "billing", temporary))).toBe(false);
         await scene.run("shop", "billing", temporary);
+        // The job sets a dropped user up again, while an owner holds the row of its database.
+        await up({ users: { ...USERS, dropped: { access: { billing: "read" } } } });
+        await scene.admin(...POSTGRESQL.dropByHand("dropped"));
+        const owner = await logIn(await scene.login("billing"), "billing");
+        await owner.run("BEGIN; GRANT CONNECT ON DATABASE billing TO billing");
         const blocker = await logIn(await scene.login("reports"), "billing");
         await blocker.run("BEGIN; ALTER ROLE reports PASSWORD 'kept'");
         // A prepared statement takes its locks before its rights are checked.
@@ -96,6 +101,7 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         const loop = `DO $$ BEGIN LOOP ALTER ROLE shop PASSWORD NULL; PERFORM pg_sleep(1); COMMIT; END LOOP; END $$`;
         const looping = restless.run(loop).catch(String);
         await up({ credentials: { rotate: 3 } });
+        await owner.close();
         await scene.admin(
             "--command",
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop'",
@@ -107,7 +113,7 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
             `ALTER ROLE shop PASSWORD '${(await scene.login("shop")).password}'`,
         );
         await expect(blocker.run("COMMIT")).rejects.toThrow();
-        await scene.run("reports", "billing", "SELECT 1");
+        for (const user of ["reports", "dropped"]) await scene.run(user, "billing", "SELECT 1");
     });
 
     test("a prepared transaction that locks the roles is named with its remedy", async () => {

@@ -8,7 +8,7 @@
 import { ACCESS_LEVELS } from "../../specification/rights";
 import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
-import type { Account, Database } from "../plans";
+import type { Account } from "../plans";
 import { union, without } from "../record";
 import type { UsersJob, UsersVerbs } from "./verbs";
 
@@ -22,6 +22,9 @@ const LOCKED = "locked";
 const DISCONNECT = "disconnect:";
 /** Begins a word with the UID of the cluster record for which a job has set the account's password. */
 const PASSWORD = "password:";
+
+/** What an engine gives as the note of an account that has replaced a managed one. That account is then locked, or taken over. */
+export const NOTE_OF_ANOTHER = `${MANAGED} ${UNKNOWN}`;
 
 /** How long a step may fail while a primary runs, in seconds. A failover takes less. */
 const STEP_SECONDS = 60;
@@ -55,7 +58,7 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     const removed = without(accounts.managed, ...names);
 
     await accounts.lock([...removed, ...names.filter((name) => accounts.isForeign(name))]);
-    await accounts.createDatabases(databases);
+    for (const { name } of databases) await accounts.createDatabase(name);
     await accounts.giveRights(users);
     for (const database of databases) {
         const remarks = await accounts.attempt(
@@ -175,12 +178,10 @@ class Accounts {
         await this.disconnect(this.due(this.managed));
     }
 
-    public async createDatabases(databases: readonly Database[]): Promise<void> {
-        for (const { name } of databases) {
-            await this.attempt(`database ${name} cannot be created`, async () =>
-                this.verbs.createDatabase?.(name),
-            );
-        }
+    public async createDatabase(name: string): Promise<void> {
+        await this.attempt(`database ${name} cannot be created`, async () =>
+            this.verbs.createDatabase?.(name),
+        );
     }
 
     public async giveRights(users: readonly Account[]): Promise<void> {
@@ -214,9 +215,14 @@ class Accounts {
         const foreign = users.filter(({ name }) => this.isForeign(name));
         if (foreign.length === 0) return;
         await this.lock(foreign.map(({ name }) => name));
-        await this.createDatabases(
-            databases.filter(({ name }) => foreign.some(({ access }) => name in access)),
-        );
+        for (const { name } of databases) {
+            if (!foreign.some(({ access }) => name in access)) continue;
+            // A database that exists is left alone, because its owner could hold a lock on it.
+            const exists = await this.attempt(`database ${name} cannot be created`, async () =>
+                this.verbs.hasDatabase?.(name),
+            );
+            if (!exists) await this.createDatabase(name);
+        }
         await this.giveRights(foreign);
     }
 

@@ -108,7 +108,7 @@ export interface NewPassword {
 export interface UsersVerbs {
     /** Whether a primary accepts writes. */
     isWritable(): Promise<boolean>;
-    /** Name -> note of each account. The note is empty if there is none, or if it was written for an earlier account with that name. */
+    /** Name -> note of each account. The note is empty if there is none. For a note of an earlier account, see `NOTE_OF_ANOTHER`. */
     accounts(member?: string): Promise<ReadonlyMap<string, string>>;
     /** Stores a note that the user cannot change. An account that is missing is created, locked and without any right. */
     note(user: string, text: string): Promise<void>;
@@ -120,6 +120,8 @@ export interface UsersVerbs {
     grant(user: Account): Promise<void>;
     /** Ends the user's sessions on a member. */
     disconnect(user: string, member: string): Promise<void>;
+    /** Whether a database exists and is open. It waits for no lock of a user. Left out together with `createDatabase`. */
+    hasDatabase?(name: string): Promise<boolean>;
     /** Creates a database that is missing. Left out if a database exists by its first write. */
     createDatabase?(name: string): Promise<void>;
     /** The steps inside a database, which its owner can disturb. Resolves to sentences about what was left out. */

@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { AccessLevel, Right } from "../../../../specification/rights";
 import { ENDING } from "../../../../pod/jobs/passwords";
+import { NOTE_OF_ANOTHER } from "../../../../pod/jobs/users";
 import type { UsersVerbs } from "../../../../pod/jobs/verbs";
 import { exactly } from "../accounts";
 import { literal, type Sql } from "../connection";
@@ -22,12 +23,18 @@ const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
     replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
 };
 
-/** A role without rights. A note outlasts DROP USER and this role does not, so a note counts only for an account that has the role. */
-const MARK = "quorum_managed";
+/**
+ * A note outlasts DROP USER and RENAME USER. So it counts only for an account with a mark: a privilege on a database that does not exist,
+ * and whose name has the account's. That name has no underscore, which would match any character.
+ */
+const MARK = "quorum-user-";
+const marking = (user: string): string =>
+    `GRANT SHOW VIEW ON \`${MARK}${user.replaceAll("_", "-")}\`.* TO ${accountOf(user)}`;
 
 /** The name of a dropped account is listed too, because its sessions go on, and would get the rights of the next account with that name. */
-const ACCOUNTS = `SELECT user AS name, IF(from_user IS NULL, '', COALESCE(note, '')) AS note FROM mysql.user LEFT JOIN quorum.users ON name = user
-    LEFT JOIN mysql.role_edges ON from_user = '${MARK}' AND to_user = user AND to_host = host WHERE host = '%'
+const ACCOUNTS = `SELECT u.user AS name, CASE WHEN note IS NULL THEN '' WHEN db IS NULL THEN '${NOTE_OF_ANOTHER}' ELSE note END AS note
+    FROM mysql.user u LEFT JOIN quorum.users ON name = u.user
+    LEFT JOIN mysql.db d ON (d.user, d.host, db) = (u.user, u.host, CONCAT('${MARK}', REPLACE(u.user, '_', '-'))) WHERE u.host = '%'
     UNION ALL SELECT name, '' FROM quorum.users WHERE name NOT IN (SELECT user FROM mysql.user WHERE host = '%')`;
 
 /** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
@@ -44,7 +51,7 @@ export function usersVerbs(servers: Servers): UsersVerbs {
     return {
         isWritable: async () => !(await servers.stateOf(WRITE_SERVICE)).isReadOnly,
         accounts: async (member) => {
-            if (member === undefined) await run(NOTES, `CREATE ROLE IF NOT EXISTS ${MARK}`);
+            if (member === undefined) await run(NOTES);
             const rows = await servers.ask(member ?? WRITE_SERVICE, (sql) =>
                 sql<Record<"name" | "note", string>>(ACCOUNTS),
             );
@@ -55,19 +62,20 @@ export function usersVerbs(servers: Servers): UsersVerbs {
             run(
                 `REPLACE INTO quorum.users VALUES (${literal(user)}, ${literal(text)})`,
                 `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
-                `GRANT ${MARK} TO ${accountOf(user)}`,
+                marking(user),
             ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
         lock: (user) => run(`ALTER USER IF EXISTS ${accountOf(user)} ACCOUNT LOCK`),
         revoke: (user) =>
             servers.change(WRITE_SERVICE, async (sql) => {
                 const roles = await sql<{ name: string; host: string }>(
-                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%' AND from_user <> '${MARK}'`,
+                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%'`,
                 );
                 for (const { name, host } of roles) {
                     await sql(`REVOKE ${literal(name)}@${literal(host)} FROM ${accountOf(user)}`);
                 }
                 await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${accountOf(user)}`);
+                await sql(marking(user));
             }),
         grant: ({ name, access, rights }) =>
             run(
@@ -83,6 +91,10 @@ export function usersVerbs(servers: Servers): UsersVerbs {
                 await endSlowLogins(sql);
                 await disconnect(sql, `user = ${literal(user)}`);
             }),
+        hasDatabase: async (name) => {
+            const query = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${literal(name)}`;
+            return (await servers.ask(WRITE_SERVICE, (sql) => sql(query))).length > 0;
+        },
         createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),
         setPasswords: async (passwords) => {
             for (const each of passwords) await setPassword(servers, each);

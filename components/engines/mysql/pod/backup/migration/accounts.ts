@@ -8,7 +8,7 @@ import { type Session, tolerating } from "./session";
 /** The users of the server itself and of cloud providers. */
 const PROVIDED = /^(mysql\..*|rds(admin|repladmin.*|proxyadmin|_superuser_role)|cloudsql.*)$/s;
 /** The users that a new cluster has. An anonymous one could hide them. */
-const RESERVED = /^(|root|quorum|quorum_(managed|origin|visitor)|replication|clone|kine)$/;
+const RESERVED = /^(|root|quorum|quorum_(origin|visitor)|replication|clone|kine)$/;
 
 /**
  * The application's user takes the place of all accounts with its name. One with another host would hide it from that network, and

@@ -134,6 +134,10 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         disconnect: async (user, member) => {
             await rows(disconnection(user), member);
         },
+        hasDatabase: async (name) => {
+            const query = `SELECT 1 FROM pg_database WHERE datname = ${literal(name)} AND datallowconn`;
+            return (await rows(query)).length > 0;
+        },
         createDatabase: (name) => inSession((session) => createDatabase(job, session, name)),
         prepareDatabase: (database) =>
             inSession(
