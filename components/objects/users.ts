@@ -124,7 +124,9 @@ export class Users extends pulumi.ComponentResource {
         if (users.length === 0) return undefined;
         const passwords = Object.fromEntries(users.map(([{ name }, password]) => [name, password]));
         const uid = uidOf(registerPasswords(cluster, passwords));
-        const job = this.registerJob(cluster, "user-passwords", { PASSWORDS_UID: uid });
+        // The first job can lock a user, and only this one unlocks it. So it follows every run of the first, also back to an earlier plan.
+        const triggers = { PASSWORDS_UID: uid, RIGHTS_UID: uidOf(this.job) };
+        const job = this.registerJob(cluster, "user-passwords", triggers);
         const resources: pulumi.Resource[] = [job];
         const bindings = users.map(([user, password]) => {
             const database = mainDatabase(user) ?? emptyDatabase;

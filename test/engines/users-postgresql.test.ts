@@ -127,7 +127,7 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
 
     test("an owner that has tables or types of its own cannot become a reader before they are handed over", async () => {
         const { stack, config } = scene.database;
-        const users = { ...USERS, migrator: { access: { billing: "read" } } };
+        const users = { ...USERS, shop: undefined, migrator: { access: { billing: "read" } } };
         const { exitCode, output } = await stack.up({ ...config, users });
         expect(exitCode).not.toBe(0);
         const [remedy] = /REASSIGN OWNED BY "migrator" TO "\w+"/.exec(output)!;
@@ -138,6 +138,12 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         const again = await stack.up({ ...config, users });
         expect(again.output).toContain("user migrator owns public.amount in database billing");
         await scene.admin("--dbname=billing", "--command", remedy);
+    });
+
+    test("a user that a failed update has locked logs in again when the change is taken back", async () => {
+        expect(await isAllowed(scene.run("shop", "app", "SELECT 1"))).toBe(false);
+        await up({});
+        await scene.checkAccess();
     });
 
     /** An event trigger that calls the owner's function, and a table in the superuser's schema. */

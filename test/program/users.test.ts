@@ -73,3 +73,16 @@ test("a rotation waits for the job for rights, and does not run it again", async
     );
     expect(dependsOnTransitively(rotated, rotation!, job!)).toBe(true);
 });
+
+test("the passwords are set again when a change is taken back after its first job has failed", async () => {
+    const failed = await runProgram({
+        config: { ...CONFIG, users: '{"other":{"access":{"app":"read"}}}' },
+        previous: result,
+        failOn: (urn) => (urn.endsWith(":Job::database-users") ? "it was killed" : undefined),
+    });
+    expect(failed.exitCode).not.toBe(0);
+    const back = await runProgram({ config: WITH_USER, previous: failed });
+    const replaced = back.steps.filter(({ step }) => step !== "same").map(({ urn }) => urn);
+    for (const job of ["Job database-users", "Job database-user-passwords"])
+        expect(replaced).toContain(named(back, job).urn);
+}, 300_000);
