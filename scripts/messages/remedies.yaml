@@ -1652,7 +1652,6 @@
     - needs none
     - has it
     - checksums of …
-    - "Managed by Quorum:"
     - kill -s … … || true
     - restarts members one by one
     - cluster clusterName identifier nameOverride fullnameOverride
