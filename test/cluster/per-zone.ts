@@ -15,6 +15,7 @@ import {
     zoneUp,
     type Sandbox,
 } from "../../sandbox/index.js";
+import { nodesOf } from "../../sandbox/cluster/registry.js";
 import { cloudDirectory } from "../../sandbox/places.js";
 import type { Subject } from "./subject.js";
 import { PROJECT } from "./gke.js";
@@ -26,7 +27,7 @@ import { compare, Workload, type EngineClient, type Report } from "./workload.js
 /** The source of the Kubernetes clusters: existing ones, or the stand-in for Google Cloud. */
 interface Ground {
     readonly name: string;
-    /** One zone for each sandbox, in the order of the sandboxes. */
+    /** One zone for each sandbox. */
     readonly zones: readonly string[];
     readonly config: (replicas: number) => Config;
     /** Starts the sandboxes, and removes what an earlier run left on them. */
@@ -178,8 +179,9 @@ export class PerZone {
         return { password, authority, addresses: Object.values(this.addresses) };
     }
 
-    private sandboxOf(zone: string): Sandbox {
-        return SANDBOXES[this.ground.zones.indexOf(zone)]!;
+    /** The stand-in for Google Cloud gives each new cluster the first free sandbox, so only the nodes say where a zone is. */
+    public sandboxOf(zone: string): Sandbox {
+        return SANDBOXES.find((each) => nodesOf(each).some((node) => node.zone === zone))!;
     }
 
     private async kubectl(sandbox: Sandbox, ...args: string[]): Promise<string> {

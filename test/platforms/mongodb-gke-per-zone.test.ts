@@ -2,7 +2,6 @@
 // balancer of its own. Google Cloud is a stand-in (sandbox/cloud). Real: MongoDB, Kubernetes, its nodes' processes and the file
 // systems of the disks.
 import { expect } from "vitest";
-import { SANDBOXES } from "../../sandbox/index.js";
 import { wideMongodbClient } from "../cluster/mongodb-client.js";
 import { GOOGLE, openPerZone } from "../cluster/per-zone.js";
 import { testUnless } from "../cluster/skipped.js";
@@ -19,7 +18,7 @@ let written: readonly number[] = [];
 
 /** Creates a client from the current outputs, as an application would. */
 async function open(): Promise<void> {
-    client = wideMongodbClient(GOOGLE.name, await far.outputs(), SANDBOXES[2]!.hub.address);
+    client = wideMongodbClient(GOOGLE.name, await far.outputs(), far.sandboxOf(OTHER).hub.address);
 }
 
 test("a stack creates three Kubernetes clusters, and one replica set over them", async () => {
