@@ -78,7 +78,12 @@ function routesOf(sandbox: Sandbox): string[] {
     ];
 }
 
-/** Drops connections from the switch to pods. Those to a load balancer pass: kube-proxy's DNAT has already given them a pod's address. */
+/**
+ * Drops connections from the switch to pods. Those to a load balancer pass: kube-proxy's DNAT has already given them a pod's address.
+ *
+ * A hub also passes nothing on for an address that has moved to another hub. Otherwise the sender would keep its old ARP entry, and the
+ * hub would drop the rest of each connection, because it sees only one direction.
+ */
 const guardOf = ({ networks }: Sandbox): string => `
 table inet quorum-between
 delete table inet quorum-between
@@ -86,6 +91,7 @@ table inet quorum-between {
     chain forward {
         type filter hook forward priority filter; policy accept;
         iifname "${LINK}" ip daddr ${networks.pods} ct state new ct status & dnat == 0 drop
+        iifname "${LINK}" oifname "${LINK}" drop
     }
 }
 `;
