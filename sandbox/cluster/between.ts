@@ -78,12 +78,7 @@ function routesOf(sandbox: Sandbox): string[] {
     ];
 }
 
-/**
- * Drops connections from the switch to pods. Those to a load balancer pass: kube-proxy's DNAT has already given them a pod's address.
- *
- * A hub also passes nothing on for an address that has moved to another hub. Otherwise the sender would keep its old ARP entry, and the
- * hub would drop the rest of each connection, because it sees only one direction.
- */
+/** Drops connections from the switch to pods. Those to a load balancer pass: kube-proxy's DNAT has already given them a pod's address. */
 const guardOf = ({ networks }: Sandbox): string => `
 table inet quorum-between
 delete table inet quorum-between
@@ -91,7 +86,6 @@ table inet quorum-between {
     chain forward {
         type filter hook forward priority filter; policy accept;
         iifname "${LINK}" ip daddr ${networks.pods} ct state new ct status & dnat == 0 drop
-        iifname "${LINK}" oifname "${LINK}" drop
     }
 }
 `;
@@ -118,6 +112,7 @@ export async function joinSandbox(sandbox: Sandbox): Promise<void> {
         await ipBatch(hub.namespace, [`addr add ${address}/24 dev ${LINK}`, `link set ${LINK} up`]);
     }
     await ipBatch(hub.namespace, routesOf(sandbox));
+    await runIn(hub.namespace, ["sysctl", "-q", "-w", `net.ipv4.conf.${LINK}.arp_notify=1`]);
     await runIn(hub.namespace, ["nft", "-f", "-"], { input: guardOf(sandbox) });
     const ours = `proto ${ROUTE_PROTOCOL} src ${HOST_ADDRESS}`;
     await ipBatch(undefined, [
@@ -133,6 +128,7 @@ export async function removeSwitch(): Promise<void> {
 }
 
 interface Link {
+    readonly address: string;
     readonly addr_info: readonly { readonly local: string; readonly prefixlen: number }[];
 }
 
@@ -142,16 +138,17 @@ interface Link {
  */
 export async function answerFor(addresses: readonly string[]): Promise<void> {
     if (!(await succeeds("ip", ["link", "show", LINK]))) return;
-    const [link] = JSON.parse(await ip("-4", "-j", "address", "show", "dev", LINK)) as Link[];
+    const [link] = JSON.parse(await ip("-j", "address", "show", "dev", LINK)) as Link[];
     const present = (link?.addr_info ?? [])
         .filter(({ prefixlen }) => prefixlen === 32)
         .map(({ local }) => local);
+    const added = addresses.filter((one) => !present.includes(one));
     await ipBatch(undefined, [
         ...present
             .filter((one) => !addresses.includes(one))
             .map((one) => `address delete ${one}/32 dev ${LINK}`),
-        ...addresses
-            .filter((one) => !present.includes(one))
-            .map((one) => `address add ${one}/32 dev ${LINK}`),
+        ...added.map((one) => `address add ${one}/32 dev ${LINK}`),
+        // Another hub may have had an address before. With arp_notify, this command sends a gratuitous ARP for each address.
+        ...(added.length > 0 ? [`link set ${LINK} address ${link!.address}`] : []),
     ]);
 }
