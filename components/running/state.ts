@@ -5,6 +5,7 @@ import type { InvokeResponse } from "@pulumi/pulumi/proto/provider_pb";
 import { ResourceInvokeRequest } from "@pulumi/pulumi/proto/resource_pb";
 import type * as protobuf from "google-protobuf/google/protobuf/struct_pb";
 import { createRequire } from "module";
+import { setTimeout } from "timers/promises";
 import { promisify } from "util";
 import { knowsHooks } from "./update";
 
@@ -24,6 +25,13 @@ export interface StoredResource {
     readonly outputs: Outputs;
 }
 
+/**
+ * The engine writes the state meanwhile. With a local backend, a read fails while the file with the state's attributes is empty (setAttrs in
+ * gocloud.dev/blob/fileblob).
+ */
+const TRIES = 20;
+const PAUSE_MILLISECONDS = 100;
+
 /** All resources of the stack, also those that this update has not registered yet. The engine loads the whole state for it. */
 export async function storedResources(): Promise<StoredResource[]> {
     // Pulumi's mocks have no state.
@@ -34,12 +42,16 @@ export async function storedResources(): Promise<StoredResource[]> {
     const { Struct } = requireOfSdk("google-protobuf/google/protobuf/struct_pb") as typeof protobuf;
     const invoke = promisify<ResourceInvokeRequest, InvokeResponse>(monitor.invoke.bind(monitor));
     // The SDK's `invoke` would construct every resource that an output refers to, and fail for those that are not registered yet.
-    const read = (stackName: string) =>
+    const read = (stackName: string, tries = TRIES): Promise<InvokeResponse> =>
         invoke(
             new ResourceInvokeRequest()
                 .setTok("pulumi:pulumi:readStackResourceOutputs")
                 .setArgs(Struct.fromJavaScript({ stackName })),
-        );
+        ).catch(async (error: unknown) => {
+            if (tries === 1 || !String(error).includes("failed to load checkpoint")) throw error;
+            await setTimeout(PAUSE_MILLISECONDS);
+            return read(stackName, tries - 1);
+        });
     const response = await read(fullName).catch((error: unknown) => {
         // The deprecated layout of a self-managed backend has no projects.
         if (String(error).includes("invalid character '/'")) return read(pulumi.getStack());
