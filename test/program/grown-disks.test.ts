@@ -75,6 +75,17 @@ test("a limit changes no pod and no policy", async () => {
     expect(limited.textOf("PersistentVolumeClaim")).toContain('"quorum.dev/max-size":"1Ti"');
 });
 
+// Before Pulumi replaces a job that must not run twice, it deletes each claim with an output of that job.
+test("the disks that wait for the size of a copy are not deleted with its job", async () => {
+    const origin = { cluster: "old/old" };
+    const { ofKind } = await registered({ storage: { maxSize: "100Gi" }, origin }, {});
+    expect(ofKind("Job").map(({ name }) => name)).toContain("database-origin");
+    const sources = ofKind("PersistentVolumeClaim").map(({ propertyDependencies }) =>
+        Object.values(propertyDependencies).flat(),
+    );
+    expect(sources).toEqual([[], [], []]);
+});
+
 // names.test.ts checks the same where nothing runs yet.
 test.each<[string, Partial<ClusterSpecInput>, Record<string, string>]>([
     ["a copy of a cluster", { origin: { cluster: "old/old" } }, {}],
