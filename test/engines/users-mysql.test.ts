@@ -70,16 +70,16 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
 
     test("an account that has replaced a user is locked or taken over, also one that was another user before", async () => {
         const { database } = scene;
-        const [first, second] = [{ access: { app: "owner" } }, { access: { app: "read" } }];
-        succeeded(await database.up({ users: { ...USERS, first, second } }));
+        const [first, heir] = [{ access: { app: "owner" } }, { access: { app: "read" } }];
+        succeeded(await database.up({ users: { ...USERS, first, heir } }));
         const login = await scene.login("first");
         await scene.admin(
             "--execute",
-            `DROP USER second; RENAME USER first TO second;
+            `DROP USER heir; RENAME USER first TO heir;
                 CREATE USER first IDENTIFIED BY '${login.password}'; GRANT ALL ON app.* TO first`,
         );
-        succeeded(await database.up({ users: { ...USERS, second } }));
-        for (const username of ["first", "second"])
+        succeeded(await database.up({ users: { ...USERS, heir } }));
+        for (const username of ["first", "heir"])
             expect(await isAllowed(runAs({ ...login, username }, "app", "SELECT 1"))).toBe(false);
         await scene.checkAccess();
     });

@@ -297,7 +297,7 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
             origin: { archive: addons.backup.archive, store: WITH_BACKUP.backup.store },
         });
         succeeded(result);
-        expect(result.output).toMatch(/These are locked: .*migrator, .*stat_reader/);
+        expect(result.output).toMatch(/These are locked: .*migrator, stat_reader/);
         await scene.checkAccess(restored);
         const own = await scene.login("billing", restored);
         for (const username of ["billing", "migrator"]) {
