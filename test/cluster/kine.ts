@@ -78,7 +78,8 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         const client = writer();
         const watch = await ConfigMapWatch.start(api, WRITES);
         const workload = Workload.start(client, { write: "", read: "" });
-        const shop = await shopDuring(api, action).finally(() => workload.stop());
+        const untilResumed = () => action().then(() => workload.resumed());
+        const shop = await shopDuring(api, untilResumed).finally(() => workload.stop());
         const report = await workload.stop();
         acknowledged.push(...report.ids);
         const unseen = () => report.ids.filter((id) => !watch.seen.has(id)).length;

@@ -1,5 +1,6 @@
 // The client of the tests, which writes and reads all the time. It counts failed, lost and duplicated writes, and measures the longest time
 // without an acknowledged one. It never retries a write, because a retry would hide a failure.
+import { waitFor } from "../../components/pod/wait.js";
 
 /** A connection to one address of a database. */
 export interface Session {
@@ -38,6 +39,9 @@ export interface Report {
 /** Time between two writes, in milliseconds. Comparable projects measure with the same interval. */
 const INTERVAL = 20;
 
+/** Time limit for the first write after an action. The tests of faults allow the same time. */
+export const RESUME_SECONDS = 60;
+
 /** The next id. No id is used twice in a test run, even by different workloads. */
 let nextId = 1;
 
@@ -51,7 +55,7 @@ export interface Hosts {
 export interface CountingClient {
     /** Creates the table. It is called once, through the write address. */
     prepare(host: string): Promise<void>;
-    /** Writes and reads while `action` runs, and shortly before and after it. Resolves to the results. */
+    /** Writes and reads while `action` runs, and until a write succeeds after it. Rejects if none does. */
     during(hosts: Hosts, action: () => Promise<unknown>): Promise<Report>;
     /** Writes once, through a new connection. */
     write(host: string, id: number): Promise<void>;
@@ -105,21 +109,35 @@ export class Workload {
         return new Workload(client, hosts, newId);
     }
 
-    /** Writes and reads while `action` runs, and shortly before and after it. Resolves to the results. */
+    /** Writes and reads while `action` runs, and until a write succeeds after it. Rejects if none does. */
     public static async during(
         client: EngineClient,
         hosts: Hosts,
         action: () => Promise<unknown>,
+        resumeSeconds = RESUME_SECONDS,
     ): Promise<Report> {
         const workload = Workload.start(client, hosts);
         try {
             await sleep(500);
             await action();
             await sleep(1000);
+            await workload.resumed(resumeSeconds);
         } finally {
             await workload.stop();
         }
         return workload.report();
+    }
+
+    /**
+     * Waits for the next acknowledged write, and rejects if none comes. A workload that stops without it may report only the start of a
+     * gap, and does not show that writes continue.
+     */
+    public async resumed(seconds = RESUME_SECONDS): Promise<void> {
+        const before = this.count();
+        if (await waitFor({ seconds, every: INTERVAL / 1000 }, () => this.count() > before)) return;
+        throw new Error(
+            `Writes did not continue within ${seconds} s. ${before} were acknowledged, and ${this.failed} failed: ${[...this.failures].join("; ")}`,
+        );
     }
 
     /** Stops after the current write and the current read. */

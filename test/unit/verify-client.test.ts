@@ -40,10 +40,15 @@ test("it goes on writing while connections to it break, and is not started twice
         protocol: "postgresql",
         port: 5432,
     });
-    const report = await client.during({ write: NOBODY, read: NOBODY }, () => Promise.resolve());
-    expect(report.acknowledged).toBe(0);
-    expect(report.failed).toBeGreaterThan(10);
-    expect(report.failures).toEqual(["connect ECONNREFUSED 127.0.0.1:5432"]);
+    const hosts = { write: NOBODY, read: NOBODY };
+    const { message } = (await client
+        .during(hosts, () => Promise.resolve(), 1)
+        .catch((error: unknown) => error)) as Error;
+    const failed = Number(/(\d+) failed/.exec(message)?.[1]);
+    expect(failed).toBeGreaterThan(10);
+    expect(message).toBe(
+        `Writes did not continue within 1 s. 0 were acknowledged, and ${failed} failed: connect ECONNREFUSED 127.0.0.1:5432`,
+    );
     expect(readdirSync(folder).filter((name) => name.endsWith(".json"))).toHaveLength(2);
     await expect(client.ids(NOBODY)).rejects.toThrow("connect ECONNREFUSED 127.0.0.1:5432");
 }, 120_000);

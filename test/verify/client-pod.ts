@@ -8,7 +8,13 @@ import type { EngineName } from "../../components/specification/spec.js";
 import type { Subject } from "../cluster/subject.js";
 import type { Kubectl, Namespace } from "../cluster/kubernetes.js";
 import { authorityOf } from "../cluster/mongodb-client.js";
-import { sleep, type CountingClient, type Hosts, type Report } from "../cluster/workload.js";
+import {
+    RESUME_SECONDS,
+    sleep,
+    type CountingClient,
+    type Hosts,
+    type Report,
+} from "../cluster/workload.js";
 import type { Answer, ClientSettings, Question } from "./client/main.js";
 
 export const CLIENT_NAMESPACE = "quorum-verify-client";
@@ -124,10 +130,20 @@ export class ClientPod implements CountingClient {
         );
     }
 
-    public async during(hosts: Hosts, action: () => Promise<unknown>): Promise<Report> {
+    public async during(
+        hosts: Hosts,
+        action: () => Promise<unknown>,
+        resumeSeconds = RESUME_SECONDS,
+    ): Promise<Report> {
         const number = ++ClientPod.workloads;
         const name = `load-${number}-${Date.now()}`;
-        const question: Question = { ask: "load", name, hosts, firstId: number * IDS_EACH };
+        const question: Question = {
+            ask: "load",
+            name,
+            hosts,
+            firstId: number * IDS_EACH,
+            resumeSeconds,
+        };
         const began = waitFor(`${name}.began`);
         // The call that creates the folder starts the workload. A repeated call finds the workload running.
         await this.patiently(() =>
@@ -145,7 +161,7 @@ export class ClientPod implements CountingClient {
                 this.shell(`touch ${name}.stop; ${waitFor(`${name}.json`)}`),
             );
         }
-        return JSON.parse(await this.patiently(() => this.shell(`cat ${name}.json`))) as Report;
+        return valueOf(await this.patiently(() => this.shell(`cat ${name}.json`))) as Report;
     }
 
     private async ask(question: Question): Promise<unknown> {

@@ -48,23 +48,34 @@ const CLIENTS: Readonly<
 export type Question =
     | { readonly ask: "prepare" | "ids"; readonly host: string }
     | { readonly ask: "write"; readonly host: string; readonly id: number }
-    /** Writes until the file `<name>.stop` exists, and then leaves its report as `<name>.json`. */
+    /** Writes until the file `<name>.stop` exists and a write has succeeded after that. Then it leaves its answer as `<name>.json`. */
     | {
           readonly ask: "load";
           readonly name: string;
           readonly hosts: Hosts;
           readonly firstId: number;
+          readonly resumeSeconds: number;
       };
 
 /** A refusal of the database is an answer, too. Only calls with a broken connection are repeated. */
 export type Answer = { readonly value: unknown } | { readonly refusal: string };
 
-async function load(client: EngineClient, { name, hosts, firstId }: Question & { ask: "load" }) {
+const answerOf = (work: Promise<unknown>): Promise<Answer> =>
+    work.then(
+        (value) => ({ value }),
+        (error: unknown) => ({ refusal: error instanceof Error ? error.message : String(error) }),
+    );
+
+async function load(
+    client: EngineClient,
+    { name, hosts, firstId, resumeSeconds }: Question & { ask: "load" },
+) {
     let id = firstId;
     const workload = Workload.start(client, hosts, () => id++);
     writeFileSync(`${name}.began`, "");
     while (!existsSync(`${name}.stop`)) await sleep(100);
-    writeFileSync(`${name}.part`, JSON.stringify(await workload.stop()));
+    const report = workload.resumed(resumeSeconds).then(() => workload.stop());
+    writeFileSync(`${name}.part`, JSON.stringify(await answerOf(report)));
     renameSync(`${name}.part`, `${name}.json`);
 }
 
@@ -84,8 +95,5 @@ async function answer(question: Question): Promise<unknown> {
     }
 }
 
-const said: Answer = await answer(JSON.parse(process.argv[2]!) as Question).then(
-    (value) => ({ value }),
-    (error: unknown) => ({ refusal: error instanceof Error ? error.message : String(error) }),
-);
+const said = await answerOf(answer(JSON.parse(process.argv[2]!) as Question));
 process.stdout.write(JSON.stringify(said), () => process.exit(0));
