@@ -24,7 +24,7 @@ export const backup: Section = {
     includes: [
         `Writes: ${CLIENTS} clients insert rows without a pause, alternately into two clusters of three members. One of them has [the add-on](backup.md).`,
         "Recovery point: the age of the newest time that can be restored, read every half second. While nothing is written, an older recovery point loses nothing.",
-        `Base backup and restore: ${MEGABYTES} MB of random text. The object store is on the same machine.`,
+        `Base backup and restore: ${MEGABYTES} MB of random text. The object store is on the same machine. The benchmark fails if the restored rows have another count or checksum.`,
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -75,7 +75,8 @@ async function compareWrites(
         ["mean latency", "ms", latencies],
     ] as const) {
         const [backed, plain] = values.map(median) as [number, number];
-        record({ subject, what, unit, values: { [WITH]: backed, [WITHOUT]: plain } });
+        const ratios = values[0]!.map((value, round) => value / values[1]![round]!);
+        record({ subject, what, unit, values: { [WITH]: backed, [WITHOUT]: plain }, ratios });
     }
 }
 
@@ -117,6 +118,15 @@ async function fill(sql: Sql, engine: string): Promise<void> {
     sql.close();
 }
 
+/** The number of rows and their checksum, for each table. */
+async function contentOf(database: Database): Promise<string> {
+    const hash = database.subject.engine === "mysql" ? "CRC32" : "hashtext";
+    const sums = ["ballast", "numbered"].map(
+        (table) => `SELECT '${table}', COUNT(*), SUM(${hash}(CONCAT(id, pad))) FROM ${table}`,
+    );
+    return (await database.ask(`${sums.join(" UNION ALL ")} ORDER BY 1`)).join("; ");
+}
+
 async function timeRestore(run: EngineRun, original: Database, restored: Database): Promise<void> {
     await fill(await (await original.connector())(), original.subject.engine);
     await original.archived(600);
@@ -133,6 +143,9 @@ async function timeRestore(run: EngineRun, original: Database, restored: Databas
         origin: { archive: original.name, store: WITH_BACKUP.backup.store },
     });
     succeeded(result);
+    const [wanted, found] = [await contentOf(original), await contentOf(restored)];
+    run.print(`the restored rows: ${found}`);
+    if (found !== wanted) run.fail(`${run.subject}: the restore has ${found}, and not ${wanted}`);
     const [, count, unit] = /the first member has its data, after (\d+) (s|min)/.exec(
         result.output,
     )!;

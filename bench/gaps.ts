@@ -12,7 +12,7 @@ import { removeRaw } from "./raw.js";
 
 /** Duration of a power cut: longer than any failover in this benchmark. */
 const OUTAGE_MILLISECONDS = 40_000;
-/** How long the client continues after a pod was deleted or killed. */
+/** A cluster can still look healthy directly after a disturbance. After this time, its state is known. */
 const AFTERWARDS_MILLISECONDS = 15_000;
 /** The same duration as in the fault tests (test/cluster/faults.ts). */
 const FAULT_SECONDS = 15;
@@ -55,7 +55,7 @@ const DISTURBANCES: readonly Disturbance[] = [
         happen: async () => {
             await disturbNetwork("cut");
             await sleep(FAULT_SECONDS * 1000).finally(() => healNetwork());
-            await sleep(2 * AFTERWARDS_MILLISECONDS);
+            await sleep(AFTERWARDS_MILLISECONDS);
         },
     },
     { name: "zone of the primary without power", happen: cutPower },
@@ -70,11 +70,11 @@ export const gaps: Section = {
     name: "gaps",
     title: "Failover time: write gaps",
     includes: [
-        "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms. The benchmark fails if Quorum loses an acknowledged write.",
+        "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
         "Both sides have three members over three zones, and the same image, resources, disks and time limits.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. PostgreSQL's times include the vote before a promotion.",
         "Raw Patroni: a StatefulSet with quorum commit, and a Service that selects Patroni's label. Patroni's API makes the switchover.",
-        "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop.",
+        "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop. If the group stays broken for more than a minute, the benchmark repairs it as an administrator would. A longer gap includes that wait.",
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -122,8 +122,10 @@ export async function compareGaps(
 async function gap(run: Run, contender: Contender, { name, happen }: Disturbance): Promise<number> {
     const client = await contender.client();
     const hosts = await contender.hosts();
-    const report = await Workload.during(client, hosts, () => happen(contender));
-    await contender.healthy();
+    const report = await Workload.during(client, hosts, async () => {
+        await happen(contender);
+        await contender.healthy();
+    });
     const { lost } = await rowsOf(await contender.client(), hosts.write, report.ids);
     if (lost.length > 0) {
         const say = contender.isQuorum ? run.fail : run.print;

@@ -1,6 +1,7 @@
 // Benchmark: Kine on a database against etcd, as the datastore of a control plane.
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { within } from "../components/pod/wait.js";
 import { kineOutput } from "../sandbox/kine.js";
 import { Database } from "../test/cluster/backup.js";
 import type { EtcdClient } from "../test/cluster/etcd-client.js";
@@ -14,6 +15,8 @@ const OBJECTS = 10_000;
 const OBJECT_BYTES = 1024;
 const WRITERS = 16;
 const WATCHED_WRITES = 20;
+/** Time limit for an event. Without it, a lost event would stop the benchmark for ever. */
+const EVENT_SECONDS = 60;
 
 /** Each kubelet renews its Lease every 10 s, and the API server compacts every 5 minutes. */
 const NODES = 100;
@@ -182,7 +185,7 @@ class Store {
         while (delays.length < WATCHED_WRITES) {
             // Otherwise each write would come directly after one of Kine's looks.
             await sleep(Math.random() * (place === 0 ? 100 : 1000));
-            const event = new Promise<void>((resolve) => (seen = resolve));
+            const event = within(EVENT_SECONDS, new Promise<void>((resolve) => (seen = resolve)));
             delays.push(await timed(() => Promise.all([this.write("/registry/pods/one"), event])));
         }
         end();
