@@ -4,8 +4,8 @@ import { Database, NUMBERED, type Sql, WITH_BACKUP, Writers } from "../test/clus
 import { eventually } from "../test/cluster/kubernetes.js";
 import { OTHER_STORAGE, succeeded } from "../test/cluster/stack.js";
 import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
+import { CLIENTS, throughput } from "./throughput.js";
 
-const CLIENTS = 4;
 /** The time of one side in a round. It includes two pieces of the log. */
 const LOAD_SECONDS = 20;
 /** The time for which the recovery point is watched: longer than the distance of two pieces. */
@@ -24,7 +24,7 @@ export const backup: Section = {
     includes: [
         `Writes: ${CLIENTS} clients insert rows without a pause, alternately into two clusters of three members. One of them has [the add-on](backup.md).`,
         "Recovery point: the age of the newest time that can be restored, read every half second. While nothing is written, an older recovery point loses nothing.",
-        `Base backup and restore: ${MEGABYTES} MB of random text. The object store is on the same machine. The benchmark fails if the restored rows have another count or checksum.`,
+        `Base backup and restore: ${MEGABYTES} MB of random text, measured once. The restore's time is the one that its job prints: from 120 s on, in whole minutes. The object store is on the same machine. The benchmark fails if the restored rows have another count or checksum.`,
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -51,23 +51,16 @@ export const backup: Section = {
     },
 };
 
-async function compareWrites(
-    { rounds, record, subject, signal }: EngineRun,
-    ...sides: readonly Database[]
-) {
+async function compareWrites(run: EngineRun, ...sides: readonly Database[]) {
+    const { rounds, record, subject } = run;
     const rates: number[][] = [[], []];
     const latencies: number[][] = [[], []];
     for (const side of sides) await side.ask(NUMBERED);
     for (let round = 0; round < rounds; round++) {
         for (const [at, side] of sides.entries()) {
-            const writers = new Writers(round * 1e9);
-            writers.start(await side.numberedConnector(), CLIENTS, 0);
-            await sleep(LOAD_SECONDS * 1000, undefined, { signal }).finally(() => writers.stop());
-            const times = writers.writes.flatMap(({ sent, acknowledged }) =>
-                acknowledged ? acknowledged - sent : [],
-            );
-            rates[at]!.push(times.length / LOAD_SECONDS);
-            latencies[at]!.push(times.reduce((sum, time) => sum + time, 0) / times.length);
+            const { rate, latency } = await throughput(run, side, LOAD_SECONDS, round * 1e9);
+            rates[at]!.push(rate);
+            latencies[at]!.push(latency);
         }
     }
     for (const [what, unit, values] of [

@@ -3,9 +3,9 @@
 import { execa } from "execa";
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { compare as rowsOf, Workload } from "../test/cluster/workload.js";
+import { Workload } from "../test/cluster/workload.js";
 import { BenchCluster } from "./cluster.js";
-import type { Contender } from "./contender.js";
+import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { type Run, seconds, type Section } from "./measure.js";
 import { rawGroupReplication } from "./raw-group-replication.js";
 import { removeRaw } from "./raw.js";
@@ -35,13 +35,18 @@ export const busy: Section = {
             { ...cluster.asContender(), isWhole: () => cluster.isWholeGroup() },
             await rawGroupReplication(),
         ];
+        const writes = pair.map((each) => new AcknowledgedWrites(run, each));
         for (let round = 1; round <= run.rounds; round++) {
             await Promise.all(pair.map((each) => each.healthy()));
             const ended = sleep(2000).then(() => keepBusy(run));
-            const outcomes = await Promise.all(pair.map((each) => outcome(each, ended)));
+            const outcomes = await Promise.all(
+                pair.map((each, at) => outcome(each, writes[at]!, ended)),
+            );
             for (const { line, isFailure } of outcomes) {
                 (isFailure ? run.fail : run.print)(`round ${round}: ${line}`);
             }
+            // Without Quorum's time, the other side would come first in the table, and invert its ratios.
+            if (outcomes[0]!.wholeAfter === undefined) continue;
             const times = outcomes.flatMap(({ wholeAfter }, at) =>
                 wholeAfter === undefined ? [] : [[pair[at]!.name, wholeAfter / 1000] as const],
             );
@@ -66,6 +71,7 @@ async function keepBusy({ signal }: Run): Promise<void> {
 
 async function outcome(
     group: Group,
+    writes: AcknowledgedWrites,
     ended: Promise<void>,
 ): Promise<{ line: string; isFailure: boolean; wholeAfter?: number }> {
     const [client, hosts] = [await group.client(), await group.hosts()];
@@ -85,14 +91,14 @@ async function outcome(
     }
     const { ids, longestGap } = await load.stop();
     const gap = `longest gap ${seconds(longestGap)}`;
-    const isPromised = group.isQuorum === true;
+    writes.add(ids);
     if (!isWhole) {
         return {
             line: `${group.name}: NOT WHOLE ${seconds(after)} after the end, ${gap}`,
-            isFailure: isPromised,
+            isFailure: group.isQuorum === true,
         };
     }
-    const { lost } = await rowsOf(client, hosts.write, ids);
-    const line = `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${lost.length} of ${ids.length} writes lost`;
-    return { line, isFailure: isPromised && lost.length > 0, wholeAfter: after };
+    await writes.check("after the loops");
+    const line = `${group.name}: whole ${seconds(after)} after the end, ${gap}, ${ids.length} writes`;
+    return { line, isFailure: false, wholeAfter: after };
 }

@@ -164,7 +164,7 @@ export class BenchCluster {
     public asContender(name = "Quorum"): Contender {
         return {
             name,
-            isQuorum: true,
+            isQuorum: this.origin === CURRENT,
             client: () => this.client(),
             hosts: () => this.hosts(),
             leadersPod: async () => (await this.namespace.members()).get(await this.leader())!,

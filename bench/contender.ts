@@ -1,13 +1,14 @@
 // A cluster whose write gaps are measured: Quorum's own, or one without Quorum.
 import type { Pod } from "../test/cluster/kubernetes.js";
-import type { EngineClient } from "../test/cluster/workload.js";
+import { missingRows } from "../test/cluster/missing-rows.js";
+import { compare, type EngineClient } from "../test/cluster/workload.js";
+import type { Run } from "./measure.js";
 
 /** A cluster under test, with the operations that the disturbances need. */
 export interface Contender {
     readonly name: string;
-    /** Whether Quorum has made it. A benchmark fails if such a cluster loses a write; the others' losses are only printed. */
-    readonly isQuorum?: true;
-    /** Called for each disturbance: a client that connects to the members directly learns their addresses when it is created. */
+    /** Whether this version of Quorum has made it. A benchmark fails if such a cluster loses a write; the others' losses are only printed. */
+    readonly isQuorum?: boolean;
     readonly client: () => Promise<EngineClient>;
     readonly hosts: () => Promise<{ write: string; read: string }>;
     readonly leadersPod: () => Promise<Pod>;
@@ -16,4 +17,30 @@ export interface Contender {
     readonly killLeader: () => Promise<void>;
     /** Resolves when all members are healthy again. */
     readonly healthy: () => Promise<void>;
+}
+
+/** The writes that a cluster has acknowledged in all rounds. A later disturbance, also of the other cluster, could lose any of them. */
+export class AcknowledgedWrites {
+    private ids: readonly number[] = [];
+
+    public constructor(
+        private readonly run: Pick<Run, "fail" | "print">,
+        private readonly contender: Pick<Contender, "name" | "isQuorum" | "client" | "hosts">,
+    ) {}
+
+    public add(ids: readonly number[]): void {
+        this.ids = this.ids.concat(ids);
+    }
+
+    /** Compares them with the primary's rows, and reports any difference. A Service may need some `seconds` to reach a new primary. */
+    public async check(when: string, seconds = 60): Promise<void> {
+        const { name, isQuorum, client, hosts } = this.contender;
+        const read = async () => compare(await client(), (await hosts()).write, this.ids);
+        const { lost, doubled } = await missingRows(name, seconds, read);
+        if (lost.length + doubled.length === 0) return;
+        const say = isQuorum ? this.run.fail : this.run.print;
+        say(
+            `${when}: ${name} has LOST ${lost.length} of ${this.ids.length} acknowledged writes, and has ${doubled.length} twice`,
+        );
+    }
 }

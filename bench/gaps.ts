@@ -2,9 +2,9 @@
 // replication, in the same run, with the same disturbances and the client of the cluster tests.
 import { disturbNetwork, healNetwork, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
 import { signalPod } from "../test/cluster/kubernetes.js";
-import { compare as rowsOf, sleep, Workload } from "../test/cluster/workload.js";
+import { type Report, sleep, Workload } from "../test/cluster/workload.js";
 import { BenchCluster, type EngineName } from "./cluster.js";
-import type { Contender } from "./contender.js";
+import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
 import { rawGroupReplication } from "./raw-group-replication.js";
 import { rawPatroni } from "./raw-patroni.js";
@@ -21,13 +21,20 @@ const PROCESSES = "mysqld|postgres";
 
 interface Disturbance {
     readonly name: string;
+    /** Whether the primary can hand over first. Then possibly no write fails. */
+    readonly isGraceful?: true;
     readonly happen: (contender: Contender) => Promise<void>;
 }
 
 const DISTURBANCES: readonly Disturbance[] = [
-    { name: "planned switchover", happen: (contender) => contender.moveLeadership() },
+    {
+        name: "planned switchover",
+        isGraceful: true,
+        happen: (contender) => contender.moveLeadership(),
+    },
     {
         name: "primary's pod deleted",
+        isGraceful: true,
         happen: async (contender) => {
             await contender.deleteLeadersPod();
             await sleep(AFTERWARDS_MILLISECONDS);
@@ -104,34 +111,41 @@ export async function compareGaps(
     engine: EngineName,
     pair: readonly [Contender, Contender],
 ): Promise<void> {
+    const writes = pair.map((contender) => new AcknowledgedWrites(run, contender));
+    const healthy = () => Promise.all(pair.map((each) => each.healthy()));
+    await healthy();
     for (const disturbance of DISTURBANCES) {
         const measured = { subject: subjectOf(run, engine), what: disturbance.name };
-        const side = (contender: Contender): Side => ({
-            name: contender.name,
+        const side = (at: 0 | 1): Side => ({
+            name: pair[at].name,
             measure: async () => {
-                // The outage of a zone affects both clusters.
-                await Promise.all(pair.map((each) => each.healthy()));
-                return gap(run, contender, disturbance);
+                const { ids, longestGap } = await disturb(pair[at], disturbance);
+                writes[at]!.add(ids);
+                // The outage of a zone or of the network affects both clusters.
+                await healthy();
+                for (const each of writes) await each.check(disturbance.name);
+                return longestGap;
             },
         });
-        await compare(run, measured, side(pair[0]), side(pair[1]));
+        await compare(run, measured, side(0), side(1));
     }
 }
 
-/** The longest time without an acknowledged write, in milliseconds. */
-async function gap(run: Run, contender: Contender, { name, happen }: Disturbance): Promise<number> {
-    const client = await contender.client();
-    const hosts = await contender.hosts();
-    const report = await Workload.during(client, hosts, async () => {
-        await happen(contender);
-        await contender.healthy();
-    });
-    const { lost } = await rowsOf(await contender.client(), hosts.write, report.ids);
-    if (lost.length > 0) {
-        const say = contender.isQuorum ? run.fail : run.print;
-        say(`${contender.name} LOST ${lost.length} acknowledged writes: ${name}`);
-    }
-    return report.longestGap;
+async function disturb(
+    contender: Contender,
+    { name, happen, isGraceful }: Disturbance,
+): Promise<Report> {
+    const report = await Workload.during(
+        await contender.client(),
+        await contender.hosts(),
+        async () => {
+            await happen(contender);
+            await contender.healthy();
+        },
+    );
+    if (!isGraceful && report.failed === 0)
+        throw new Error(`"${name}" has not reached ${contender.name}: no write has failed`);
+    return report;
 }
 
 async function cutPower(contender: Contender): Promise<void> {

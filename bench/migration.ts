@@ -1,6 +1,7 @@
 // Benchmark: how long the comparison of a migration takes, and how long its cutover stops writes.
 import type { Progress } from "../components/pod/backup/migration/progress.js";
 import { PlainServer } from "../test/cluster/plain-server.js";
+import { differenceOf } from "../test/cluster/workload.js";
 import { succeeded } from "../test/servers/container.js";
 import { startWriters, WRITTEN } from "../test/servers/drivers.js";
 import { Move as MysqlMove } from "../test/migration/mysql/move.js";
@@ -30,7 +31,7 @@ export const migration: Section = {
     title: "Migration",
     includes: [
         `An older server has one table of ${MEGABYTES} MB, and three drivers write to it. The new cluster has one member, without Kubernetes. The benchmark needs micromamba, and has one round.`,
-        "Quorum: [the cutover](migrate.md#the-comparison) compares all rows. It reads both servers at once, on the same machine.",
+        "Quorum: [the cutover](migrate.md#the-comparison) compares all rows. It reads both servers at once, on the same machine. Both times are those that the cutover reports. The benchmark fails if the new cluster lacks an acknowledged write.",
         "Dump: the vendor's tool reads the old server alone, and writes to /dev/null.",
     ],
     needsSandbox: false,
@@ -44,7 +45,11 @@ export const migration: Section = {
     },
 };
 
-async function measure({ record }: Run, bench: Bench, engine: keyof typeof ENGINES): Promise<void> {
+async function measure(
+    { record, print, fail }: Run,
+    bench: Bench,
+    engine: keyof typeof ENGINES,
+): Promise<void> {
     const { subject, release, dump } = ENGINES[engine];
     const { ballast, administrator } = new PlainServer(release).dialect;
     const old = await Server.old(bench, release);
@@ -65,6 +70,12 @@ async function measure({ record }: Run, bench: Bench, engine: keyof typeof ENGIN
         const dumping = perGigabyte(Date.now() - began);
         await move.follow();
         succeeded(await move.cutOver());
+        await writers.stop();
+        const acknowledged = Object.values(writers.acknowledged).flat();
+        const { lost } = differenceOf(await writtenIds(move), acknowledged);
+        (lost.length > 0 ? fail : print)(
+            `${subject}: ${lost.length} of ${acknowledged.length} acknowledged writes are lost`,
+        );
         const { name, namespace } = move.cluster.spec;
         const { data } = bench.api.objects.get(`${namespace}/configmaps/${name}-follower`) as {
             data: { follower: string };
@@ -87,4 +98,13 @@ async function measure({ record }: Run, bench: Bench, engine: keyof typeof ENGIN
     } finally {
         await writers.stop();
     }
+}
+
+async function writtenIds(move: MysqlMove | PostgresqlMove): Promise<number[]> {
+    const query = "SELECT id FROM written";
+    const rows =
+        move instanceof MysqlMove
+            ? await move.ask("new", query)
+            : (await move.run("new", query)).split("\n");
+    return rows.map(Number);
 }

@@ -1,13 +1,12 @@
 // Benchmark: what the add-on monitoring costs a database's throughput.
-import { setTimeout as sleep } from "node:timers/promises";
 import { imageFor } from "../sandbox/index.js";
 import { removePrometheus } from "../sandbox/monitoring/prometheus.js";
-import { Database, NUMBERED, Writers } from "../test/cluster/backup.js";
+import { Database, NUMBERED } from "../test/cluster/backup.js";
 import { Monitor } from "../test/cluster/monitoring.js";
 import { succeeded } from "../test/cluster/stack.js";
 import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
+import { CLIENTS, throughput } from "./throughput.js";
 
-const CLIENTS = 4;
 /** The time of one side in a round. It includes two scrapes of each pod. */
 const LOAD_SECONDS = 60;
 /** The least ratio that the project aims at. */
@@ -48,7 +47,8 @@ async function compareWrites(run: Run, subject: string, database: Database): Pro
                 await database.up({ addons: isOn ? ["monitoring"] : [], monitoring: settings }),
             );
             await (isOn ? monitor.scrapes(6) : monitor.scrapesNothing());
-            rates[side].push(await writesPerSecond(run, database));
+            await database.ask("TRUNCATE numbered");
+            rates[side].push((await throughput(run, database, LOAD_SECONDS)).rate);
         }
     }
     run.record({
@@ -58,12 +58,4 @@ async function compareWrites(run: Run, subject: string, database: Database): Pro
         values: { "with the add-on": median(rates.with), without: median(rates.without) },
         ratios: rates.with.map((rate, round) => rate / rates.without[round]!),
     });
-}
-
-async function writesPerSecond({ signal }: Run, database: Database): Promise<number> {
-    await database.ask("TRUNCATE numbered");
-    const writers = new Writers();
-    writers.start(await database.numberedConnector(), CLIENTS, 0);
-    await sleep(LOAD_SECONDS * 1000, undefined, { signal }).finally(() => writers.stop());
-    return writers.writes.filter(({ acknowledged }) => acknowledged).length / LOAD_SECONDS;
 }

@@ -20,7 +20,7 @@ const PATIENCE = 500;
 
 const SEEDS = Array.from({ length: MEMBERS }, (_, index) => `${RAW}-${index}.${DOMAIN}:33061`);
 
-const CONFIGURATION = `[mysqld]
+export const CONFIGURATION = `[mysqld]
 datadir = /data/mysql
 socket = /tmp/mysqld.sock
 tmpdir = /tmp
@@ -37,7 +37,7 @@ group_replication_group_seeds = ${SEEDS.join(",")}
 group_replication_start_on_boot = OFF
 group_replication_exit_state_action = OFFLINE_MODE
 group_replication_member_expel_timeout = 0
-group_replication_unreachable_majority_timeout = 5
+group_replication_unreachable_majority_timeout = 20
 group_replication_ssl_mode = REQUIRED
 group_replication_recovery_use_ssl = ON
 group_replication_ip_allowlist = 0.0.0.0/0
@@ -87,24 +87,24 @@ export async function rawGroupReplication(): Promise<Contender & { isWhole: type
             scratch: ["/tmp"],
         }),
     );
+    let hosts: readonly string[] = [];
     const online = (seconds: number): Promise<void> =>
         eventually("raw group replication to be online", seconds, isHealthy);
     // An expelled member tries to rejoin three times, 5 minutes apart. An administrator would not wait for that.
-    const healthy = (): Promise<void> =>
-        online(60).catch(async () => {
+    const healthy = async (): Promise<void> => {
+        await online(60).catch(async () => {
             await startAgain(password);
             await online(300);
         });
+        // A pod that has started again has another address.
+        hosts = (await rawPods()).map(({ status }) => status.podIP!);
+    };
     await startGroup(password);
     await healthy();
-    const pods = new Map((await addresses()).map(({ name, address }) => [name, address]));
-    await createDatabase(password, [...pods.values()]);
+    await createDatabase(password, hosts);
     return {
         name: "raw group replication",
-        client: async () => {
-            const hosts = (await addresses()).map(({ address }) => address);
-            return routingClient(password, hosts);
-        },
+        client: () => Promise.resolve(routingClient(password, () => hosts)),
         // The client finds the members itself.
         hosts: () => Promise.resolve({ write: "", read: "" }),
         leadersPod: leader,
@@ -133,8 +133,8 @@ async function startGroup(password: string): Promise<void> {
 }
 
 /**
- * Repairs the group after a fault, as an administrator does: members that are not online join the others. If none is online, the first
- * member bootstraps the group again.
+ * Repairs the group after a fault, as an administrator does: members that are not online join the others. If none is online, the one
+ * with all transactions bootstraps the group again.
  */
 async function startAgain(password: string): Promise<void> {
     const own =
@@ -142,8 +142,9 @@ async function startAgain(password: string): Promise<void> {
     const pods = (await rawPods()).map(({ metadata }) => metadata.name);
     const states = await Promise.all(pods.map((pod) => sql(pod, own).catch(() => "")));
     const out = pods.filter((_, index) => states[index] !== "ONLINE");
-    for (const pod of out) {
-        const isAlone = out.length === pods.length && pod === out[0];
+    const first = out.length === pods.length ? [await mostAdvanced(pods)] : [];
+    for (const pod of new Set([...first, ...out])) {
+        const isAlone = first.includes(pod);
         const begin = (mode: string): string =>
             `SET GLOBAL group_replication_bootstrap_group=${mode}`;
         const start = `START GROUP_REPLICATION USER='${USER}', PASSWORD='${password}'`;
@@ -154,23 +155,23 @@ async function startAgain(password: string): Promise<void> {
     }
 }
 
+async function mostAdvanced(pods: readonly string[]): Promise<string> {
+    const all = await Promise.all(pods.map((pod) => sql(pod, "SELECT @@gtid_executed")));
+    const hasAll = `SELECT GTID_SUBSET('${all.join()}', @@gtid_executed)`;
+    for (const pod of pods) if ((await sql(pod, hasAll)) === "1") return pod;
+    throw new Error("no member of raw group replication has all transactions");
+}
+
 async function createDatabase(password: string, hosts: readonly string[]): Promise<void> {
     const connection = await writable(password, hosts, "mysql");
     await connection.query("CREATE DATABASE IF NOT EXISTS app");
     connection.destroy();
-    await routingClient(password, hosts).prepare("");
+    await routingClient(password, () => hosts).prepare("");
 }
 
 /** Runs statements in a pod. `mysql` reads them from standard input, not from its arguments. */
 async function sql(pod: string, statements: string): Promise<string> {
     return (await inPod(pod, `${SQL} <<'END'\n${statements};\nEND`)).trim();
-}
-
-async function addresses(): Promise<{ name: string; address: string }[]> {
-    return (await rawPods()).map(({ metadata, status }) => ({
-        name: metadata.name,
-        address: status.podIP!,
-    }));
 }
 
 async function view(pod: string): Promise<{ host: string; role: string; state: string }[]> {
@@ -211,11 +212,11 @@ async function isHealthy(): Promise<boolean> {
 }
 
 /** A client that connects to the writable member. A session there is the same as with any other MySQL client. */
-function routingClient(password: string, hosts: readonly string[]): EngineClient {
+function routingClient(password: string, hosts: () => readonly string[]): EngineClient {
     return {
-        connect: async () => sessionOf(await writable(password, hosts, "app")),
+        connect: async () => sessionOf(await writable(password, hosts(), "app")),
         prepare: async () => {
-            const connection = await writable(password, hosts, "mysql");
+            const connection = await writable(password, hosts(), "mysql");
             const host = connection.config.host!;
             connection.destroy();
             await mysqlClient(password, USER, "app").prepare(host);

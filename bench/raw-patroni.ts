@@ -17,7 +17,7 @@ const WRITE = `${RAW}-write`;
 const READ = `${RAW}-read`;
 const PRIVATE = "/run/bench";
 
-function configuration(password: string): string {
+export function configuration(password: string): string {
     const tls = { certfile: `${PRIVATE}/tls.crt`, keyfile: `${PRIVATE}/tls.key` };
     const account = (username: string) => ({ username, password });
     return JSON.stringify({
@@ -30,8 +30,10 @@ function configuration(password: string): string {
                 loop_wait: 3,
                 retry_timeout: 8,
                 primary_start_timeout: 30,
+                primary_stop_timeout: 30,
                 failsafe_mode: true,
                 synchronous_mode: "quorum",
+                synchronous_mode_strict: true,
                 synchronous_node_count: 1,
                 postgresql: { use_pg_rewind: true, use_slots: true },
             },

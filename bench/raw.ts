@@ -1,7 +1,7 @@
 // The clusters without Quorum for the write gaps: a namespace with a StatefulSet of three pods over three zones, in the simplest setup that
 // works.
 import { kubectl } from "../sandbox/index.js";
-import { Namespace, type Pod } from "../test/cluster/kubernetes.js";
+import { KILL_ALL, Namespace, type Pod } from "../test/cluster/kubernetes.js";
 import { volumesGone } from "./cluster.js";
 import { manifestOf } from "./manifest.js";
 
@@ -102,9 +102,9 @@ export async function deleteRawPod(pod: string): Promise<void> {
     await kubectl(["delete", "pod", "--namespace", RAW, pod, "--wait=false"]);
 }
 
-/** Kills every process of a database container except the first, as the cluster tests do with Quorum's members. */
+/** Kills the processes of a database container in the same way as those of Quorum's members. */
 export async function killRawPod(pod: string): Promise<void> {
-    await inPod(pod, "kill -9 -1").catch(() => undefined);
+    await inPod(pod, KILL_ALL).catch(() => undefined);
 }
 
 /** Removes the raw cluster and its disks. */

@@ -29,7 +29,7 @@ export const upgrade: Section = {
             writers.start(await database.numberedConnector(), 1, 20);
             const began = Date.now();
             succeeded(await database.up({ version: "18" }));
-            const ours = longestGap(writers, began);
+            const ours = await longestGap(writers, began);
             await writers.stop();
             const { lost } = writers.wrongAt(Date.now(), await database.rows());
             if (lost.length > 0) fail(`${lost.length} acknowledged writes are lost`);

@@ -116,7 +116,9 @@ test("the upgrade loses no write, and every member has the same data as before",
     const began = Date.now();
     const result = await database.up(NEW);
     succeeded(result);
-    console.log(`${MEGABYTES} MB: ${longestGap(writers, began).toFixed(1)} s without writes`);
+    console.log(
+        `${MEGABYTES} MB: ${(await longestGap(writers, began)).toFixed(1)} s without writes`,
+    );
     expect(result.output).toMatch(
         /ALL READS AND WRITES STOP[^]*done: the members run PostgreSQL 18\n/,
     );

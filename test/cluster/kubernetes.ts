@@ -74,7 +74,7 @@ interface Claim {
  * container, even SIGKILL, unless it handles them. Go's programs end by ABRT. mongod survives ABRT and QUIT for seconds at least, so it needs
  * {@link Namespace.killFromOutside}.
  */
-const KILL_ALL =
+export const KILL_ALL =
     "killed=-1; for each in /proc/[0-9]*; do [[ $each = /proc/1 ]] || ((++killed)); done; " +
     "kill -9 -1; kill -ABRT 1; kill -QUIT 1; sleep 3; echo $killed";
 

@@ -4,6 +4,7 @@ import path from "node:path";
 import { type ClusterRecord, recordOf } from "../../components/pod/record.js";
 import { contentOf } from "../migration/postgresql/content.js";
 import { Database, NUMBERED, type Writers } from "./backup.js";
+import { eventually } from "./kubernetes.js";
 import { type Config, succeeded } from "./stack.js";
 import { postgresql } from "./subjects.js";
 
@@ -117,8 +118,12 @@ export const versionOn = (database: Database, member?: string): Promise<string> 
 export const recordIn = async ({ namespace, name }: Database): Promise<ClusterRecord> =>
     recordOf(await namespace.get("endpointslice", `${name}-write`));
 
-/** The longest time between two acknowledged writes since a time, in seconds. */
-export function longestGap({ writes }: Writers, since: number): number {
+/** The longest time between two acknowledged writes since a time, in seconds. It waits for the end of a gap that still lasts. */
+export async function longestGap({ writes }: Writers, since: number): Promise<number> {
+    const now = Date.now();
+    await eventually("writes to continue", 120, () =>
+        Promise.resolve(writes.some(({ acknowledged = 0 }) => acknowledged > now)),
+    );
     const times = writes.flatMap(({ acknowledged = 0 }) =>
         acknowledged > since ? acknowledged : [],
     );

@@ -109,13 +109,7 @@ for (let round = 0; round < rounds; round++) {
                 (await recordIn(database)).upgrade!.step === "failed" && randomInt(4) > 0;
             const version = goesBack ? "17" : "18";
             succeeded(await database.stack.up({ ...database.config, version }));
-            const ended = Date.now();
-            await eventually("a write", 120, () =>
-                Promise.resolve(
-                    writers.writes.some(({ acknowledged = 0 }) => acknowledged > ended),
-                ),
-            );
-            const gap = longestGap(writers, began).toFixed(0);
+            const gap = (await longestGap(writers, began)).toFixed(0);
             await writers.stop();
             console.log(
                 `round ${round + 1}: ${victim} killed in step ${step}; then ${version}; ${gap} s without writes`,

@@ -1,11 +1,18 @@
 // The record of the benchmarks, and the page that is made from it. Nothing is measured here.
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { AcknowledgedWrites } from "../../bench/contender.js";
 import { compare, type Run } from "../../bench/measure.js";
 import { benchmarksPage } from "../../bench/page.js";
+import { CONFIGURATION as RAW_GROUP } from "../../bench/raw-group-replication.js";
+import { configuration as rawPatroni } from "../../bench/raw-patroni.js";
 import { type Figure, readResults, type Result, withResult } from "../../bench/record.js";
 import { SECTIONS } from "../../bench/sections.js";
+import { mysql } from "../../components/engines/mysql/mysql.js";
+import { clusterSettings, postgresql } from "../../components/engines/postgresql/postgresql.js";
+import type { EngineClient } from "../cluster/workload.js";
 import { BENCHMARKS } from "../lists.js";
+import { given } from "./given.js";
 
 const PAGE = readFileSync("docs/benchmarks.md", "utf8");
 
@@ -73,4 +80,44 @@ test("a comparison comes onto the page with its medians, ratios and failures", a
             "Measured on 2026-12-31, commit abc+: 2 cores.",
         ].join("\n"),
     );
+});
+
+test("raw group replication has the time limits of Quorum's group", () => {
+    const { spec, facts } = given(mysql);
+    const limitsIn = (text: string) => text.match(/^group_replication_\w+_timeout = .*/gm)!.sort();
+    const ours = Object.values(mysql.configuration(facts(spec()))).join("\n");
+    expect(limitsIn(RAW_GROUP)).toEqual(limitsIn(ours));
+});
+
+test("raw Patroni has the time limits and the durability of Quorum's PostgreSQL", () => {
+    const limitsIn = (settings: object) =>
+        Object.entries(settings)
+            .filter(([key]) => /^ttl$|_wait$|_timeout$|^synchronous_|^failsafe_/.test(key))
+            .sort();
+    const { bootstrap } = JSON.parse(rawPatroni("")) as { bootstrap: { dcs: object } };
+    expect(limitsIn(bootstrap.dcs)).toEqual(limitsIn(clusterSettings(given(postgresql).spec())));
+});
+
+test("a benchmark fails if a later round loses a write of an earlier one", async () => {
+    let rows = [1, 2];
+    const session = { ids: () => Promise.resolve(rows), close: () => Promise.resolve() };
+    const client = { connect: () => Promise.resolve(session) } as unknown as EngineClient;
+    const failures: string[] = [];
+    const writes = new AcknowledgedWrites(
+        { fail: (line) => failures.push(line), print: () => undefined },
+        {
+            name: "Quorum",
+            isQuorum: true,
+            client: () => Promise.resolve(client),
+            hosts: () => Promise.resolve({ write: "", read: "" }),
+        },
+    );
+    writes.add([1, 2]);
+    await writes.check("round 1", 0);
+    rows = [2, 3, 3];
+    writes.add([3]);
+    await writes.check("round 2", 0);
+    expect(failures).toEqual([
+        "round 2: Quorum has LOST 1 of 3 acknowledged writes, and has 1 twice",
+    ]);
 });
