@@ -47,8 +47,8 @@ const OF_ENGINE = {
     },
 } as const;
 
-/** Id of a row that every member must have. */
-const ROW = 1;
+/** Id of a row that every member must have. The ids of workloads begin at 1. */
+const ROW = 0;
 
 /** A cluster's name, and the version of the program that makes it. */
 interface Origin {
