@@ -5,13 +5,11 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { archiveContainers } from "../../components/addons/archive-pod.js";
-import { bundleOf } from "../../components/engines/bundle.js";
 import type {
     ContainerPlan as PodContainer,
     Engine,
     ProgramName,
 } from "../../components/engines/engine.js";
-import { scriptsOf, sourceOf } from "../../components/engines/files.js";
 import { describe, type Progress } from "../../components/pod/backup/migration/progress.js";
 import {
     FOLDERS,
@@ -23,6 +21,7 @@ import { now } from "../../components/pod/backup/time.js";
 import { PATHS } from "../../components/pod/paths.js";
 import { annotationsOf } from "../../components/pod/record.js";
 import { objectNames } from "../../components/plan/names.js";
+import { bundleOf, scriptsOf, sourceOf } from "../../sandbox/commonjs/index.js";
 import { backup } from "../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../sandbox/images/debian.js";
 import { recipeFor } from "../../sandbox/images/index.js";
