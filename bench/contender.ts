@@ -2,7 +2,6 @@
 import type { Pod } from "../test/cluster/kubernetes.js";
 import { missingRows } from "../test/cluster/missing-rows.js";
 import { compare, type EngineClient } from "../test/cluster/workload.js";
-import type { Run } from "./measure.js";
 
 /** A cluster under test, with the operations that the disturbances need. */
 export interface Contender {
@@ -24,7 +23,7 @@ export class AcknowledgedWrites {
     private ids: readonly number[] = [];
 
     public constructor(
-        private readonly run: Pick<Run, "fail" | "print">,
+        private readonly run: Record<"fail" | "print", (line: string) => void>,
         private readonly contender: Pick<Contender, "name" | "isQuorum" | "client" | "hosts">,
     ) {}
 
