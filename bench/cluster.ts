@@ -164,7 +164,7 @@ export class BenchCluster {
     public asContender(name = "Quorum"): Contender {
         return {
             name,
-            isQuorum: this.origin === CURRENT,
+            isQuorum: true,
             client: () => this.client(),
             hosts: () => this.hosts(),
             leadersPod: async () => (await this.namespace.members()).get(await this.leader())!,

@@ -1,12 +1,14 @@
 // A cluster whose write gaps are measured: Quorum's own, or one without Quorum.
-import type { Pod } from "../test/cluster/kubernetes.js";
-import { missingRows } from "../test/cluster/missing-rows.js";
-import { compare, type EngineClient } from "../test/cluster/workload.js";
+import { eventually, type Pod } from "../test/cluster/kubernetes.js";
+import { compare, type Difference, type EngineClient } from "../test/cluster/workload.js";
+
+/** A Service may need this long to reach a new primary. */
+const CONNECT_SECONDS = 60;
 
 /** A cluster under test, with the operations that the disturbances need. */
 export interface Contender {
     readonly name: string;
-    /** Whether this version of Quorum has made it. A benchmark fails if such a cluster loses a write; the others' losses are only printed. */
+    /** Whether Quorum has made it. A benchmark fails if such a cluster loses a write; the others' losses are only printed. */
     readonly isQuorum?: boolean;
     readonly client: () => Promise<EngineClient>;
     readonly hosts: () => Promise<{ write: string; read: string }>;
@@ -31,11 +33,15 @@ export class AcknowledgedWrites {
         this.ids = this.ids.concat(ids);
     }
 
-    /** Compares them with the primary's rows, and reports any difference. A Service may need some `seconds` to reach a new primary. */
-    public async check(when: string, seconds = 60): Promise<void> {
+    /** Compares them with the primary's rows, and reports any difference. The first answer counts: a primary must not lag. */
+    public async check(when: string): Promise<void> {
         const { name, isQuorum, client, hosts } = this.contender;
-        const read = async () => compare(await client(), (await hosts()).write, this.ids);
-        const { lost, doubled } = await missingRows(name, seconds, read);
+        let difference!: Difference;
+        await eventually(`the primary of ${name} to answer`, CONNECT_SECONDS, async () => {
+            difference = await compare(await client(), (await hosts()).write, this.ids);
+            return true;
+        });
+        const { lost, doubled } = difference;
         if (lost.length + doubled.length === 0) return;
         const say = isQuorum ? this.run.fail : this.run.print;
         say(

@@ -113,10 +113,7 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
         await end();
         const [ended, endedAt] = [performance.now(), Date.now()];
         const probe = Workload.start(client, hosts);
-        await eventually("a write after the fault", 60, async () => {
-            await sleep(100);
-            return probe.count() > 0;
-        }).finally(() => probe.stop());
+        await probe.resumed(60).finally(() => probe.stop());
         back = (performance.now() - ended) / 1000;
         acknowledged.push(...(await probe.stop()).ids);
         await eventually(
@@ -125,6 +122,7 @@ export async function survives(target: Target, fault: FaultName): Promise<readon
             async () =>
                 (await haveReportedSince(namespace, endedAt)) && subject.allIn(namespace, 3),
         );
+        await load.resumed();
     } finally {
         await end();
         await load.stop();

@@ -98,9 +98,13 @@ test("raw Patroni has the time limits and the durability of Quorum's PostgreSQL"
     expect(limitsIn(bootstrap.dcs)).toEqual(limitsIn(clusterSettings(given(postgresql).spec())));
 });
 
-test("a benchmark fails if a later round loses a write of an earlier one", async () => {
-    let rows = [1, 2];
-    const session = { ids: () => Promise.resolve(rows), close: () => Promise.resolve() };
+/** The writes of a cluster whose primary gives these answers, one for each read. */
+function writesWith(...answers: (number[] | Error)[]) {
+    const ids = () => {
+        const answer = answers.shift();
+        return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
+    };
+    const session = { ids, close: () => Promise.resolve() };
     const client = { connect: () => Promise.resolve(session) } as unknown as EngineClient;
     const failures: string[] = [];
     const writes = new AcknowledgedWrites(
@@ -112,11 +116,22 @@ test("a benchmark fails if a later round loses a write of an earlier one", async
             hosts: () => Promise.resolve({ write: "", read: "" }),
         },
     );
+    return { writes, failures };
+}
+
+test("a benchmark reads again after an error, but not after a missing row", async () => {
+    const { writes, failures } = writesWith(new Error("ECONNRESET"), [1], [1, 2]);
     writes.add([1, 2]);
-    await writes.check("round 1", 0);
-    rows = [2, 3, 3];
+    await writes.check("round 1");
+    expect(failures).toEqual([expect.stringContaining("LOST 1 of 2")]);
+});
+
+test("a benchmark fails if a later round loses a write of an earlier one", async () => {
+    const { writes, failures } = writesWith([1, 2], [2, 3, 3]);
+    writes.add([1, 2]);
+    await writes.check("round 1");
     writes.add([3]);
-    await writes.check("round 2", 0);
+    await writes.check("round 2");
     expect(failures).toEqual([
         "round 2: Quorum has LOST 1 of 3 acknowledged writes, and has 1 twice",
     ]);
