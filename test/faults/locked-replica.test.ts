@@ -56,7 +56,7 @@ async function gapOf(end: (primary: string) => Promise<unknown>): Promise<number
     const [client, old] = [subject.client(password), await subject.leader(namespace)];
     const load = Workload.start(client, hosts);
     try {
-        await eventually("a write", 10, () => Promise.resolve(load.count() > 0));
+        await load.resumed(10);
         await end(old);
         await eventually(
             "another primary",
