@@ -231,13 +231,15 @@ export function testUsers(subject: Subject, dialect: Dialect, more?: (scene: Sce
         );
         await expect(stranger()).rejects.toThrow();
         for (const read of applications) expect(await read()).toContain("first row");
-        // The tests' own clients are in no namespace. The next update lets them in again.
+        // The tests' own clients are in no namespace, so the next tests need this too.
+        await up({ access: {} });
+        expect(await stranger()).toContain("first row");
     });
 
     test("a rotation gives every user a new password and the same access, also one that was dropped by hand", async () => {
         await scene.admin(...dialect.dropByHand("reports"));
         const before = await Promise.all(["app", "shop"].map((user) => scene.login(user)));
-        await up({ access: {}, credentials: { rotate: 1 } });
+        await up({ credentials: { rotate: 1 } });
         for (const login of before) {
             expect((await scene.login(login.username)).password).not.toBe(login.password);
             expect(await mayLogIn(login, "app")).toBe(dialect.keepsPrevious);
