@@ -139,7 +139,7 @@ export function clientOf(
     };
 }
 
-/** Name of the member that reports itself as the writable primary. It waits for an election. */
+/** Name of the member that reports itself as the writable primary. It waits for an election, and rejects if none ends. */
 export async function leaderOf(namespace: Namespace): Promise<string> {
     const end = Date.now() + 30_000;
     while (Date.now() < end) {
@@ -147,7 +147,7 @@ export async function leaderOf(namespace: Namespace): Promise<string> {
         if (leader !== undefined) return leader;
         await setTimeout(500);
     }
-    return "nobody";
+    throw new Error(`No member in namespace ${namespace.name} has answered as the primary.`);
 }
 
 async function leaderNow(namespace: Namespace): Promise<string | undefined> {

@@ -49,5 +49,7 @@ async function leaderByReports(namespace: Namespace): Promise<string> {
         .map(([member, text]) => ({ member, ...(JSON.parse(text) as Report) }))
         .filter(({ server }) => server?.role === "primary")
         .sort((one, other) => one.at.localeCompare(other.at));
-    return leading.at(-1)?.member ?? "nobody";
+    const last = leading.at(-1);
+    if (!last) throw new Error(`No agent in namespace ${namespace.name} reports a primary.`);
+    return last.member;
 }
