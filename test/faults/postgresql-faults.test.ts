@@ -3,7 +3,7 @@ import { execaCommand } from "execa";
 import { expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { faults } from "../cluster/faults.js";
-import { ADMIN_CLIENT, eventually, signalPod } from "../cluster/kubernetes.js";
+import { ADMIN_CLIENT, eventually, signalControlPlane, signalPod } from "../cluster/kubernetes.js";
 import { missingRows } from "../cluster/missing-rows.js";
 import { hasVoters } from "../cluster/patroni.js";
 import { LOCAL_STORAGE } from "../cluster/stack.js";
@@ -102,6 +102,28 @@ faults(postgresql, ROUNDS, (story) => {
             await expectOnAll(ids);
         },
     );
+
+    // The shared fault kills only the server, which Patroni starts again in place. It causes no failover.
+    test("a failover waits while DNS does not answer, and ends when it does", async () => {
+        const [leader, ...replicas] = await roles();
+        const failOver = async () => {
+            await signalControlPlane("coredns", "STOP");
+            try {
+                await lose(leader);
+                await sleep(2 * postgresql.failoverSeconds! * 1000);
+                for (const replica of replicas)
+                    expect(await sqlIn(replica, "SELECT pg_is_in_recovery()")).toBe("t");
+            } finally {
+                await signalControlPlane("coredns", "CONT");
+            }
+        };
+        const report = await Workload.during(story.client(), story.hosts(), failOver, 60);
+        console.log(`Failover without DNS: longest gap ${(report.longestGap / 1000).toFixed(1)} s`);
+        expect(replicas).toContain(await story.leading());
+        await scale(leader, 1);
+        await allIn(180);
+        await expectOnAll(report.ids);
+    });
 
     test("a replica takes over although the preferred one is not in Patroni's failsafe list", async () => {
         const { namespace } = story;
