@@ -4,8 +4,8 @@
 import { MongoClient, type Collection } from "mongodb";
 import { Resolver } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
-import { setTimeout } from "node:timers/promises";
 import { checkServerIdentity } from "node:tls";
+import { waitFor } from "../../components/pod/wait.js";
 import type { Namespace } from "./kubernetes.js";
 import type { EngineClient, Session } from "./workload.js";
 
@@ -141,12 +141,8 @@ export function clientOf(
 
 /** Name of the member that reports itself as the writable primary. It waits for an election, and rejects if none ends. */
 export async function leaderOf(namespace: Namespace): Promise<string> {
-    const end = Date.now() + 30_000;
-    while (Date.now() < end) {
-        const leader = await leaderNow(namespace);
-        if (leader !== undefined) return leader;
-        await setTimeout(500);
-    }
+    const leader = await waitFor({ seconds: 30, every: 0.5 }, () => leaderNow(namespace));
+    if (leader !== undefined) return leader;
     throw new Error(`No member in namespace ${namespace.name} has answered as the primary.`);
 }
 
