@@ -13,7 +13,7 @@ export default defineConfig({
                 testTimeout: list.minutes * 60_000,
                 hookTimeout: 900_000,
                 globalSetup: list.name === "library" ? "test/library/setup.ts" : [],
-                setupFiles: list.isSerial || list.name === "library" ? "test/in-order.ts" : [],
+                setupFiles: list.isSerial || list.name === "library" ? "test/after-failure.ts" : [],
                 // Without this, Debian's bash takes an outermost shell whose input is a socket for one that rshd started, and reads bashrc.
                 env: { SHLVL: "1" },
             },
