@@ -79,10 +79,17 @@ describe("MySQL", () => {
         CREATE TABLE harmless (id INT PRIMARY KEY, at TIMESTAMP, doc JSON, Mail CHAR(20), KEY ((REPLACE(mail, '"', ''))), \`@time\` DATE, \`Order #\` INT, KEY ((\`order #\` + 1)),
             alive INT AS (IF(at IS NULL, 1, NULL)), UNIQUE (mail, alive), day DATE AS (DATE(at)) STORED, KEY (day), KEY ((CAST(doc->'$.tags' AS CHAR(9) ARRAY))));
         CREATE VIEW avatars AS SELECT MD5(CONCAT(id)) AS one, SHA1(CONCAT(id, (SELECT 1 AS x))) AS other FROM visits`;
-    /** Berlin in 2026, for servers without time zone tables. */
+    /** The clocks of the EU change at 01:00 UTC on the last Sunday of a month (1 to 12). In seconds since 1970. */
+    const changeIn = (year: number, month: number) =>
+        Date.UTC(year, month, -new Date(Date.UTC(year, month, 0)).getUTCDay(), 1) / 1000;
+    /** The rows are of 2026, and the cutover compares the offsets of the present year. */
+    const CHANGES = [...new Set([2026, new Date().getUTCFullYear()])].map(
+        (year) => `(9000, ${changeIn(year, 3)}, 1), (9000, ${changeIn(year, 10)}, 0)`,
+    );
+    /** Berlin, for servers without time zone tables. */
     const BERLIN = `USE mysql; INSERT INTO time_zone VALUES (9000, 'N'); REPLACE INTO time_zone_name VALUES ('Europe/Berlin', 9000);
         INSERT INTO time_zone_transition_type VALUES (9000, 0, 3600, 0, 'CET'), (9000, 1, 7200, 1, 'CEST');
-        INSERT INTO time_zone_transition VALUES (9000, 1774746000, 1), (9000, 1792890000, 0)`;
+        INSERT INTO time_zone_transition VALUES ${CHANGES.join()}`;
 
     test.runIf(IS_LONG)(
         "generated columns are those of the old server's clients, times stay exact, and a doubtful index is refused",
