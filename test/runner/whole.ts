@@ -22,6 +22,8 @@ const writeProgress = (title: string, passed: readonly string[] | undefined): vo
     writeFileSync(UNFINISHED, JSON.stringify({ ...readProgress(), [title]: passed }));
 
 const FLAKY = "It has failed and passed on this commit. A flaky test is a defect: find its cause.";
+const UNCOMMITTED =
+    "This run does not count as a pass: the checkout has uncommitted changes, or has changed meanwhile. Commit or remove what `git status` shows, and run it again.";
 
 /** The parts of a run. An interruption loses at most one of them. */
 function batchesOf(due: readonly string[]): (readonly [string, () => Promise<Outcome[]>])[] {
@@ -62,6 +64,7 @@ export async function runWhole(
         const before = await commit();
         const outcomes = await step(name, run);
         const tested = before === (await commit()) ? before : before.replace(/\+?$/, "+");
+        if (tested.endsWith("+")) console.log(UNCOMMITTED);
         for (const { name, failures, reasons = [], ...counts } of outcomes) {
             const isWhole = counts.passed > 0 && !reasons.some(isLack);
             addResult(
