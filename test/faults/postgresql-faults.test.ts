@@ -52,7 +52,10 @@ faults(postgresql, ROUNDS, (story) => {
         await signalPod(pod, "patroni|postgres", "KILL");
     }
 
-    async function expectOnAll(ids: readonly number[]) {
+    /** Starts a stopped member. It must join, and every member must have the acknowledged writes. */
+    async function returnsWithoutLoss(member: string, ids: readonly number[]) {
+        await scale(member, 1);
+        await allIn(180);
         expect(ids.length).toBeGreaterThan(0);
         for (const [name, { status }] of await story.namespace.members()) {
             const missing = await missingRows(name, 30, () =>
@@ -97,33 +100,45 @@ faults(postgresql, ROUNDS, (story) => {
                     async () => (await story.leading()) === ahead,
                 );
             }
-            await scale(leader, 1);
-            await allIn(180);
-            await expectOnAll(ids);
+            await returnsWithoutLoss(leader, ids);
         },
     );
 
     // The shared fault kills only the server, which Patroni starts again in place. It causes no failover.
-    test("a failover waits while DNS does not answer, and ends when it does", async () => {
-        const [leader, ...replicas] = await roles();
-        const failOver = async () => {
-            await signalControlPlane("coredns", "STOP");
-            try {
+    test.each([
+        ["DNS", "coredns"],
+        ["the API server", "kube-apiserver"],
+    ] as const)(
+        "a failover waits while %s does not answer, and ends when it does",
+        async (service, program) => {
+            const [leader, ...replicas] = await roles();
+            const pods = await story.namespace.members();
+            const failOver = async () => {
+                // The leader's lock outlasts the moment between these two steps.
                 await lose(leader);
-                await sleep(2 * postgresql.failoverSeconds! * 1000);
-                for (const replica of replicas)
-                    expect(await sqlIn(replica, "SELECT pg_is_in_recovery()")).toBe("t");
-            } finally {
-                await signalControlPlane("coredns", "CONT");
-            }
-        };
-        const report = await Workload.during(story.client(), story.hosts(), failOver, 60);
-        console.log(`Failover without DNS: longest gap ${(report.longestGap / 1000).toFixed(1)} s`);
-        expect(replicas).toContain(await story.leading());
-        await scale(leader, 1);
-        await allIn(180);
-        await expectOnAll(report.ids);
-    });
+                await signalControlPlane(program, "STOP");
+                try {
+                    await sleep(2 * postgresql.failoverSeconds! * 1000);
+                    for (const replica of replicas) {
+                        const session = await story
+                            .client()
+                            .connect(pods.get(replica)!.status.podIP!);
+                        await expect(
+                            session.write(0).finally(() => session.close()),
+                        ).rejects.toThrow("read-only transaction");
+                    }
+                } finally {
+                    await signalControlPlane(program, "CONT");
+                }
+            };
+            const report = await Workload.during(story.client(), story.hosts(), failOver, 60);
+            console.log(
+                `Failover without ${service}: longest gap ${(report.longestGap / 1000).toFixed(1)} s`,
+            );
+            expect(replicas).toContain(await story.leading());
+            await returnsWithoutLoss(leader, report.ids);
+        },
+    );
 
     test("a replica takes over although the preferred one is not in Patroni's failsafe list", async () => {
         const { namespace } = story;
@@ -157,9 +172,7 @@ faults(postgresql, ROUNDS, (story) => {
             `failsafe=${JSON.stringify(list)}`,
         );
         await eventually(`${other} to lead`, 60, async () => (await story.leading()) === other);
-        await scale(leader, 1);
-        await allIn(180);
-        await expectOnAll(ids);
+        await returnsWithoutLoss(leader, ids);
     });
 
     test("a replica takes over although the lost leader had much WAL that it never acknowledged", async () => {
@@ -180,9 +193,7 @@ faults(postgresql, ROUNDS, (story) => {
         });
         await lose(leader);
         await eventually("a replica to lead", 90, async () => (await story.leading()) !== leader);
-        await scale(leader, 1);
-        await allIn(180);
-        await expectOnAll(ids);
+        await returnsWithoutLoss(leader, ids);
     });
 
     test("the leader can hand over while a replica is away", async () => {
@@ -201,9 +212,7 @@ faults(postgresql, ROUNDS, (story) => {
         console.log(
             `switchover without ${away}: longest gap ${(report.longestGap / 1000).toFixed(1)} s`,
         );
-        await scale(away, 1);
-        await allIn(180);
-        await expectOnAll(report.ids);
+        await returnsWithoutLoss(away, report.ids);
     });
 
     test("a member starts with a data directory that its group may write to, and with empty lock files", async () => {
