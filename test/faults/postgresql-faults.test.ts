@@ -2,6 +2,7 @@
 import { execaCommand } from "execa";
 import { expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
+import { connect } from "../cluster/backup.js";
 import { faults } from "../cluster/faults.js";
 import { ADMIN_CLIENT, eventually, signalControlPlane, signalPod } from "../cluster/kubernetes.js";
 import { missingRows } from "../cluster/missing-rows.js";
@@ -120,12 +121,14 @@ faults(postgresql, ROUNDS, (story) => {
                 try {
                     await sleep(2 * postgresql.failoverSeconds! * 1000);
                     for (const replica of replicas) {
-                        const session = await story
-                            .client()
-                            .connect(pods.get(replica)!.status.podIP!);
-                        await expect(
-                            session.write(0).finally(() => session.close()),
-                        ).rejects.toThrow("read-only transaction");
+                        const address = pods.get(replica)!.status.podIP!;
+                        const { ask, close } = await connect(
+                            "postgresql",
+                            address,
+                            story.password(),
+                        );
+                        const answer = await ask("SELECT pg_is_in_recovery()").finally(close);
+                        expect(answer, replica).toEqual([["true"]]);
                     }
                 } finally {
                     await signalControlPlane(program, "CONT");
