@@ -35,7 +35,7 @@ while a client outside the cluster writes one numbered row every 20 ms. At the e
 - **BROKEN**: the test failed. **not run**: it was not reached. **–**: the promise does not apply to the engine.
 
 The times were measured on one machine, whose load varied. To compare ways of replication, see the write gaps in
-[benchmarks.md](benchmarks.md). In runs before 2027-01-02 the client stopped one second after each step, so their times may be too short.
+[benchmarks.md](benchmarks.md).
 `;
 
 const SIMULATORS = `Where the title says *simulator*, the database was a [simulator](simulators.md) that follows the rules of the real
