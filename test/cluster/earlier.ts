@@ -3,7 +3,7 @@ import { execa } from "execa";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
-import type { ensureSandbox } from "../../sandbox/index.js";
+import { type ensureSandbox, preparePulumi } from "../../sandbox/index.js";
 import { cacheDirectory, programDirectory } from "../../sandbox/places.js";
 import { pulumiBinary } from "../../sandbox/tools.js";
 import type { Stack } from "./stack.js";
@@ -18,6 +18,11 @@ export interface Version {
     readonly open: (stack: string, kubeconfig: string) => Promise<Stack>;
 }
 
+interface EarlierSandbox {
+    readonly ensureSandbox: typeof ensureSandbox;
+    readonly preparePulumi: typeof preparePulumi;
+}
+
 /** Checks a commit out, and starts the sandbox with the images that its pods need. */
 export async function earlierVersion(commit: string): Promise<Version> {
     // The earlier version would look in the cache for the CLI of its time.
@@ -27,10 +32,24 @@ export async function earlierVersion(commit: string): Promise<Version> {
     const folder = await checkout(commit);
     const load = <Module>(file: string) =>
         import(pathToFileURL(path.join(folder, file)).href) as Promise<Module>;
+    const sandbox = await load<EarlierSandbox>("sandbox/index.ts");
     // Its pods may need an image that only its own sandbox builds.
-    await (await load<{ ensureSandbox: typeof ensureSandbox }>("sandbox/index.ts")).ensureSandbox();
+    await sandbox.ensureSandbox();
+    await shareProviders(sandbox);
     const stacks = await load<{ Stack: typeof Stack }>("test/cluster/stack.ts");
     return { folder, open: (stack, kubeconfig) => stacks.Stack.open(stack, kubeconfig) };
+}
+
+/** The earlier version takes the providers that it finds in PULUMI_HOME, and remembers them. Otherwise it would compile its own. */
+async function shareProviders(earlier: EarlierSandbox): Promise<void> {
+    const before = process.env["PULUMI_HOME"];
+    process.env["PULUMI_HOME"] = (await preparePulumi()).env["PULUMI_HOME"];
+    try {
+        await earlier.preparePulumi();
+    } finally {
+        if (before === undefined) delete process.env["PULUMI_HOME"];
+        else process.env["PULUMI_HOME"] = before;
+    }
 }
 
 /** The checkout is kept for later runs. */
