@@ -3,7 +3,7 @@
 import { disturbNetwork, healNetwork, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
 import { signalPod } from "../test/cluster/kubernetes.js";
 import { type Report, sleep, Workload } from "../test/cluster/workload.js";
-import { BenchCluster, type EngineName } from "./cluster.js";
+import { BenchCluster, type EngineName, MEMBERS } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
 import { rawGroupReplication } from "./raw-group-replication.js";
@@ -23,6 +23,8 @@ interface Disturbance {
     readonly name: string;
     /** Whether the primary can hand over first. Then possibly no write fails. */
     readonly isGraceful?: true;
+    /** Runs before the client starts. */
+    readonly prepare?: (contender: Contender) => Promise<void>;
     readonly happen: (contender: Contender) => Promise<void>;
 }
 
@@ -32,16 +34,10 @@ const DISTURBANCES: readonly Disturbance[] = [
         isGraceful: true,
         happen: (contender) => contender.moveLeadership(),
     },
-    {
-        name: "primary's pod deleted",
-        isGraceful: true,
-        happen: async (contender) => {
-            await contender.deleteLeadersPod();
-            await sleep(AFTERWARDS_MILLISECONDS);
-        },
-    },
+    { name: "primary's pod deleted", isGraceful: true, happen: deleteLeadersPod },
     {
         name: "primary's processes killed",
+        prepare: replaceRestartedLeader,
         happen: async (contender) => {
             await contender.killLeader();
             await sleep(AFTERWARDS_MILLISECONDS);
@@ -79,6 +75,7 @@ export const gaps: Section = {
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
         "Both sides have three members over three zones, and the same image, resources, disks and time limits.",
+        "Processes are killed in a pod that has never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. PostgreSQL's times include the vote before a promotion.",
         "Raw Patroni: a StatefulSet with quorum commit, and a Service that selects Patroni's label. Patroni's API makes the switchover.",
         "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop. If the group stays broken for more than a minute, the benchmark repairs it as an administrator would. A longer gap includes that wait.",
@@ -133,8 +130,9 @@ export async function compareGaps(
 
 async function disturb(
     contender: Contender,
-    { name, happen, isGraceful }: Disturbance,
+    { name, prepare, happen, isGraceful }: Disturbance,
 ): Promise<Report> {
+    await prepare?.(contender);
     const report = await Workload.during(
         await contender.client(),
         await contender.hosts(),
@@ -146,6 +144,22 @@ async function disturb(
     if (!isGraceful && report.failed === 0)
         throw new Error(`"${name}" has not reached ${contender.name}: no write has failed`);
     return report;
+}
+
+/** The kubelet delays each restart of a container after its first (CrashLoopBackOff). A round must not inherit that from an earlier one. */
+async function replaceRestartedLeader(contender: Contender): Promise<void> {
+    for (let deleted = 0; ; deleted++) {
+        const { status } = await contender.leadersPod();
+        if (status.containerStatuses?.every(({ restartCount }) => restartCount === 0)) return;
+        if (deleted === MEMBERS) throw new Error(`new pods of ${contender.name} restart too`);
+        await deleteLeadersPod(contender);
+        await contender.healthy();
+    }
+}
+
+async function deleteLeadersPod(contender: Contender): Promise<void> {
+    await contender.deleteLeadersPod();
+    await sleep(AFTERWARDS_MILLISECONDS);
 }
 
 async function cutPower(contender: Contender): Promise<void> {
