@@ -99,11 +99,14 @@ describe.each(SUBJECTS)("$title", (subject) => {
         [...(await namespace.members()).values()].map(({ metadata }) => metadata.uid);
     const shell = (member: string, script: string) =>
         namespace.inside(member, container, "bash", "-c", `cd ${disk} && ${script}`);
-    /** Fills a disk to 88 % by one file, unless its data takes more. */
+    /**
+     * Fills a disk to 88 % by one file, unless its data takes more. An earlier file is truncated: XFS frees a deleted one in the
+     * background, and `df` would still count it.
+     */
     const fill = (member: string) =>
         shell(
             member,
-            "rm -f filler; read -r used free < <(df --block-size=1 --output=used,avail . | tail -n 1); more=$(((used + free) * 88 / 100 - used)); " +
+            ": >filler; read -r used free < <(df --block-size=1 --output=used,avail . | tail -n 1); more=$(((used + free) * 88 / 100 - used)); " +
                 "((more <= 0)) || fallocate --length $more filler",
         );
     async function connect(of: Namespace, host: string): Promise<Client> {
