@@ -141,10 +141,6 @@ export class BenchCluster {
         succeeded(await this.stack.up(this.config));
     }
 
-    public async deleteLeadersPod(): Promise<void> {
-        await this.namespace.deletePod(await this.leader());
-    }
-
     /** Kills every process of the leader's database container. */
     public async killLeader(): Promise<void> {
         await this.namespace.killContainer(await this.leader(), OF_ENGINE[this.engine].container);
@@ -167,9 +163,9 @@ export class BenchCluster {
             isQuorum: true,
             client: () => this.client(),
             hosts: () => this.hosts(),
+            pods: async () => [...(await this.namespace.members()).values()],
             leadersPod: async () => (await this.namespace.members()).get(await this.leader())!,
             moveLeadership: () => this.moveLeadership(),
-            deleteLeadersPod: () => this.deleteLeadersPod(),
             killLeader: () => this.killLeader(),
             healthy: () => this.namespace.ready(MEMBERS, 300),
         };

@@ -12,9 +12,9 @@ export interface Contender {
     readonly isQuorum?: boolean;
     readonly client: () => Promise<EngineClient>;
     readonly hosts: () => Promise<{ write: string; read: string }>;
+    readonly pods: () => Promise<readonly Pod[]>;
     readonly leadersPod: () => Promise<Pod>;
     readonly moveLeadership: () => Promise<void>;
-    readonly deleteLeadersPod: () => Promise<void>;
     readonly killLeader: () => Promise<void>;
     /** Resolves when all members are healthy again. */
     readonly healthy: () => Promise<void>;

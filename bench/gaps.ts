@@ -1,7 +1,7 @@
 // Benchmark: how long writes stop after a disturbance. Quorum's PostgreSQL and MySQL are compared with raw Patroni and raw group
 // replication, in the same run, with the same disturbances and the client of the cluster tests.
-import { disturbNetwork, healNetwork, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
-import { signalPod } from "../test/cluster/kubernetes.js";
+import { disturbNetwork, healNetwork, kubectl, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
+import { type Pod, restartsOf, signalPod } from "../test/cluster/kubernetes.js";
 import { type Report, sleep, Workload } from "../test/cluster/workload.js";
 import { BenchCluster, type EngineName, MEMBERS } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
@@ -23,8 +23,6 @@ interface Disturbance {
     readonly name: string;
     /** Whether the primary can hand over first. Then possibly no write fails. */
     readonly isGraceful?: true;
-    /** Runs before the client starts. */
-    readonly prepare?: (contender: Contender) => Promise<void>;
     readonly happen: (contender: Contender) => Promise<void>;
 }
 
@@ -34,10 +32,13 @@ const DISTURBANCES: readonly Disturbance[] = [
         isGraceful: true,
         happen: (contender) => contender.moveLeadership(),
     },
-    { name: "primary's pod deleted", isGraceful: true, happen: deleteLeadersPod },
+    {
+        name: "primary's pod deleted",
+        isGraceful: true,
+        happen: async (contender) => deletePod(await contender.leadersPod()),
+    },
     {
         name: "primary's processes killed",
-        prepare: replaceRestartedLeader,
         happen: async (contender) => {
             await contender.killLeader();
             await sleep(AFTERWARDS_MILLISECONDS);
@@ -75,7 +76,8 @@ export const gaps: Section = {
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
         "Both sides have three members over three zones, and the same image, resources, disks and time limits.",
-        "Processes are killed in a pod that has never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
+        "Each round begins with pods that have never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
+        "In the run on commit 49f79f8e, only the rounds with killed processes began so. Its ratios for MySQL's network cut and PostgreSQL's deleted pod are not valid.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. PostgreSQL's times include the vote before a promotion.",
         "Raw Patroni: a StatefulSet with quorum commit, and a Service that selects Patroni's label. Patroni's API makes the switchover.",
         "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop. If the group stays broken for more than a minute, the benchmark repairs it as an administrator would. A longer gap includes that wait.",
@@ -130,9 +132,9 @@ export async function compareGaps(
 
 async function disturb(
     contender: Contender,
-    { name, prepare, happen, isGraceful }: Disturbance,
+    { name, happen, isGraceful }: Disturbance,
 ): Promise<Report> {
-    await prepare?.(contender);
+    await replaceRestartedPods(contender);
     const report = await Workload.during(
         await contender.client(),
         await contender.hosts(),
@@ -147,18 +149,19 @@ async function disturb(
 }
 
 /** The kubelet delays each restart of a container after its first (CrashLoopBackOff). A round must not inherit that from an earlier one. */
-async function replaceRestartedLeader(contender: Contender): Promise<void> {
+async function replaceRestartedPods(contender: Contender): Promise<void> {
+    const hasRestarted = (pod: Pod) => Object.values(restartsOf(pod)).some((count) => count > 0);
     for (let deleted = 0; ; deleted++) {
-        const { status } = await contender.leadersPod();
-        if (status.containerStatuses?.every(({ restartCount }) => restartCount === 0)) return;
-        if (deleted === MEMBERS) throw new Error(`new pods of ${contender.name} restart too`);
-        await deleteLeadersPod(contender);
+        const pod = (await contender.pods()).find(hasRestarted);
+        if (!pod) return;
+        if (deleted === 2 * MEMBERS) throw new Error(`new pods of ${contender.name} restart too`);
+        await deletePod(pod);
         await contender.healthy();
     }
 }
 
-async function deleteLeadersPod(contender: Contender): Promise<void> {
-    await contender.deleteLeadersPod();
+async function deletePod({ metadata: { namespace, name } }: Pod): Promise<void> {
+    await kubectl(["delete", "pod", "--namespace", namespace, name, "--wait=false"]);
     await sleep(AFTERWARDS_MILLISECONDS);
 }
 

@@ -9,7 +9,7 @@ import type { EngineClient } from "../test/cluster/workload.js";
 import { MEMBERS } from "./cluster.js";
 import type { Contender } from "./contender.js";
 import { apply } from "./manifest.js";
-import { deleteRawPod, inPod, killRawPod, RAW, rawObjects, rawPods } from "./raw.js";
+import { inPod, killRawPod, RAW, rawObjects, rawPods } from "./raw.js";
 
 const IMAGE = "localhost/mysql:9.7";
 const DOMAIN = `${RAW}.${RAW}.svc.cluster.local`;
@@ -107,9 +107,9 @@ export async function rawGroupReplication(): Promise<Contender & { isWhole: type
         client: () => Promise.resolve(routingClient(password, () => hosts)),
         // The client finds the members itself.
         hosts: () => Promise.resolve({ write: "", read: "" }),
+        pods: rawPods,
         leadersPod: leader,
         moveLeadership,
-        deleteLeadersPod: async () => deleteRawPod((await leader()).metadata.name),
         killLeader: async () => killRawPod((await leader()).metadata.name),
         healthy,
         isWhole: isHealthy,

@@ -8,7 +8,7 @@ import { postgresqlClient } from "../test/cluster/postgresql-client.js";
 import { MEMBERS } from "./cluster.js";
 import type { Contender } from "./contender.js";
 import { apply } from "./manifest.js";
-import { deleteRawPod, inPod, killRawPod, LABELS, RAW, rawObjects, rawPods } from "./raw.js";
+import { inPod, killRawPod, LABELS, RAW, rawObjects, rawPods } from "./raw.js";
 
 const IMAGE = "localhost/postgresql:18";
 /** The label by which Patroni finds its pods. Its value is Patroni's scope. */
@@ -145,9 +145,9 @@ export async function rawPatroni(): Promise<Contender> {
         name: "raw Patroni",
         client: () => Promise.resolve(client),
         hosts: () => Promise.resolve(hosts),
+        pods: rawPods,
         leadersPod: leader,
         moveLeadership,
-        deleteLeadersPod: async () => deleteRawPod((await leader()).metadata.name),
         killLeader: async () => killRawPod((await leader()).metadata.name),
         healthy,
     };

@@ -98,10 +98,6 @@ export async function inPod(pod: string, script: string): Promise<string> {
     return kubectl(["exec", "--namespace", RAW, pod, "-c", "database", "--", ...command]);
 }
 
-export async function deleteRawPod(pod: string): Promise<void> {
-    await kubectl(["delete", "pod", "--namespace", RAW, pod, "--wait=false"]);
-}
-
 /** Kills the processes of a database container in the same way as those of Quorum's members. */
 export async function killRawPod(pod: string): Promise<void> {
     await inPod(pod, KILL_ALL).catch(() => undefined);

@@ -21,6 +21,7 @@ export const ADMIN_CLIENT = ["bash", "/quorum/scripts/client.sh", "--admin"];
 /** The fields of a pod that the tests use. */
 export interface Pod {
     metadata: {
+        namespace: string;
         name: string;
         uid: string;
         deletionTimestamp?: string;
