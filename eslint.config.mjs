@@ -104,7 +104,7 @@ export default tseslint.config(
     },
     {
         files: ["components/**/*.ts"],
-        ignores: ["components/specification/refusal.ts"],
+        ignores: ["components/specification/refusal.ts", "components/pod/agent/disk.ts"],
         rules: {
             "no-restricted-syntax": [
                 "error",
@@ -113,6 +113,11 @@ export default tseslint.config(
                         ":matches(NewExpression[callee.name='RunError'], NewExpression[callee.property.name='RunError'])",
                     message:
                         "Throw a Refusal: on Node 20 and 22 Pulumi needs a minute to print others.",
+                },
+                {
+                    selector: "Identifier[name=/^statfs(Sync)?$/]",
+                    message:
+                        "Call spaceOf. In a job call freeBytesOf, which waits for the space of deleted files.",
                 },
             ],
         },

@@ -1,6 +1,6 @@
 // Restores an archive into a folder, for a new cluster or for a verification.
 
-import { rmSync, statfsSync } from "node:fs";
+import { rmSync } from "node:fs";
 import type { Archive } from "./archive";
 import { Auditor } from "./audit";
 import { bytesOf, formatBytes, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
@@ -9,6 +9,7 @@ import type { Replay } from "./database";
 import type { Opened } from "./opened";
 import { log, messageOf, Refused } from "../log";
 import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import { needRoom } from "./room";
 import { damageIn, isAlarming, type Verification } from "./status";
 import type { Survey } from "./survey";
 import type { Task } from "./task";
@@ -39,7 +40,7 @@ export async function restore(
 ): Promise<Opened> {
     for (const folder of [restoredIn(pod), `${pod.folder}/log`])
         rmSync(folder, { recursive: true, force: true });
-    needRoom(pod.folder, roomFor({ base, pieces }), sizeKey);
+    await needRoom(pod.folder, roomFor({ base, pieces }), sizeKey);
     // The log comes first: it is the smaller part, and the more likely one to have a hole.
     const replay = pieces.length > 0 ? await fetchLog(pod, archive, { base, pieces }) : undefined;
     log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
@@ -53,16 +54,6 @@ export async function restore(
                 "If a write in the log is the cause, an earlier quorum:origin.time works, and so does a time after the next base backup";
             throw new Error(`${messageOf(error).replace(/\.$/, "")}. ${remedy}`, { cause: error });
         });
-}
-
-/** Refuses a folder whose disk has fewer free bytes. */
-export function needRoom(folder: string, bytes: number, sizeKey: string): void {
-    const { bavail, bsize } = statfsSync(folder);
-    if (bytes > bavail * bsize) {
-        throw new Refused(
-            `the restore needs at least ${formatBytes(bytes)}, and the disk has ${formatBytes(bavail * bsize)}: raise ${sizeKey}`,
-        );
-    }
 }
 
 async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Promise<Replay> {

@@ -1,16 +1,45 @@
-// Enlarges the first member's disk before the origin job fills it. The original's disks may have grown far beyond `storage.size`, and no
-// agent runs yet.
+// Room on a job's disk: how much is free, and how the origin job gets more.
 
 import { spaceOf } from "../agent/disk";
 import { isPending, nextSize, requesting, sizesOf } from "../claim";
-import { log, messageOf } from "../log";
+import { log, messageOf, Refused } from "../log";
 import { SLOW_GROWTH_SECONDS } from "../report";
 import { waitFor } from "../wait";
 import { formatBytes } from "./catalogue";
 import { getObject, patchObject } from "./objects";
 import type { Task } from "./task";
 
-/** Does nothing without `storage.maxSize`. A disk that does not grow may still be large enough, so the next step decides that. */
+/** The longest wait for the space of deleted files, in seconds. */
+const FREEING_SECONDS = 120;
+
+/**
+ * The free bytes of a folder's disk. A job deletes the files of its earlier attempt, and XFS frees them in the background. So this measures
+ * until the number is `enough`, or has not risen for a second.
+ */
+export async function freeBytesOf(folder: string, enough = Infinity): Promise<number> {
+    let free = -1;
+    await waitFor({ seconds: FREEING_SECONDS }, async () => {
+        const before = free;
+        ({ free } = await spaceOf(folder));
+        return free >= enough || free <= before;
+    });
+    return free;
+}
+
+/** Refuses a folder whose disk has fewer free bytes. `sizeKey` is the key that gives it more. */
+export async function needRoom(folder: string, bytes: number, sizeKey: string): Promise<void> {
+    const free = await freeBytesOf(folder, bytes);
+    if (bytes > free) {
+        throw new Refused(
+            `the restore needs at least ${formatBytes(bytes)}, and the disk has ${formatBytes(free)}: raise ${sizeKey}`,
+        );
+    }
+}
+
+/**
+ * Enlarges the first member's disk before the origin job fills it. The original's disks may have grown far beyond `storage.size`, and no
+ * agent runs yet. Does nothing without `storage.maxSize`. A disk that does not grow may still be large enough, so the next step decides that.
+ */
 export async function makeRoom(
     { task, folder }: { readonly task: Task; readonly folder: string },
     bytesNeeded: () => Promise<number> | number,

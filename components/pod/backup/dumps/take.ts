@@ -6,7 +6,8 @@ import { addToArchive, kindOf, newId } from "../base";
 import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
 import { log, Refused } from "../../log";
 import { emptied, type TaskContext } from "../pod";
-import { needRoom, verifying } from "../restore";
+import { verifying } from "../restore";
+import { needRoom } from "../room";
 import { ENCRYPTION_KEY } from "../store";
 import { now } from "../time";
 import type { Dump, Dumper } from "./dumper";
@@ -67,7 +68,11 @@ export function takeDump(context: TaskContext, dumper: Dumper): Promise<void> {
 /** Unpacks a dump on the scratch disk, and compares it with its checksum. */
 export async function fetchDump(context: TaskContext, archive: Archive, base: Base): Promise<Dump> {
     const dump = dumpOf(context, archive, base.id);
-    needRoom(context.folder, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
+    await needRoom(
+        context.folder,
+        base.size,
+        "quorum:backup.scratch.size, or else quorum:storage.size",
+    );
     log(`fetch dump ${base.id} from ${archive.store.url}`);
     await archive.fetchData(base, dump.folder);
     return dump;

@@ -1,9 +1,9 @@
 // The first copy: the schema, the accounts and the rows of one commit, into a private server.
 
 import { randomUUID } from "node:crypto";
-import { statfsSync } from "node:fs";
 import type { BackupContext } from "../../../../../pod/backup/database";
 import type { Opened } from "../../../../../pod/backup/opened";
+import { freeBytesOf } from "../../../../../pod/backup/room";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
 import type { Description } from "../../../../../pod/backup/migration/link";
@@ -41,9 +41,8 @@ export async function copy(
         sessions.push(await openOld(source), await openOld(source));
         const [admin, old, reader] = sessions as [Session, Session, Session];
         await installHashes(admin);
-        const { bavail, bsize } = statfsSync(data);
         const obstacles = await obstaclesOf({ old, new: admin }, source);
-        refuseObstacles(source, [...obstacles, await spaceObstacle(old, bavail * bsize)]);
+        refuseObstacles(source, [...obstacles, await spaceObstacle(old, await freeBytesOf(data))]);
         await withFirstStatements(runner, passwordOf, (file) =>
             runner.run(["bash", "-c", 'mysql "$1" <"$2"', "accounts", server.login, file]),
         );

@@ -1,9 +1,10 @@
 // The first copy: the old database as of the first byte of a new replication slot, in a new data directory.
 
-import { readFileSync, statfsSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { BackupContext } from "../../../../../pod/backup/database";
 import type { Opened } from "../../../../../pod/backup/opened";
+import { freeBytesOf } from "../../../../../pod/backup/room";
 import { writeShared } from "../../../../../pod/shared-files";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
@@ -111,8 +112,7 @@ const DATABASE_OPTIONS = `SELECT format('TEMPLATE template0 ENCODING %L %s', pg_
 /** Creates the empty database, or refuses with all obstacles. */
 function prepare(old: Session, source: Source, database: string, data: string): Promise<void> {
     return Session.with(local(BOOTSTRAP), async (target) => {
-        const { bavail, bsize } = statfsSync(data);
-        const obstacles = await firstObstacles(source, old, target, bavail * bsize);
+        const obstacles = await firstObstacles(source, old, target, await freeBytesOf(data));
         let outside: string | undefined;
         await openOutside(source).then(
             (session) => session.end(),
