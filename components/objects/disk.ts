@@ -5,7 +5,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { allowedBy } from "../specification/allowances";
 import type { ClusterSpec } from "../specification/spec";
 import type { JobFacts } from "../plan/facts";
-import { MAX_SIZE_ANNOTATION } from "../plan/names";
+import { MAX_SIZE_ANNOTATION, SIZE_ANNOTATION } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { STORAGE_DRIVERS } from "../rules/storage";
 
@@ -51,8 +51,10 @@ export function claimOf(
     const kept = diskSizes.isResized(name) ? [] : ["spec.resources.requests.storage"];
     return {
         size: diskSizes.requestOf(name) ?? newSize,
-        annotations:
-            storage.maxSize === undefined ? {} : { [MAX_SIZE_ANNOTATION]: storage.maxSize },
+        annotations: {
+            [SIZE_ANNOTATION]: storage.size,
+            ...(storage.maxSize !== undefined && { [MAX_SIZE_ANNOTATION]: storage.maxSize }),
+        },
         ignoreChanges: [...CLAIM_FOR_EVER, ...kept],
     };
 }

@@ -17,6 +17,8 @@ interface FoundClaim {
     readonly size: string;
     /** The size of the disk; left out while there is none. */
     readonly capacity?: string;
+    /** `storage.size` of the last update that has written the claim. */
+    readonly configured?: string;
 }
 
 /** All sizes are Kubernetes quantities. */
@@ -36,11 +38,15 @@ export interface DiskSizes {
 /** The first Kubernetes release that accepts a smaller request again, as long as the disk is still smaller (RecoverVolumeExpansionFailure). */
 const TAKES_BACK = "1.32";
 
-/** Whether a claim that waits for its growth can go back to this size. */
+/** Whether Kubernetes lets a claim that waits for its growth go back to this size. */
 export const canGoBack = ({ inventory }: FoundDisks, { capacity }: FoundClaim, size: string) =>
     compareSeries(inventory?.release ?? "1.0", TAKES_BACK) >= 0 &&
     capacity !== undefined &&
     parseQuantity(capacity) < parseQuantity(size);
+
+/** Whether `storage.size` has asked for the claim's size. An update takes only such a request back, and none of an agent or a person. */
+export const isConfigured = ({ size, configured }: FoundClaim): boolean =>
+    configured !== undefined && parseQuantity(configured) === parseQuantity(size);
 
 const bySize = (sizes: readonly string[]): string[] =>
     [...sizes].sort((one, other) => parseQuantity(one) - parseQuantity(other));
@@ -56,7 +62,8 @@ export function diskSizesOf(
     const isResized = (member: string) => {
         const claim = claims.get(member);
         if (!claim) return !found;
-        return above(claim.size) < 0 || (above(claim.size) > 0 && canGoBack(found!, claim, floor));
+        if (above(claim.size) <= 0) return above(claim.size) < 0;
+        return isConfigured(claim) && canGoBack(found!, claim, floor);
     };
     // A request may never be fulfilled, and a volume may be much larger than its request. So the smaller one counts.
     const reachedBy = ({ size, capacity = floor }: FoundClaim) => {

@@ -43,22 +43,29 @@ export function maxSizeProblems({ storage, layout }: ClusterSpec): Problem[] {
 }
 
 /**
- * Whether all disks are still smaller than the wanted size, and can go back to it. With several Kubernetes clusters this is unknown, because
- * only the release of the first one is known.
+ * Whether all disks are still smaller than a size, and can go back to it. With several Kubernetes clusters this is unknown, because only the
+ * release of the first one is known.
  */
-const hasNotGrown = (running: Running | undefined, { storage, layout }: Side): boolean =>
+export const haveNotGrown = (running: Running | undefined, { layout }: Side, size: string) =>
     running !== undefined &&
     layout !== "cluster-per-zone" &&
     running.claims.length > 0 &&
-    running.claims.every((claim) => canGoBack(running, claim, storage.size));
+    running.claims.every((claim) => canGoBack(running, claim, size));
 
 const namesOf = (claims: Running["claims"]): string => claims.map(({ name }) => name).join(", ");
 
-/** What a larger `storage.size` does to disks that may have grown already. */
-function growthText(size: number, claims: Running["claims"] = []): string {
-    const large = claims.filter((claim) => parseQuantity(claim.size) > size);
-    if (large.length === 0) return GROWS;
-    return large.length === claims.length
+/** The claims that ask for more than `storage.size` after the update. */
+function largerClaims(wanted: Side, running: Running | undefined): Running["claims"] {
+    const { requestOf } = diskSizesOf(wanted, wanted.plan, running);
+    const size = parseQuantity(wanted.storage.size);
+    return (running?.claims ?? []).filter(({ name }) => parseQuantity(requestOf(name)!) > size);
+}
+
+/** What another `storage.size` does to disks that may have grown already. */
+function growthText(wanted: Side, running: Running | undefined, ofAll = GROWS): string {
+    const large = largerClaims(wanted, running);
+    if (large.length === 0) return ofAll;
+    return large.length === running?.claims.length
         ? "no disk grows: all of them are larger already."
         : `disks grow in place, except for the larger ones of ${namesOf(large)}; nothing is restarted, and they cannot shrink again.`;
 }
@@ -80,8 +87,9 @@ const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     if (before === after) {
         return [];
     }
-    if (after < before && hasNotGrown(running, wanted)) {
-        return [finding("announced", "no disk is that large yet: all of them grow to this size.")];
+    if (after < before && haveNotGrown(running, wanted, wanted.storage.size)) {
+        const ofAll = "no disk is that large yet: all of them grow to this size.";
+        return [finding("announced", growthText(wanted, running, ofAll))];
     }
     if (after < before) {
         const reason = unboundClaims(SHRINKS)(old, isReached);
@@ -90,13 +98,13 @@ const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     }
     const { cannotGrow } = wanted.disks;
     return cannotGrow === undefined
-        ? [finding("announced", unboundClaims(growthText(after, running?.claims))(old, isReached))]
+        ? [finding("announced", unboundClaims(growthText(wanted, running))(old, isReached))]
         : [finding("refused", cannotGrow)];
 };
 
 const maxSizeRule: Rule = (old, wanted, { running }) => {
     const { maxSize } = wanted.storage;
-    const larger = (running?.claims ?? []).filter(
+    const larger = largerClaims(wanted, running).filter(
         ({ size }) => maxSize !== undefined && parseQuantity(size) > parseQuantity(maxSize),
     );
     const reason =

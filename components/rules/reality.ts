@@ -8,6 +8,7 @@ import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { freeVolume } from "../plan/commands";
+import { isConfigured } from "../plan/disks";
 import { objectNames, ownerIn, podOf, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
@@ -17,6 +18,7 @@ import { versionOfImage } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
+import { haveNotGrown } from "./disks";
 import { PLATFORMS } from "./platforms";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { STORAGE_DRIVERS } from "./storage";
@@ -163,6 +165,7 @@ function claimDrift(
     name: string,
     claim: Running["claims"][number] | undefined,
     wanted: Side,
+    running: Running,
 ): string[] {
     if (wanted.disks.bindsAtOnce && !claim?.isBound) {
         return [
@@ -182,7 +185,7 @@ function claimDrift(
         parseQuantity(capacity) < parseQuantity(size)
     ) {
         const back =
-            parseQuantity(capacity) < parseQuantity(wanted.storage.size)
+            isConfigured(claim) && haveNotGrown(running, wanted, size)
                 ? ` Until it has grown, quorum:storage.size may go back to anything above ${capacity}.`
                 : "";
         return [
@@ -320,7 +323,7 @@ export function driftOf(running: Running, wanted: Side): string[] {
                       `the pod of StatefulSet ${name} was changed by hand (${member.editedBy}): pulumi up --refresh sets it ` +
                           `back, and restarts ${name}.`,
                   ]),
-            ...claimDrift(name, claim, wanted),
+            ...claimDrift(name, claim, wanted, running),
         ];
     });
     const unknown = inCluster.filter(

@@ -23,6 +23,7 @@ import {
     ownerIn,
     podOf,
     selectorText,
+    SIZE_ANNOTATION,
     STACK_ANNOTATION,
     STACK_ID_ANNOTATION,
     SYSTEM_NAMESPACE,
@@ -154,6 +155,8 @@ interface RunningClaim {
      * out while there is no disk.
      */
     readonly capacity?: string;
+    /** `storage.size` of the last update that has written the claim. */
+    readonly configured?: string;
     /** Whether the claim has a disk. A claim without a disk has never had data. */
     readonly isBound: boolean;
     /** Whether the claim will be deleted as soon as no pod uses it. */
@@ -306,6 +309,9 @@ async function readRunning(
             size: wanted?.resources?.requests?.["storage"] ?? "",
             ...(status?.capacity?.["storage"] !== undefined && {
                 capacity: status.capacity["storage"],
+            }),
+            ...(metadata?.annotations?.[SIZE_ANNOTATION] !== undefined && {
+                configured: metadata.annotations[SIZE_ANNOTATION],
             }),
             isBound: status?.phase === "Bound",
             isLeaving: metadata?.deletionTimestamp !== undefined,

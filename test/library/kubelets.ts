@@ -56,6 +56,8 @@ export class ScriptedCluster {
     public readonly failing = new Set<string>();
     /** `NAME/COMPONENT` of each job that has ended, in that order. */
     public readonly ended: string[] = [];
+    /** While it is false, a disk keeps its size although its claim asks for more. */
+    public growsDisks = true;
     private isStopped = false;
     private readonly playing = this.play();
 
@@ -133,7 +135,7 @@ export class ScriptedCluster {
         while (!(await isReported())) await setTimeout(100);
     }
 
-    private patch(
+    public patch(
         kind: string,
         { namespace, name }: Pick<Item["metadata"], "namespace" | "name">,
         body: TreeObject,
@@ -162,7 +164,10 @@ export class ScriptedCluster {
                 await this.patch("persistentvolumeclaims", metadata, {
                     metadata: { finalizers: null },
                 });
-            } else if (JSON.stringify(status!["capacity"]) !== JSON.stringify(capacity)) {
+            } else if (
+                (this.growsDisks || !status!["capacity"]) &&
+                JSON.stringify(status!["capacity"]) !== JSON.stringify(capacity)
+            ) {
                 await this.patch("persistentvolumeclaims", metadata, {
                     status: { phase: "Bound", capacity },
                 });

@@ -52,6 +52,7 @@ test("only a claim below storage.size is set, and a new one gets the largest siz
         "database-b-0-disk": ["40Gi", true],
         "database-c-0-disk": ["16Gi", false],
     });
+    expect(textOf("PersistentVolumeClaim").match(/"quorum.dev\/size":"16Gi"/g)).toHaveLength(4);
     // A quarter of the smallest disk.
     expect(textOf("Job")).toContain('max_slot_wal_keep_size\\":\\"4096MB');
 });

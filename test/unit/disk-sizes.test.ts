@@ -1,4 +1,5 @@
 // `storage.size` as a floor, and `storage.maxSize`: the sizes that follow from existing claims, and what preview says.
+import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { diskSizesOf } from "../../components/plan/disks.js";
 import { acceptSpec } from "../../components/rules/accept.js";
@@ -12,12 +13,15 @@ const NAMES = ["orders-a-0", "orders-b-0", "orders-c-0"];
 const BASE: ClusterSpecInput = { name: "orders", engine: "postgresql", zones: ["a", "b", "c"] };
 const specOf = (storage: Storage, more = {}) => acceptSpec({ ...BASE, storage, ...more }).spec;
 
-/** Each claim is `REQUEST/CAPACITY`, or one size for both. An empty capacity is a claim without a disk. */
+/**
+ * Each claim is `REQUEST/CAPACITY`, or one size for both. An empty capacity is a claim without a disk. A third part is `storage.size` of the
+ * last update, by default 10Gi.
+ */
 function withClaims(sizes: string, { release = "1.34", canGrow = true } = {}): Running {
     const claims = sizes.split(" ").map((text, index) => {
-        const [size = "", capacity = size] = text.split("/");
+        const [size = "", capacity = size, configured = "10Gi"] = text.split("/");
         const bound = { isBound: capacity !== "", ...(capacity && { capacity }) };
-        return { name: NAMES[index]!, size, isLeaving: false, ...bound };
+        return { name: NAMES[index]!, size, configured, isLeaving: false, ...bound };
     });
     const classes = [{ name: "standard", isDefault: true, canGrow }];
     const members = NAMES.map((name) => ({ name, image: "", replicas: 1, isReady: true }));
@@ -34,7 +38,8 @@ describe("with storage.size 10Gi", () => {
         ["grown", "13Gi", "13Gi", false],
         ["growing beyond that size", "13Gi/10Gi", "13Gi", false],
         ["larger, and has no disk yet", "13Gi/", "13Gi", false],
-        ["waiting for a size that was taken back", "20Ti/5Gi", "10Gi", true],
+        ["waiting for a size that was taken back", "20Ti/5Gi/20Ti", "10Gi", true],
+        ["waiting for a size that a person has asked for", "12Gi/7Gi/1Gi", "12Gi", false],
     ])("a claim that is %s (%s) gets %s", (_, claim, request, isResized) => {
         const sizes = diskSizesOf(spec, plan, withClaims(claim));
         expect([sizes.requestOf(NAMES[0]!), sizes.isResized(NAMES[0]!)]).toEqual([
@@ -44,7 +49,7 @@ describe("with storage.size 10Gi", () => {
     });
 
     test("Kubernetes 1.31 is never asked for a smaller claim", () => {
-        const sizes = diskSizesOf(spec, plan, withClaims("20Ti/5Gi", { release: "1.31" }));
+        const sizes = diskSizesOf(spec, plan, withClaims("20Ti/5Gi/20Ti", { release: "1.31" }));
         expect(sizes.requestOf(NAMES[0]!)).toBe("20Ti");
     });
 
@@ -102,6 +107,38 @@ describe("preview", () => {
         ],
     ])("announces the change from %j to %j", (from, to, text) => {
         expect(said(from, to)).toEqual([`info: ${text}`]);
+    });
+
+    test("names exactly the claims that the update leaves above storage.size", () => {
+        const gib = fc.integer({ min: 1, max: 8 });
+        const [claims, release] = [
+            fc.array(fc.tuple(gib, gib), { minLength: 3, maxLength: 3 }),
+            fc.constantFrom("1.31", "1.34"),
+        ];
+        fc.assert(
+            fc.property(gib, gib, claims, release, (from, to, pairs, release) => {
+                const texts = pairs.map(
+                    ([request, capacity]) =>
+                        `${Math.max(request, from)}Gi/${Math.min(request, capacity)}Gi/${from}Gi`,
+                );
+                const running = withClaims(texts.join(" "), { release });
+                const storage = { size: `${to}Gi` };
+                const text = said({ size: `${from}Gi` }, storage, running).join();
+                fc.pre(text.startsWith("info"));
+                const { spec, plan } = acceptSpec({ ...BASE, storage });
+                const { requestOf } = diskSizesOf(spec, plan, running);
+                const named = (name: string) =>
+                    text.includes(name) || text.includes("all of them are larger");
+                expect(NAMES.filter(named)).toEqual(
+                    NAMES.filter((name) => requestOf(name) !== storage.size),
+                );
+                // Only a smaller storage.size lowers a request, and only its own.
+                for (const { name, size } of running.claims) {
+                    if (parseInt(requestOf(name)!) < parseInt(size)) expect(size).toBe(`${from}Gi`);
+                }
+            }),
+            { numRuns: 200 },
+        );
     });
 
     test("accepts scaling after a growth, and names the new size", () => {

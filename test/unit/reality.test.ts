@@ -304,11 +304,11 @@ describe("an update that would wait for itself is refused", () => {
 
 describe("a size that no disk can have", () => {
     const asked = { ...base, storage: { size: "20Ti" } };
-    const with20Ti = (capacity: string, release = "1.32"): Running => ({
+    const with20Ti = (capacity: string, release = "1.32", configured = "20Ti"): Running => ({
         ...healthy,
         ...reachedBy(asked),
         inventory: { release, addsNodes: false },
-        claims: NAMES.map((name) => ({ ...claim(name), size: "20Ti", capacity })),
+        claims: NAMES.map((name) => ({ ...claim(name), size: "20Ti", capacity, configured })),
     });
     const back = (size: string, capacity = "15Ti", release?: string) =>
         said({
@@ -322,6 +322,14 @@ describe("a size that no disk can have", () => {
         expect(told).toHaveLength(3);
         expect(told.join()).toContain("the disk of orders-a-0 has 15Ti, and 20Ti were asked for");
         expect(remarksOnDrift(specOf(asked), { running: with20Ti("20Ti") })).toEqual([]);
+    });
+    test.each([
+        ["storage.size has asked for it", with20Ti("15Ti"), true],
+        ["a person has asked for it", with20Ti("15Ti", "1.32", "16Ti"), false],
+        ["Kubernetes is too old", with20Ti("15Ti", "1.31"), false],
+    ])("the advice to go back is given only if that works: %s", (_, running, isAdvised) => {
+        const told = texts(remarksOnDrift(specOf(asked), { running }));
+        expect(told.join().includes("may go back to anything above 15Ti")).toBe(isAdvised);
     });
     test("can be reduced to a size above that of the disks, because Kubernetes accepts this", () => {
         expect(back("16Ti")).toEqual([

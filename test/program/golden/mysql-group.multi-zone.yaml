@@ -814,6 +814,7 @@ PersistentVolumeClaim database-a-0-disk:
     annotations:
       pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
+      quorum.dev/size: 10Gi
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0

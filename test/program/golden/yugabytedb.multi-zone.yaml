@@ -650,6 +650,7 @@ PersistentVolumeClaim database-a-0-disk:
     annotations:
       pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
+      quorum.dev/size: 10Gi
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -670,6 +671,7 @@ PersistentVolumeClaim database-master-a-0-disk:
     annotations:
       pulumi.com/patchForce: "true"
       pulumi.com/skipAwait: "true"
+      quorum.dev/size: 10Gi
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-master-a-0

@@ -1,0 +1,46 @@
+// Updates of `storage.size` while disks still grow. The API server's rules for claims are real, and the disks are an imitation (kubelets.ts).
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { ScriptedCluster } from "./kubelets.js";
+import { refused, Stack, succeeded } from "./stack.js";
+
+let cluster: ScriptedCluster;
+let stack: Stack;
+
+const sized = (size: string) => ({ args: { storage: { size } } });
+const claims = () => cluster.list("persistentvolumeclaims", "slow");
+const requests = async () =>
+    (await claims()).map(({ spec }) => spec!.resources.requests["storage"]);
+const capacities = async () => (await claims()).map(({ status }) => status!["capacity"]);
+
+beforeAll(async () => {
+    cluster = await ScriptedCluster.start();
+    cluster.growsDisks = false;
+    stack = await Stack.create(cluster, "slow", { entry: "existingPlatform" });
+    succeeded(await stack.up(sized("7Gi")));
+});
+afterAll(() => cluster.stop());
+
+test("a larger storage.size leaves the request of a person as it is", async () => {
+    await cluster.patch(
+        "persistentvolumeclaims",
+        { namespace: "slow", name: "slow-a-0" },
+        { spec: { resources: { requests: { storage: "15Gi" } } } },
+    );
+    const text = succeeded(await stack.up(sized("12Gi"), "--refresh"));
+    expect(text).toContain("except for the larger ones of slow-a-0;");
+    expect(await requests()).toEqual(["15Gi", "12Gi", "12Gi"]);
+});
+
+test("a smaller storage.size takes only its own requests back", async () => {
+    const text = succeeded(await stack.up(sized("9Gi")));
+    expect(text).toContain("except for the larger ones of slow-a-0;");
+    expect(await requests()).toEqual(["15Gi", "9Gi", "9Gi"]);
+});
+
+test("after the growth, a smaller storage.size is refused", async () => {
+    cluster.growsDisks = true;
+    await expect
+        .poll(capacities, { timeout: 30_000 })
+        .toEqual(["15Gi", "9Gi", "9Gi"].map((storage) => ({ storage })));
+    expect(refused(await stack.preview(sized("8Gi")))).toContain("a disk cannot shrink");
+});
