@@ -144,7 +144,7 @@ async function publish({ name }: Section, result: Result, wish: Wish): Promise<v
     if (result.failures.length > 0) {
         const counts = { passed: 0, failed: result.failures.length, skipped: 0, seconds: 0 };
         const time = new Date().toISOString();
-        addResult(`bench/${name}.ts`, { commit: result.commit, time, ...counts }, isWhole);
+        await addResult(`bench/${name}.ts`, { commit: result.commit, time, ...counts }, isWhole);
     }
     await writePage(SECTIONS);
     await execa("npm", ["--prefix", "site", "run", "charts"]);

@@ -16,9 +16,9 @@ export interface Result extends Counts {
     /** Its end, as in ISO 8601. */
     readonly time: string;
     readonly seconds: number;
-    /** Whether it has both failed and passed on this commit. */
+    /** Whether it has both failed and passed on the same code. */
     readonly isFlaky?: true;
-    /** The commit on which it has failed, while the result is of uncommitted changes to that commit. */
+    /** The commit on which it has failed, while the result is of uncommitted changes. */
     readonly failedOn?: string;
 }
 
@@ -36,20 +36,26 @@ const FILE = path.join(ROOT, "docs/conformance.json");
 export const readResults = (): Results =>
     existsSync(FILE) ? (JSON.parse(readFileSync(FILE, "utf8")) as Results) : {};
 
+/** The commit of a failure that no pass has cleared yet. A failure with uncommitted changes says nothing about a commit. */
+function failedOn(result: Result | undefined): string | undefined {
+    const commit = result?.failedOn ?? (isGreen(result) ? undefined : result?.commit);
+    return commit?.endsWith("+") ? undefined : commit;
+}
+
 /**
  * The result that the record keeps. A success counts only if the run was whole: some test ran, and the machine lacked nothing. And a
- * second try does not erase a failure.
+ * second try does not erase a failure, unless `mayBeFixed`.
  */
 export function laterResult(
     old: Result | undefined,
     next: Result,
-    isWhole: boolean,
+    { isWhole, mayBeFixed }: Record<"isWhole" | "mayBeFixed", boolean>,
 ): Result | undefined {
     if (next.failed === 0 && !isWhole) return old;
-    const failedOn = old?.failedOn ?? (isGreen(old) ? undefined : old?.commit);
-    if (failedOn === undefined || failedOn.endsWith("+")) return next;
-    if (next.commit === `${failedOn}+`) return { ...next, failedOn };
-    return next.commit === failedOn && next.failed === 0 ? { ...next, isFlaky: true } : next;
+    const commit = failedOn(old);
+    if (commit === undefined) return next;
+    if (next.commit.endsWith("+")) return { ...next, failedOn: commit };
+    return next.failed === 0 && !mayBeFixed ? { ...next, isFlaky: true } : next;
 }
 
 export const isGreen = (result: Result | undefined): boolean =>
@@ -67,40 +73,64 @@ const PRODUCT = [
     ),
 ];
 
-/** The file, and those that may hold its assertions: its direct imports from test/ and bench/, and the page of a tutorial. */
-function sourcesOf(file: string): string[] {
-    const imports = [
-        ...readFileSync(path.join(ROOT, file), "utf8").matchAll(/ from "(\..*)\.js";/g),
-    ]
+/** Matches the programs and data that tests use without an import. Any file may depend on them. */
+const FIXTURE = /^examples\/|^test\/(.*\/fixtures\/|.*(?<!\.ts)$)/;
+
+const importsOf = (file: string): string[] =>
+    [...readFileSync(path.join(ROOT, file), "utf8").matchAll(/(?: from |import\()"(\.[^"]*)\.js"/g)]
         .map(([, name]) => path.join(path.dirname(file), `${name!}.ts`))
-        .filter((name) => /^(test|bench)\//.test(name));
-    return [file, ...imports, file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md")];
+        .filter((name) => /^(test|bench)\//.test(name) && existsSync(path.join(ROOT, name)));
+
+/** What a file's result depends on: the product, all that the file imports from test/ and bench/, and the page of a tutorial. */
+function sourcesOf(file: string): string[] {
+    const files = new Set([file]);
+    for (const each of files) for (const name of importsOf(each)) files.add(name);
+    const page = file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md");
+    return [...PRODUCT, ...files, page];
+}
+
+/** The files that differ from a commit; `undefined` if the checkout lacks the commit. */
+async function changesSince(commit: string, checkout: string): Promise<string[] | undefined> {
+    const diff = ["diff", "--name-only", "--no-renames", commit, "--"];
+    const { failed, stdout } = await execa("git", diff, {
+        cwd: checkout,
+        reject: false,
+        lines: true,
+    });
+    return failed ? undefined : stdout;
+}
+
+const touches = (changes: readonly string[] | undefined, starts: readonly string[]): boolean =>
+    changes?.some((name) => FIXTURE.test(name) || starts.some((start) => name.startsWith(start))) ??
+    true;
+
+/** Whether something that can cure a file's last failure has changed since: one of its sources, or the sandbox. */
+export async function mayBeFixed(
+    file: string,
+    result: Result | undefined,
+    checkout = ROOT,
+): Promise<boolean> {
+    const commit = failedOn(result);
+    return (
+        commit === undefined ||
+        touches(await changesSince(commit, checkout), [...sourcesOf(file), "sandbox/"])
+    );
 }
 
 /**
- * The files without a pass on the present code. A pass counts until the product or one of the file's own sources changes. A change of the
+ * The files without a pass on the present code. A pass counts until one of the file's sources changes. A change of the
  * sandbox does not end it. A pass on a commit that the checkout lacks does not count.
  */
 export async function unprovenFiles(results = readResults(), checkout = ROOT): Promise<string[]> {
     const passes = Object.values(results).filter(isCommittedPass);
-    const changesSince = new Map<string, string[]>();
-    for (const commit of new Set(passes.map(({ commit }) => commit))) {
-        const diff = ["diff", "--name-only", "--no-renames", commit, "--"];
-        const { failed, stdout } = await execa("git", diff, {
-            cwd: checkout,
-            reject: false,
-            lines: true,
-        });
-        if (!failed) changesSince.set(commit, stdout);
-    }
+    const changes = new Map<string, string[] | undefined>();
+    for (const commit of new Set(passes.map(({ commit }) => commit)))
+        changes.set(commit, await changesSince(commit, checkout));
     return Object.values(RECORDED)
         .flat()
         .filter((file) => {
             const result = results[file];
-            const changes = isCommittedPass(result) && changesSince.get(result.commit);
-            if (!changes) return true;
-            const starts = [...PRODUCT, ...sourcesOf(file)];
-            return changes.some((name) => starts.some((start) => name.startsWith(start)));
+            return !isCommittedPass(result) || touches(changes.get(result.commit), sourcesOf(file));
         });
 }
 
@@ -123,9 +153,10 @@ export async function stillPassed(
 }
 
 /** Adds a result, and drops those of files that no longer exist. Each result has a line, so that Git can merge two records. */
-export function addResult(name: string, result: Result, isWhole: boolean): void {
+export async function addResult(name: string, result: Result, isWhole: boolean): Promise<void> {
     const old = readResults();
-    const all = { ...old, [name]: laterResult(old[name], result, isWhole) };
+    const run = { isWhole, mayBeFixed: await mayBeFixed(name, old[name]) };
+    const all = { ...old, [name]: laterResult(old[name], result, run) };
     const lines = Object.values(RECORDED)
         .flat()
         .filter((file) => all[file])

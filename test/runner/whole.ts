@@ -21,7 +21,8 @@ const readProgress = () =>
 const writeProgress = (title: string, passed: readonly string[] | undefined): void =>
     writeFileSync(UNFINISHED, JSON.stringify({ ...readProgress(), [title]: passed }));
 
-const FLAKY = "It has failed and passed on this commit. A flaky test is a defect: find its cause.";
+const FLAKY =
+    "It has failed and passed on the same code. A flaky test is a defect: find its cause.";
 const UNCOMMITTED =
     "This run does not count as a pass: the checkout has uncommitted changes, or has changed meanwhile. Commit or remove what `git status` shows, and run it again.";
 
@@ -67,7 +68,7 @@ export async function runWhole(
         if (tested.endsWith("+")) console.log(UNCOMMITTED);
         for (const { name, failures, reasons = [], ...counts } of outcomes) {
             const isWhole = counts.passed > 0 && !reasons.some(isLack);
-            addResult(
+            await addResult(
                 name,
                 {
                     commit: tested,

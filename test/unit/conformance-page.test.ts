@@ -8,6 +8,7 @@ import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
 import {
     laterResult,
+    mayBeFixed,
     RECORDED,
     type Results,
     stillPassed,
@@ -130,24 +131,30 @@ test("a list is green only if all its files have passed, and it names every comm
     ]);
 });
 
-test("neither a skipped file nor a second try on the same commit erases a failure", () => {
+const WHOLE = { isWhole: true, mayBeFixed: false };
+const PARTIAL = { ...WHOLE, isWhole: false };
+
+test("neither a skipped file nor a second try on the same code erases a failure", () => {
     const failed = { ...GREEN, failed: 1 };
-    expect(laterResult(failed, { ...GREEN, skipped: 1 }, false)).toBe(failed);
-    expect(laterResult(failed, GREEN, true)).toEqual({ ...GREEN, isFlaky: true });
-    expect(laterResult({ ...failed, commit: "older" }, GREEN, true)).toBe(GREEN);
+    expect(laterResult(failed, { ...GREEN, skipped: 1 }, PARTIAL)).toBe(failed);
+    const older = { ...failed, commit: "older" };
+    for (const old of [failed, older, laterResult(failed, GREEN, WHOLE)])
+        expect(laterResult(old, GREEN, WHOLE)).toEqual({ ...GREEN, isFlaky: true });
+    expect(laterResult(older, GREEN, { ...WHOLE, mayBeFixed: true })).toBe(GREEN);
 });
 
 test("a run with uncommitted changes does not erase the failure of the commit", () => {
-    const changed = laterResult({ ...GREEN, failed: 1 }, { ...GREEN, commit: "abc+" }, true);
-    expect(laterResult(changed, GREEN, true)).toEqual({ ...GREEN, isFlaky: true });
-    expect(laterResult({ ...GREEN, commit: "abc+", failed: 1 }, GREEN, true)).toBe(GREEN);
+    const run = { ...WHOLE, mayBeFixed: true };
+    const changed = laterResult({ ...GREEN, failed: 1 }, { ...GREEN, commit: "abc+" }, run);
+    expect(laterResult(changed, GREEN, WHOLE)).toEqual({ ...GREEN, isFlaky: true });
+    expect(laterResult({ ...GREEN, commit: "abc+", failed: 1 }, GREEN, WHOLE)).toBe(GREEN);
 });
 
 test("a machine that lacks a tool records the failures of a file with skipped tests, and not its success", () => {
     const partly = { ...GREEN, skipped: 1 };
-    expect(laterResult(undefined, partly, false)).toBeUndefined();
-    expect(laterResult(undefined, { ...partly, failed: 1 }, false)).toMatchObject({ failed: 1 });
-    expect(laterResult(undefined, partly, true)).toBe(partly);
+    expect(laterResult(undefined, partly, PARTIAL)).toBeUndefined();
+    expect(laterResult(undefined, { ...partly, failed: 1 }, PARTIAL)).toMatchObject({ failed: 1 });
+    expect(laterResult(undefined, partly, WHOLE)).toBe(partly);
 });
 
 /** An empty repository. `add` commits a new file, and resolves to the commit. */
@@ -202,6 +209,9 @@ test("a file is proven only by a pass on committed code, until the product or th
     for (const [file, source] of [
         ["test/tutorials/kine.test.ts", "docs/tutorials/kine.md"],
         ["test/engines/kine-mysql.test.ts", "test/cluster/kine.ts"],
+        ["test/engines/kine-mysql.test.ts", "examples/kine/shop.yaml"],
+        ["test/engines/postgresql.test.ts", "test/cluster/missing-rows.ts"],
+        ["test/migration/mysql/migration.test.ts", "test/migration/mysql/shop.sql"],
         ["bench/kine.ts", "scripts/load-typescript.cjs"],
     ] as const) {
         const passed = { [file]: { ...GREEN, commit: await git("rev-parse", "HEAD") } };
@@ -209,4 +219,17 @@ test("a file is proven only by a pass on committed code, until the product or th
         await add(source);
         expect(await unprovenFiles(passed, cwd)).toContain(file);
     }
+});
+
+test.each([
+    ["README.md", false],
+    ["test/engines/mongodb.test.ts", false],
+    ["components/rule.ts", true],
+    ["test/cluster/workload.ts", true],
+    ["sandbox/index.ts", true],
+])("after a change of %s, a failure of PostgreSQL's tests may be fixed: %s", async (name, may) => {
+    const { cwd, add } = await newRepository();
+    const failure = { ...GREEN, failed: 1, commit: await add("CHANGELOG.md") };
+    await add(name);
+    expect(await mayBeFixed("test/engines/postgresql.test.ts", failure, cwd)).toBe(may);
 });
