@@ -34,6 +34,9 @@ const CLAIM_FOR_EVER = [
     "spec.volumeName",
 ];
 
+/** A claim's request, and the annotation that says whether `storage.size` has made it. An update changes both, or neither. */
+const REQUEST = ["spec.resources.requests.storage", `metadata.annotations["${SIZE_ANNOTATION}"]`];
+
 /** The parts of a claim that are the same for all drivers. */
 export interface ClaimParts {
     readonly size: pulumi.Input<string>;
@@ -48,7 +51,7 @@ export function claimOf(
     newSize: pulumi.Input<string> = diskSizes.largest,
 ): ClaimParts {
     // The claim may grow during the update. For an ignored field, the provider sends the value that it finds at that moment.
-    const kept = diskSizes.isResized(name) ? [] : ["spec.resources.requests.storage"];
+    const kept = diskSizes.isResized(name) ? [] : REQUEST;
     return {
         size: diskSizes.requestOf(name) ?? newSize,
         annotations: {

@@ -14,6 +14,14 @@ export const quorumCommand = (command: string, { namespace, name }: Named): stri
 export const freeVolume = ({ namespace }: Pick<Named, "namespace">, member: string): string =>
     `kubectl patch pv ${namespace}-${member} -p '{"spec":{"claimRef":{"uid":null,"resourceVersion":null}}}'`;
 
+/** Changes the size that a member's claim asks for. */
+export const requestSize = (
+    { namespace }: Pick<Named, "namespace">,
+    member: string,
+    size: string,
+): string =>
+    `kubectl --namespace ${namespace} patch pvc ${member} -p '{"spec":{"resources":{"requests":{"storage":"${size}"}}}}'`;
+
 /** A text as one word of a command line. */
 export function shellWord(word: string): string {
     if (/^[\w./=-]+$/.test(word)) return word;

@@ -17,7 +17,7 @@ interface FoundClaim {
     readonly size: string;
     /** The size of the disk; left out while there is none. */
     readonly capacity?: string;
-    /** `storage.size` of the last update that has written the claim. */
+    /** `storage.size` of the last update that has set the request. */
     readonly configured?: string;
 }
 
@@ -48,7 +48,8 @@ export const canGoBack = ({ inventory }: FoundDisks, { capacity }: FoundClaim, s
 export const isConfigured = ({ size, configured }: FoundClaim): boolean =>
     configured !== undefined && parseQuantity(configured) === parseQuantity(size);
 
-const bySize = (sizes: readonly string[]): string[] =>
+/** The smallest first. */
+export const bySize = (sizes: readonly string[]): string[] =>
     [...sizes].sort((one, other) => parseQuantity(one) - parseQuantity(other));
 
 /** Without the running state, every disk has `storage.size`. */

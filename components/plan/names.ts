@@ -140,7 +140,7 @@ export const STACK_ID_ANNOTATION = "quorum.dev/stack-id";
 /** Annotation of an object with data that `pulumi destroy` would delete. */
 export const ON_DELETE_ANNOTATION = "quorum.dev/on-delete";
 
-/** Annotation of a member's claim: `storage.size`. A request of any other size comes from an agent or a person. */
+/** Annotation of a member's claim: `storage.size` when an update last set its request. Any other request comes from an agent or a person. */
 export const SIZE_ANNOTATION = "quorum.dev/size";
 
 /** Annotation of a member's claim: `storage.maxSize`. */

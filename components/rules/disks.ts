@@ -4,7 +4,8 @@ import { allowance, type Allowance } from "../specification/allowances";
 import type { Problem } from "../specification/problems";
 import { parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
-import { canGoBack, diskSizesOf } from "../plan/disks";
+import { requestSize } from "../plan/commands";
+import { bySize, canGoBack, diskSizesOf, isConfigured } from "../plan/disks";
 import type { Running } from "../running/running";
 import {
     announced,
@@ -46,11 +47,30 @@ export function maxSizeProblems({ storage, layout }: ClusterSpec): Problem[] {
  * Whether all disks are still smaller than a size, and can go back to it. With several Kubernetes clusters this is unknown, because only the
  * release of the first one is known.
  */
-export const haveNotGrown = (running: Running | undefined, { layout }: Side, size: string) =>
+const haveNotGrown = (running: Running | undefined, { layout }: Side, size: string) =>
     running !== undefined &&
     layout !== "cluster-per-zone" &&
     running.claims.length > 0 &&
     running.claims.every((claim) => canGoBack(running, claim, size));
+
+/** How a request that still waits for its growth can be lowered, if at all. */
+export function waysBack(
+    running: Running,
+    claim: Running["claims"][number],
+    wanted: Side,
+): string[] {
+    const { size } = wanted.storage;
+    if (isConfigured(claim)) {
+        if (!haveNotGrown(running, wanted, claim.size)) return [];
+        const largest = bySize(running.claims.map(({ capacity }) => capacity!)).at(-1)!;
+        return [
+            `To ask for less, set quorum:storage.size to anything above ${largest} before a disk has grown.`,
+        ];
+    }
+    return parseQuantity(size) < parseQuantity(claim.size) && canGoBack(running, claim, size)
+        ? [`To ask only for quorum:storage.size: ${requestSize(wanted, claim.name, size)}`]
+        : [];
+}
 
 const namesOf = (claims: Running["claims"]): string => claims.map(({ name }) => name).join(", ");
 
@@ -66,8 +86,8 @@ function growthText(wanted: Side, running: Running | undefined, ofAll = GROWS): 
     const large = largerClaims(wanted, running);
     if (large.length === 0) return ofAll;
     return large.length === running?.claims.length
-        ? "no disk grows: all of them are larger already."
-        : `disks grow in place, except for the larger ones of ${namesOf(large)}; nothing is restarted, and they cannot shrink again.`;
+        ? "no claim changes: all of them ask for more already."
+        : `disks grow in place, except for those of ${namesOf(large)}, whose claims ask for more already; nothing is restarted, and they cannot shrink again.`;
 }
 
 const sizeRule: Rule = (old, wanted, { isReached, running }) => {

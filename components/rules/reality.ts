@@ -8,7 +8,6 @@ import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { freeVolume } from "../plan/commands";
-import { isConfigured } from "../plan/disks";
 import { objectNames, ownerIn, podOf, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
@@ -18,7 +17,7 @@ import { versionOfImage } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
-import { haveNotGrown } from "./disks";
+import { waysBack } from "./disks";
 import { PLATFORMS } from "./platforms";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { STORAGE_DRIVERS } from "./storage";
@@ -184,14 +183,10 @@ function claimDrift(
         capacity !== undefined &&
         parseQuantity(capacity) < parseQuantity(size)
     ) {
-        const back =
-            isConfigured(claim) && haveNotGrown(running, wanted, size)
-                ? ` Until it has grown, quorum:storage.size may go back to anything above ${capacity}.`
-                : "";
-        return [
+        const waiting =
             `the disk of ${name} has ${capacity}, and ${size} were asked for: it still grows, or cannot (kubectl --namespace ` +
-                `${wanted.namespace} describe pvc ${name}).${back}`,
-        ];
+            `${wanted.namespace} describe pvc ${name}).`;
+        return [[waiting, ...waysBack(running, claim, wanted)].join(" ")];
     }
     const { size: floor, maxSize } = wanted.storage;
     if (!claim.isLeaving && parseQuantity(size) > parseQuantity(maxSize ?? floor)) {

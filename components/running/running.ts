@@ -155,7 +155,7 @@ interface RunningClaim {
      * out while there is no disk.
      */
     readonly capacity?: string;
-    /** `storage.size` of the last update that has written the claim. */
+    /** `storage.size` of the last update that has set the request. */
     readonly configured?: string;
     /** Whether the claim has a disk. A claim without a disk has never had data. */
     readonly isBound: boolean;

@@ -1370,8 +1370,8 @@
     - "The pooler's instances are replaced: their clients connect again."
     - "Kine's instances are replaced: API servers connect again."
     - every member's disk grows in place; nothing is restarted, and
-    - "no disk grows: all of them are larger already."
-    - disks grow in place, except for the larger ones of
+    - "no claim changes: all of them ask for more already."
+    - disks grow in place, except for those of …, whose
     - "no disk is that large yet: all of them grow"
     - disks no longer grow by themselves. They keep their sizes,
     - No member is restarted.

@@ -201,7 +201,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         const larger = { spec: { resources: { requests: { storage: "12Gi" } } } };
         await namespace.kubectl("patch", "pvc", first, "--patch", JSON.stringify(larger));
         const output = await up({ storage: { size: "9Gi" } }, "--refresh");
-        expect(output).toContain(`disks grow in place, except for the larger ones of ${first}`);
+        expect(output).toContain(`disks grow in place, except for those of ${first}, whose claims`);
         await expect.poll(claims, patience).toEqual([...all(1, "12Gi"), ...all(2, "9Gi")]);
     });
 

@@ -27,20 +27,30 @@ test("a larger storage.size leaves the request of a person as it is", async () =
         { spec: { resources: { requests: { storage: "15Gi" } } } },
     );
     const text = succeeded(await stack.up(sized("12Gi"), "--refresh"));
-    expect(text).toContain("except for the larger ones of slow-a-0;");
+    expect(text).toContain("except for those of slow-a-0, whose");
     expect(await requests()).toEqual(["15Gi", "12Gi", "12Gi"]);
 });
 
 test("a smaller storage.size takes only its own requests back", async () => {
-    const text = succeeded(await stack.up(sized("9Gi")));
-    expect(text).toContain("except for the larger ones of slow-a-0;");
+    succeeded(await stack.up(sized("15Gi")));
+    // The limit changes every claim, also one that keeps its request.
+    const text = succeeded(await stack.up({ args: { storage: { size: "9Gi", maxSize: "50Gi" } } }));
+    expect(text).toContain("except for those of slow-a-0, whose");
     expect(await requests()).toEqual(["15Gi", "9Gi", "9Gi"]);
+    expect(
+        (await claims()).map(({ metadata }) => metadata.annotations!["quorum.dev/size"]),
+    ).toEqual(["7Gi", "9Gi", "9Gi"]);
+});
+
+test("the command that preview prints takes the request of a person back", async () => {
+    const text = succeeded(await stack.preview(sized("9Gi")));
+    await stack.shell(/kubectl --namespace slow patch .*'/.exec(text)![0]);
+    succeeded(await stack.up(sized("9Gi")));
+    expect(await requests()).toEqual(["9Gi", "9Gi", "9Gi"]);
 });
 
 test("after the growth, a smaller storage.size is refused", async () => {
     cluster.growsDisks = true;
-    await expect
-        .poll(capacities, { timeout: 30_000 })
-        .toEqual(["15Gi", "9Gi", "9Gi"].map((storage) => ({ storage })));
+    await expect.poll(capacities, { timeout: 30_000 }).toEqual(Array(3).fill({ storage: "9Gi" }));
     expect(refused(await stack.preview(sized("8Gi")))).toContain("a disk cannot shrink");
 });

@@ -99,11 +99,11 @@ describe("preview", () => {
             {},
             "disks no longer grow by themselves. They keep their sizes, and no member is restarted.",
         ],
-        [{}, { size: "12Gi" }, "no disk grows: all of them are larger already."],
+        [{}, { size: "12Gi" }, "no claim changes: all of them ask for more already."],
         [
             {},
             { size: "15Gi" },
-            "disks grow in place, except for the larger ones of orders-c-0; nothing is restarted, and they cannot shrink again.",
+            "disks grow in place, except for those of orders-c-0, whose claims ask for more already; nothing is restarted, and they cannot shrink again.",
         ],
     ])("announces the change from %j to %j", (from, to, text) => {
         expect(said(from, to)).toEqual([`info: ${text}`]);
@@ -128,7 +128,7 @@ describe("preview", () => {
                 const { spec, plan } = acceptSpec({ ...BASE, storage });
                 const { requestOf } = diskSizesOf(spec, plan, running);
                 const named = (name: string) =>
-                    text.includes(name) || text.includes("all of them are larger");
+                    text.includes(name) || text.includes("all of them ask for more");
                 expect(NAMES.filter(named)).toEqual(
                     NAMES.filter((name) => requestOf(name) !== storage.size),
                 );
@@ -145,6 +145,18 @@ describe("preview", () => {
         expect(said(LIMIT, LIMIT, GROWN, { replicas: 4 })).toEqual([
             "info: orders-a-1 joins in zone a, and copies the data from the other members.",
             "info: the new disk of orders-a-1 gets 17Gi, because another member's disk has grown to that size.",
+        ]);
+    });
+
+    test("accepts every size that its advice to go back names", () => {
+        const from = { size: "20Ti" };
+        const running = withClaims("20Ti/10Gi/20Ti 20Ti/13Gi/20Ti 20Ti/10Gi/20Ti");
+        const advice = remarksOnDrift(specOf(from), { running }).flatMap(
+            ({ text }) => /anything above (\w+)/.exec(text)?.[1] ?? [],
+        );
+        expect(advice).toEqual(["13Gi", "13Gi", "13Gi"]);
+        expect(said(from, { size: "14Gi" }, running)).toEqual([
+            "info: no disk is that large yet: all of them grow to this size.",
         ]);
     });
 

@@ -329,7 +329,7 @@ describe("a size that no disk can have", () => {
         ["Kubernetes is too old", with20Ti("15Ti", "1.31"), false],
     ])("the advice to go back is given only if that works: %s", (_, running, isAdvised) => {
         const told = texts(remarksOnDrift(specOf(asked), { running }));
-        expect(told.join().includes("may go back to anything above 15Ti")).toBe(isAdvised);
+        expect(told.join().includes("to anything above 15Ti")).toBe(isAdvised);
     });
     test("can be reduced to a size above that of the disks, because Kubernetes accepts this", () => {
         expect(back("16Ti")).toEqual([
