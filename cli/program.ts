@@ -35,7 +35,7 @@ const CLUSTER_OR_MEMBER = "a member, or its cluster; may be left out if there is
 const STATUS_HELP = `
 Exit codes:
   0  healthy
-  1  warning: a person is needed, or the loss of a member would stop writes
+  1  warning: a person is needed, a member is not ready, or planned redundancy is missing
   2  critical: the cluster accepts no writes
   3  unknown: no member says whether it does, or the command has failed`;
 

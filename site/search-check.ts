@@ -12,6 +12,7 @@ const SEARCHES = {
     "create user": "users",
     "major upgrade": "upgrades",
     "disk full": "disks",
+    "no space left on device": "disks",
     "restore backup": "backup",
     "disaster recovery": "backup",
     uninstall: "day-2",

@@ -1,7 +1,7 @@
 // The folder of a release's files, and the programs that work on them.
 
 import { execFileSync } from "node:child_process";
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 export const FOLDER = resolve("release");
@@ -17,9 +17,14 @@ export function run(cwd: string, program: string, ...args: string[]): string {
     });
 }
 
-/** The path of the package. */
-export const tarball = (): string =>
-    join(
-        FOLDER,
-        readdirSync(FOLDER).find((file) => file.endsWith(".tgz"))!,
+/** The path of the package. Ends the process if there is none. */
+export function tarball(): string {
+    const file = (existsSync(FOLDER) ? readdirSync(FOLDER) : []).find((name) =>
+        name.endsWith(".tgz"),
     );
+    if (file !== undefined) return join(FOLDER, file);
+    console.error(
+        "release/ has no package. Build it first: npm run release -- vVERSION OWNER/REPOSITORY",
+    );
+    process.exit(1);
+}

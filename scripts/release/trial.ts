@@ -7,10 +7,11 @@ import { join } from "node:path";
 import manifest from "../../package.json";
 import { run, tarball } from "./files";
 
+const file = tarball();
 const folder = fs.mkdtempSync(join(tmpdir(), "quorum-release-"));
 try {
     fs.writeFileSync(join(folder, "package.json"), "{}");
-    run(folder, "npm", "install", tarball());
+    run(folder, "npm", "install", file);
     const program = `import { DatabaseCluster } from "${manifest.name}"; import { deploy } from "${manifest.name}/automation";`;
     run(folder, "node", "--input-type=module", "--eval", program);
     run(folder, "node_modules/.bin/quorum", "--help");
