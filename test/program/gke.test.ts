@@ -140,6 +140,7 @@ test("an update waits until a claim has the requested size", async () => {
     expect(claims).toHaveLength(3);
     for (const { inputs } of claims) {
         expect(valueAt(inputs, "metadata.annotations")).toEqual({
+            "quorum.dev/size": "1024Gi",
             "pulumi.com/patchForce": "true",
             "pulumi.com/waitFor":
                 "jsonpath={.status.capacity[?(@ == $.spec.resources.requests.storage)]}",
