@@ -119,6 +119,17 @@ const containers: Diagnosis = (situation, member) => {
         .find(Boolean);
 };
 
+/** `undefined` unless the container has been killed at its memory limit, and that is still news. */
+export function secondsSinceOutOfMemory(
+    situation: Situation,
+    { state, lastState }: ContainerStatus,
+): number | undefined {
+    const end = state?.terminated ?? lastState?.terminated;
+    if (end?.reason !== "OOMKilled") return undefined;
+    const seconds = secondsSince(situation, end.finishedAt);
+    return seconds < REMEMBERED.outOfMemory ? seconds : undefined;
+}
+
 function containerProblem(
     situation: Situation,
     { name, container: server }: Member,
@@ -136,7 +147,7 @@ function containerProblem(
     }
     const end = state?.terminated ?? lastState?.terminated;
     const seconds = end ? secondsSince(situation, end.finishedAt) : Infinity;
-    if (end?.reason === "OOMKilled" && seconds < REMEMBERED.outOfMemory) {
+    if (secondsSinceOutOfMemory(situation, container) !== undefined) {
         return {
             what: `${subject} ran out of memory ${duration(seconds)} ago`,
             remedy: isServer

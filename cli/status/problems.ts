@@ -5,7 +5,7 @@ import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
-import { missingSecret, outageOf } from "./outages";
+import { missingSecret, outageOf, secondsSinceOutOfMemory } from "./outages";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
@@ -38,7 +38,9 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentAgent(situation, member)),
         ...running.map((member) => staysOutside(situation, member)),
         ...failedJobs(situation),
-        ...servingAddOns(situation).map((addOn) => unreadyAddOn(situation, addOn)),
+        ...servingAddOns(situation).map(
+            (addOn) => addOnOutOfMemory(situation, addOn) ?? unreadyAddOn(situation, addOn),
+        ),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         ...members.map((member) => fillingDisk(situation, member)),
@@ -226,14 +228,32 @@ interface ServingAddOn {
     readonly title: string;
     /** The name of its Service for clients. */
     readonly name: string;
+    /** The key that raises its memory limit. */
+    readonly memoryKey: string;
 }
 
 function servingAddOns(situation: Situation): ServingAddOn[] {
     const { kine, pooler } = addOnServices(situation);
     return [
-        { kind: "kine", title: "Kine", name: kine.clients },
-        { kind: "pooler", title: "the pooler", name: pooler.writes },
+        { kind: "kine", title: "Kine", name: kine.clients, memoryKey: "kine.memory" },
+        { kind: "pooler", title: "the pooler", name: pooler.writes, memoryKey: "pod.minMemory" },
     ];
+}
+
+/** An instance is ready again between two kills, while its clients fail. */
+function addOnOutOfMemory(
+    situation: Situation,
+    { kind, title, memoryKey }: ServingAddOn,
+): Problem | undefined {
+    const kills = situation.pods
+        .filter((pod) => componentOf(pod) === kind && !pod.metadata.deletionTimestamp)
+        .flatMap(({ status }) => status?.containerStatuses ?? [])
+        .flatMap((container) => secondsSinceOutOfMemory(situation, container) ?? []);
+    if (kills.length === 0) return undefined;
+    return {
+        what: `An instance of ${title} ran out of memory ${duration(Math.min(...kills))} ago`,
+        remedy: `Raise quorum:${memoryKey}, and run pulumi up`,
+    };
 }
 
 function unreadyAddOn(

@@ -3,6 +3,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { MIB, parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
 import { addOnServices, objectNames, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
@@ -32,9 +33,13 @@ import { hasKineExporter, registerKineExporter } from "./monitoring/kine-exporte
 /** etcd's client port. */
 const PORT = 2379;
 const METRICS_PORT = 8080;
-/** Resources of one instance. Kine's memory grows with its largest answer, which is a list of all objects of a kind. */
+/** What an instance needs at rest. `kine.memory` is its limit. */
 const REQUESTS = { cpu: "50m", memory: "64Mi" };
-const MEMORY_LIMIT = "512Mi";
+/**
+ * The share of the memory limit from which Go collects garbage more often (GOMEMLIMIT). Go does not know the container's limit. Two lists of
+ * 195 MiB took 1413 MiB without that variable, and 626 MiB with it.
+ */
+const HEAP_SHARE = 0.8;
 
 /**
  * Connections to the database, of all instances together. Without a limit Kine opens as many as there are requests. By Kine's own
@@ -50,6 +55,12 @@ const CONNECTION_LIFETIME = "60s";
  * one has more to delete. With Kine's default, 5 s, the table of a slow database grows without end (k3s-io/k3s#10619, #11901).
  */
 const COMPACTION = { KINE_COMPACT_TIMEOUT: "60s" };
+
+/**
+ * Rows in one query for new rows. Kine repeats that query twice for each id that a conflicting write has left unused, and all watches wait.
+ * 600 such ids between rows of 40 KB took 76 s with Kine's default, 500, and 29 s with 100. With fewer, Kine would pause after each query.
+ */
+const POLLING = { KINE_POLL_BATCH_SIZE: "100" };
 
 /** Kine's count of its queries for new rows. It makes one each second, and counts those that fail too. */
 const POLLS = `$(wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics | grep '^kine_sql_total.*AfterAll')`;
@@ -259,7 +270,10 @@ function kineArguments(replicas: number): string[] {
 
 function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
     const { spec } = kine.cluster;
-    const { image, replicas } = spec.kine!;
+    const { image, memory, replicas } = spec.kine!;
+    const room = resources(spec, REQUESTS, memory);
+    const GOMEMLIMIT = `${Math.floor((HEAP_SHARE * parseQuantity(room.limits.memory)) / MIB)}MiB`;
+    const variables = { ...COMPACTION, ...POLLING, GOMEMLIMIT, ...kine.part.options };
     const authority = authorityOf(kine);
     return {
         name: "kine",
@@ -273,16 +287,13 @@ function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
                 name: "KINE_ENDPOINT",
                 valueFrom: { secretKeyRef: { name: namesOf(spec).database, key: "endpoint" } },
             },
-            ...Object.entries({ ...COMPACTION, ...kine.part.options }).map(([name, value]) => ({
-                name,
-                value,
-            })),
+            ...Object.entries(variables).map(([name, value]) => ({ name, value })),
         ],
         ports: [
             { name: "etcd", containerPort: PORT },
             { name: "metrics", containerPort: METRICS_PORT },
         ],
-        resources: resources(spec, REQUESTS, MEMORY_LIMIT),
+        resources: room,
         securityContext: RESTRICTED,
         // Probes have no client certificate, so these two only open a connection. Neither needs the database. Otherwise all instances would
         // leave the Service while the database is away, and clients would be refused instead of waiting.

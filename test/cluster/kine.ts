@@ -3,6 +3,7 @@
 // write that the API server acknowledged is lost.
 //
 // The tests prove nothing about K3s, or about clusters with many nodes.
+import { randomBytes } from "node:crypto";
 import { afterAll, describe, expect, test } from "vitest";
 import { ruleGroupOf } from "../../components/addons/monitoring/alerts.js";
 import { acceptSpec } from "../../components/rules/accept.js";
@@ -16,12 +17,12 @@ import {
 } from "../../sandbox/kine.js";
 import { removePrometheus } from "../../sandbox/monitoring/prometheus.js";
 import { awaitShop, deployShop } from "../../sandbox/shop/shop.js";
-import { quorum, sqlAsAdmin } from "./command.js";
+import { quorum, sqlAsAdmin, status } from "./command.js";
 import type { EtcdClient } from "./etcd-client.js";
 import type { FaultSubject } from "./faults.js";
 import { kineClients, kineInstances, WITH_KINE } from "./kine-instances.js";
 import { ApiServer, configMapClient, ConfigMapWatch } from "./kube-client.js";
-import { eventually, isReady } from "./kubernetes.js";
+import { eventually, isReady, restartsOf } from "./kubernetes.js";
 import { Monitor } from "./monitoring.js";
 import { shopDuring } from "./shop.js";
 import type { Config } from "./stack.js";
@@ -156,6 +157,29 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                 });
             }));
 
+        test("a watch gets a write that commits late, whatever the server's limit for locks is", () =>
+            withKine(async (client) => {
+                const seen: string[] = [];
+                const endWatch = await client.watch("/late/", (key) => seen.push(key));
+                const insert = `INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value)
+                    VALUES ('/late/row', 1, 0, 0, 0, 0, 'value')`;
+                // The control plane's leases are the later writes.
+                const { all, exitCode } = await sqlAsAdmin(
+                    trial.name,
+                    engine === "mysql"
+                        ? ["--execute", `USE kine; BEGIN; ${insert}; DO SLEEP(7); COMMIT`]
+                        : [
+                              "--command",
+                              "\\connect kine",
+                              "--command",
+                              `${insert}; SELECT pg_sleep(7)`,
+                          ],
+                );
+                expect(exitCode, all).toBe(0);
+                await expect.poll(() => seen, { timeout: 20_000 }).toEqual(["/late/row"]);
+                endWatch();
+            }));
+
         test("a new control plane and a new node run the application that the database has", async () => {
             await stopKubernetesOnKine();
             await startKubernetes();
@@ -279,6 +303,31 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                 await client.compact((await client.put("/churn", revision)).header.revision);
             });
             await eventually("the end of the condition", 120, async () => !(await isBehind()));
+        });
+
+        // Helm keeps each revision of a release in a Secret, and an API server lists all Secrets when it starts.
+        test("a list of 200 MB restarts no instance", () =>
+            withKine(async (client) => {
+                const restarts = async () => (await kineInstances(namespace)).map(restartsOf);
+                const before = await restarts();
+                for (let count = 0; count < 400; count++)
+                    await client.put(`/releases/${count}`, 0, randomBytes(500_000));
+                for (let count = 0; count < 2; count++)
+                    expect(await client.keys("/releases/")).toHaveLength(400);
+                expect(await restarts()).toEqual(before);
+            }));
+
+        test("the status names too little memory, and its remedy works", async () => {
+            const kineKeys = WITH_KINE["kine"] as object;
+            const list = () => withKine((client) => client.keys("/releases/"));
+            await trial.up({ kine: { ...kineKeys, memory: "256Mi" } });
+            await expect(list()).rejects.toThrow("UNAVAILABLE");
+            await expect
+                .poll(() => status(namespace), { timeout: 60_000, interval: 3000 })
+                .toContain("Raise quorum:kine.memory");
+            await trial.up({ kine: { ...kineKeys, memory: "1Gi" } });
+            await eventually("the list", 60, async () => (await list()).length === 400);
+            expect(await status(namespace)).not.toContain("kine.memory");
         });
     });
 }

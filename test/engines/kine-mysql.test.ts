@@ -13,6 +13,7 @@ const FOR_PEOPLE =
     "SET autocommit=0, completion_type=1, sql_select_limit=2, max_join_size=100, sql_safe_updates=1";
 
 describe("from 8.4", unless(NO_MICROMAMBA), () => {
-    const from = { ...PREVIOUS_MYSQL, settings: { init_connect: FOR_PEOPLE } };
+    const settings = { init_connect: FOR_PEOPLE, innodb_lock_wait_timeout: "1" };
+    const from = { ...PREVIOUS_MYSQL, settings };
     carriesKine(mysqlGroup, from, { image, version: config["version"] });
 });

@@ -3,4 +3,7 @@ import { carriesKine } from "../cluster/kine.js";
 import { NEW, OLD } from "../cluster/major-upgrade.js";
 import { postgresql } from "../cluster/subjects.js";
 
-carriesKine(postgresql, OLD, NEW);
+// An operator may set this limit for applications. With it, Kine's watches would miss a write that commits late.
+const from = { ...OLD, settings: { lock_timeout: "1s" } };
+
+carriesKine(postgresql, from, NEW);

@@ -30,11 +30,11 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=30s&writeTimeout=30s&max_execution_time=0&sql_select_limit=18446744073709551615" +
+        "&timeout=5s&readTimeout=30s&writeTimeout=30s&innodb_lock_wait_timeout=30&max_execution_time=0&sql_select_limit=18446744073709551615" +
         "&autocommit=1&completion_type=0&sql_big_selects=1&sql_safe_updates=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
-        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&synchronous_commit=on",
+        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on",
 };
 
 /** The settings that the add-on brings. A change of them restarts the members. */
@@ -173,6 +173,16 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
             { name: "KINE_COMPACT_TIMEOUT", value: engine === "mysql" ? "25s" : "60s" },
             ...(engine === "mysql" ? [{ name: "KINE_COMPACT_BATCH_SIZE", value: "100" }] : []),
         ]);
+    });
+
+    test("tells Go its memory limit", () => {
+        const container = inputOf(
+            result,
+            "Deployment database-kine",
+            "spec.template.spec.containers[0]",
+        ) as PropertyMap;
+        expect(valueAt(container, "resources.limits.memory")).toBe("2Gi");
+        expect(container["env"]).toContainEqual({ name: "GOMEMLIMIT", value: "1638MiB" });
     });
 
     test("is in the members' zones, spread over them, with one instance away at a time", () => {

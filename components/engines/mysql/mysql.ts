@@ -331,6 +331,7 @@ const KINE_READ_SECONDS = 30;
  * - No `tls`: with that parameter Kine would ignore the CA that it is given.
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
  * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
+ * - `innodb_lock_wait_timeout`: Kine waits by a lock for a write that commits late. If that wait fails, its watches never get that write.
  * - `max_execution_time`, `sql_select_limit`: Kine returns a list that the server has cut off as if it were whole.
  * - `autocommit`, `completion_type`: Kine acknowledges an insert without a commit. `quorum:settings.init_connect` may change both.
  * - `sql_big_selects`, `sql_safe_updates`: limits for people must not refuse Kine's lists and compactions.
@@ -341,6 +342,7 @@ const KINE_PARAMETERS = [
     "timeout=5s",
     `readTimeout=${KINE_READ_SECONDS}s`,
     "writeTimeout=30s",
+    `innodb_lock_wait_timeout=${KINE_READ_SECONDS}`,
     "max_execution_time=0",
     "sql_select_limit=18446744073709551615",
     "autocommit=1",

@@ -550,10 +550,11 @@ const kine: KinePart = {
     // Without `sslmode` Kine verifies the server by its CA file (pkg/drivers/pgsql, prepareConfig).
     // After a failover the write Service may lead to the old primary for a moment. With `read-write` Kine refuses a session there.
     // Kine returns a list that the server has cut off as if it were whole. So the server's time limits must not apply.
+    // Kine waits by a lock for a write that commits late. If that wait fails, its watches never get that write.
     // A default of a role or a database may turn `synchronous_commit` off, and a failover would then lose revisions.
     endpoint: ({ service }, password) =>
         `postgres://${KINE_USER}:${password}@${service("")}:${SQL.port}/${KINE_DATABASE}?` +
-        "channel_binding=require&target_session_attrs=read-write&connect_timeout=5&statement_timeout=0&transaction_timeout=0&synchronous_commit=on",
+        "channel_binding=require&target_session_attrs=read-write&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on",
     schema: path.join(__dirname, "kine/schema.sql"),
     database: () => ({ own: {} }),
 };

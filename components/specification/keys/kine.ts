@@ -1,7 +1,7 @@
 // Keys of the add-on `kine`.
 
 import { z } from "zod";
-import { imageReference } from "../schema";
+import { bytes, imageReference } from "../schema";
 
 /** Default of `kine.image`. Do not use 0.17.6, which loses objects (docs/kine.md). */
 const KINE_IMAGE = "rancher/kine:v0.16.4";
@@ -11,6 +11,14 @@ const MAX_KINE_REPLICAS = 4;
 export const kineSchema = z.strictObject({
     /** Image of Kine. */
     image: imageReference.default(KINE_IMAGE),
+    /**
+     * Memory limit of each instance, as a Kubernetes quantity. An API server that starts lists all objects of each kind, and Kine needs three
+     * to four times the size of these lists: 626 MiB for 195 MiB (measured with Kine 0.16.4 on PostgreSQL). With too little, the API server
+     * cannot start. A change restarts Kine's instances one by one, and no member.
+     *
+     * @example 4Gi
+     */
+    memory: bytes("memory", "4Gi", ["128Mi", "1Ti"]).default("2Gi"),
     /**
      * Number of instances. Each instance serves all clients; together they use a limited number of connections to the database.
      */

@@ -228,6 +228,21 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         (s) => serves(s, "pooler", ["True", 900], ["False", 900]),
         "describe pod orders-pooler-1",
     ],
+    ...(
+        [
+            ["kine", "Kine", "kine.memory"],
+            ["pooler", "the pooler", "pod.minMemory"],
+        ] as const
+    ).map(([addon, title, key]): [string, (scene: Scene) => unknown, string] => [
+        `An instance of ${title} ran out of memory 20 s ago`,
+        (s) => {
+            serves(s, addon, ["True", 5], ["True", 900]);
+            const lastState = { terminated: { reason: "OOMKilled", finishedAt: ago(20) } };
+            const { status } = (s.more.pods as { status: object }[]).at(-2)!;
+            Object.assign(status, { containerStatuses: [{ lastState }] });
+        },
+        `Raise quorum:${key}, and run pulumi up`,
+    ]),
     [
         "Service orders-kine was deleted",
         (s) => {
