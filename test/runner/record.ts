@@ -76,6 +76,11 @@ const PRODUCT = [
 /** Matches the programs and data that tests use without an import. Any file may depend on them. */
 const FIXTURE = /^examples\/|^test\/(.*\/fixtures\/|.*(?<!\.ts)$)/;
 
+const READING_LISTS = ["unit", "program", "site"];
+
+/** For Git: all files except those that a run writes. */
+const TESTED = ["--", ".", ":!docs/conformance*", ":!docs/benchmarks*"];
+
 const importsOf = (file: string): string[] =>
     [...readFileSync(path.join(ROOT, file), "utf8").matchAll(/(?: from |import\()"(\.[^"]*)\.js"/g)]
         .map(([, name]) => path.join(path.dirname(file), `${name!}.ts`))
@@ -83,15 +88,22 @@ const importsOf = (file: string): string[] =>
 
 /** What a file's result depends on: the product, all that the file imports from test/ and bench/, and the page of a tutorial. */
 function sourcesOf(file: string): string[] {
+    // These read pages, scripts and workflows. The empty text is the start of every path.
+    if (READING_LISTS.some((list) => RECORDED[list]!.includes(file))) return [""];
     const files = new Set([file]);
     for (const each of files) for (const name of importsOf(each)) files.add(name);
     const page = file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md");
-    return [...PRODUCT, ...files, page];
+    return [
+        ...PRODUCT,
+        ...files,
+        page,
+        ...(file.endsWith("/workflow.test.ts") ? [".github/"] : []),
+    ];
 }
 
 /** The files that differ from a commit; `undefined` if the checkout lacks the commit. */
 async function changesSince(commit: string, checkout: string): Promise<string[] | undefined> {
-    const diff = ["diff", "--name-only", "--no-renames", commit, "--"];
+    const diff = ["diff", "--name-only", "--no-renames", commit, ...TESTED];
     const { failed, stdout } = await execa("git", diff, {
         cwd: checkout,
         reject: false,
@@ -170,9 +182,8 @@ const git = async (args: readonly string[], cwd = ROOT): Promise<string> =>
 
 /** The last commit that has changed more than the records, followed by `+` if the checkout has further such changes. */
 export async function commit(checkout = ROOT): Promise<string> {
-    const tested = ["--", ".", ":!docs/conformance*", ":!docs/benchmarks*"];
-    const last = await git(["log", "-1", "--format=%h", ...tested], checkout);
-    return (await git(["status", "--porcelain", ...tested], checkout)) === "" ? last : `${last}+`;
+    const last = await git(["log", "-1", "--format=%h", ...TESTED], checkout);
+    return (await git(["status", "--porcelain", ...TESTED], checkout)) === "" ? last : `${last}+`;
 }
 
 /** The results of some files, the oldest first. */

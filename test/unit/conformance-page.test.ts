@@ -2,7 +2,7 @@
 import { execa } from "execa";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
@@ -179,7 +179,7 @@ test("a continued run repeats a file that has failed since, or that has passed o
     const { cwd, add } = await newRepository();
     const [before, commit] = [await add("README.md"), await add("components/rule.ts")];
     const cases = [{ commit }, { commit: `${commit}+` }, { commit: before }, { commit, failed: 1 }];
-    const files = Object.values(RECORDED).flat().slice(0, cases.length);
+    const files = RECORDED["engines"]!.slice(0, cases.length);
     const results = Object.fromEntries(cases.map((each, i) => [files[i]!, { ...GREEN, ...each }]));
     writeFileSync(join(cwd, "README.md"), "changed");
     expect(await stillPassed(files, results, cwd)).toEqual(files.slice(0, 2));
@@ -189,7 +189,7 @@ test("a continued run repeats a file that has failed since, or that has passed o
 
 test("a file is proven only by a pass on committed code, until the product or the file changes", async () => {
     const { cwd, git, add } = await newRepository();
-    const all = Object.values(RECORDED).flat();
+    const all = RECORDED["engines"]!;
     const [before, commit] = [await add("README.md"), await add("components/rule.ts")];
     const cases = [
         { commit },
@@ -202,7 +202,11 @@ test("a file is proven only by a pass on committed code, until the product or th
     const results = Object.fromEntries(cases.map((each, i) => [all[i]!, { ...GREEN, ...each }]));
     await add("docs/limits.md");
     await add(all[1]!);
-    expect(await unprovenFiles(results, cwd)).toEqual(all.slice(1));
+    expect(await unprovenFiles(results, cwd)).toEqual(
+        Object.values(RECORDED)
+            .flat()
+            .filter((file) => file !== all[0]),
+    );
     await git("mv", "components/rule.ts", "docs");
     expect(await unprovenFiles(results, cwd)).toContain(all[0]);
     await add("CHANGELOG.md");
@@ -212,9 +216,13 @@ test("a file is proven only by a pass on committed code, until the product or th
         ["test/engines/kine-mysql.test.ts", "examples/kine/shop.yaml"],
         ["test/engines/postgresql.test.ts", "test/cluster/missing-rows.ts"],
         ["test/migration/mysql/migration.test.ts", "test/migration/mysql/shop.sql"],
+        ["test/site/site.test.ts", "docs/tls.md"],
+        ["test/unit/readme.test.ts", "site/index.md"],
+        ["test/platforms/workflow.test.ts", ".github/workflows/images.yaml"],
         ["bench/kine.ts", "scripts/load-typescript.cjs"],
     ] as const) {
         const passed = { [file]: { ...GREEN, commit: await git("rev-parse", "HEAD") } };
+        await add(`docs/conformance/${basename(source)}`);
         expect(await unprovenFiles(passed, cwd)).not.toContain(file);
         await add(source);
         expect(await unprovenFiles(passed, cwd)).toContain(file);
