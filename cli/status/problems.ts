@@ -38,9 +38,10 @@ export function problemsOf(situation: Situation): Problem[] {
         ...running.map((member) => silentAgent(situation, member)),
         ...running.map((member) => staysOutside(situation, member)),
         ...failedJobs(situation),
-        ...servingAddOns(situation).map(
-            (addOn) => addOnOutOfMemory(situation, addOn) ?? unreadyAddOn(situation, addOn),
-        ),
+        ...servingAddOns(situation).flatMap((addOn) => [
+            addOnOutOfMemory(situation, addOn),
+            unreadyAddOn(situation, addOn),
+        ]),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         ...members.map((member) => fillingDisk(situation, member)),
@@ -228,22 +229,20 @@ interface ServingAddOn {
     readonly title: string;
     /** The name of its Service for clients. */
     readonly name: string;
-    /** The key that raises its memory limit. */
-    readonly memoryKey: string;
 }
 
 function servingAddOns(situation: Situation): ServingAddOn[] {
     const { kine, pooler } = addOnServices(situation);
     return [
-        { kind: "kine", title: "Kine", name: kine.clients, memoryKey: "kine.memory" },
-        { kind: "pooler", title: "the pooler", name: pooler.writes, memoryKey: "pod.minMemory" },
+        { kind: "kine", title: "Kine", name: kine.clients },
+        { kind: "pooler", title: "the pooler", name: pooler.writes },
     ];
 }
 
 /** An instance is ready again between two kills, while its clients fail. */
 function addOnOutOfMemory(
     situation: Situation,
-    { kind, title, memoryKey }: ServingAddOn,
+    { kind, title }: ServingAddOn,
 ): Problem | undefined {
     const kills = situation.pods
         .filter((pod) => componentOf(pod) === kind && !pod.metadata.deletionTimestamp)
@@ -252,7 +251,10 @@ function addOnOutOfMemory(
     if (kills.length === 0) return undefined;
     return {
         what: `An instance of ${title} ran out of memory ${duration(Math.min(...kills))} ago`,
-        remedy: `Raise quorum:${memoryKey}, and run pulumi up`,
+        remedy:
+            kind === "kine"
+                ? "Raise quorum:kine.memory, and run pulumi up"
+                : "Set quorum:pod.minMemory above its memory limit, and run pulumi up. That restarts the members too",
     };
 }
 

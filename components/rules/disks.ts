@@ -2,7 +2,7 @@
 
 import { allowance, type Allowance } from "../specification/allowances";
 import type { Problem } from "../specification/problems";
-import { parseQuantity } from "../specification/quantity";
+import { binaryQuantity, GIB, parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
 import { requestSize } from "../plan/commands";
 import { bySize, canGoBack, diskSizesOf, isConfigured } from "../plan/disks";
@@ -67,8 +67,11 @@ export function waysBack(
             `To ask for less, set quorum:storage.size to anything above ${largest} before a disk has grown.`,
         ];
     }
-    return parseQuantity(size) < parseQuantity(claim.size) && canGoBack(running, claim, size)
-        ? [`To ask only for quorum:storage.size: ${requestSize(wanted, claim.name, size)}`]
+    // Kubernetes accepts only a request above the disk's size.
+    const above = binaryQuantity(parseQuantity(claim.capacity!) + GIB);
+    const least = canGoBack(running, claim, size) ? size : above;
+    return parseQuantity(least) < parseQuantity(claim.size) && canGoBack(running, claim, least)
+        ? [`If that size is a mistake, ask for less: ${requestSize(wanted, claim.name, least)}`]
         : [];
 }
 

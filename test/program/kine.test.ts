@@ -298,7 +298,7 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     expect(inputOf(result, "Deployment database-kine", container)).toBe(image);
     const secret = inputOf(result, "Secret database-kine-database", "stringData") as PropertyMap;
     expect(secret["endpoint"]).toBe(
-        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0`,
+        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0`,
     );
     const job = inputOf(
         result,

@@ -160,6 +160,18 @@ describe("preview", () => {
         ]);
     });
 
+    test.each([
+        ["1000Gi/7Gi", "10Gi"],
+        ["1000Gi/10Gi", "11Gi"],
+        ["11Gi/10Gi", undefined],
+    ])("for a person's request %s, the command asks for %s", (claim, size) => {
+        const running = withClaims(`${claim} 10Gi 10Gi`);
+        const text = remarksOnDrift(specOf({}), { running })
+            .map(({ text }) => text)
+            .join();
+        expect(/patch pvc orders-a-0 .*"storage":"(\w+)"/.exec(text)?.[1]).toBe(size);
+    });
+
     test("warns only about a claim beyond the configuration", () => {
         const drift = (storage: Storage) =>
             remarksOnDrift(specOf(storage), { running: GROWN }).filter(({ text }) =>

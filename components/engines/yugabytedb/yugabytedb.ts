@@ -251,9 +251,9 @@ function upgradeRefusal(from: string, to: string): string | undefined {
 
 const kine: KinePart = {
     validate: () => [],
-    // Any tserver accepts writes. The driver is Quorum's own (kine/main.go).
+    // Any tserver accepts writes. The driver is Quorum's own (kine/main.go). The time limits are off for the same reasons as on PostgreSQL.
     endpoint: ({ service }, password) =>
-        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0`,
+        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0`,
     plainRefusal:
         "is plain Kine, which on YugabyteDB reports new objects as existing: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",

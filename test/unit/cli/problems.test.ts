@@ -230,10 +230,10 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     ...(
         [
-            ["kine", "Kine", "kine.memory"],
-            ["pooler", "the pooler", "pod.minMemory"],
+            ["kine", "Kine", "Raise quorum:kine.memory"],
+            ["pooler", "the pooler", "Set quorum:pod.minMemory above its memory limit"],
         ] as const
-    ).map(([addon, title, key]): [string, (scene: Scene) => unknown, string] => [
+    ).map(([addon, title, remedy]): [string, (scene: Scene) => unknown, string] => [
         `An instance of ${title} ran out of memory 20 s ago`,
         (s) => {
             serves(s, addon, ["True", 5], ["True", 900]);
@@ -241,7 +241,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
             const { status } = (s.more.pods as { status: object }[]).at(-2)!;
             Object.assign(status, { containerStatuses: [{ lastState }] });
         },
-        `Raise quorum:${key}, and run pulumi up`,
+        remedy,
     ]),
     [
         "Service orders-kine was deleted",
