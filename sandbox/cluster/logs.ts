@@ -5,12 +5,13 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { stateDirectory } from "../places.js";
-import { startedSandboxes } from "./marks.js";
+import { isStarted, startedSandboxes } from "./marks.js";
+import { ON_KINE } from "./plan.js";
 import { nodesOf } from "./registry.js";
 
 /** Copies the logs of the control planes, nodes and pods to a new temporary folder. Resolves to it, or to undefined if no sandbox runs. */
 export async function copyLogs(): Promise<string | undefined> {
-    const sandboxes = startedSandboxes();
+    const sandboxes = [...startedSandboxes(), ...[ON_KINE].filter(isStarted)];
     if (sandboxes.length === 0) return undefined;
     const folders = [
         ...sandboxes.map(({ hub }) => join(hub.directory, "log")),

@@ -35,6 +35,13 @@ const WRITES = "writes";
 /** Above every id of the workload. */
 const FIRST_PROBE = 1e9;
 
+const END_SESSIONS =
+    "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'kine'";
+
+/** A write that no instance of Kine makes. */
+const insertOf = (key: string): string =>
+    `INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value) VALUES ('${key}', 1, 0, 0, 0, 0, 'value')`;
+
 const nameOf = (key: string): string => key.slice(key.lastIndexOf("/") + 1);
 
 /** Registers the tests for one database. It begins with the version and image `from`, and is upgraded to `to`. */
@@ -75,7 +82,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
     const writer = () => configMapClient(api, WRITES, storedNames);
 
     /** Writes, watches and uses the shop while `action` runs. Then compares the stored objects with the acknowledged writes. */
-    const underLoad = async (what: string, action: () => Promise<unknown>): Promise<void> => {
+    const underLoad = async (what: string, action: () => Promise<unknown>) => {
         const client = writer();
         const watch = await ConfigMapWatch.start(api, WRITES);
         const workload = Workload.start(client, { write: "", read: "" });
@@ -93,7 +100,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         console.log(
             `${subject.title}, ${what}: ${report.acknowledged} writes acknowledged, ${report.failed} failed, ${lost.length} lost, ` +
                 `longest gap ${(report.longestGap / 1000).toFixed(1)} s; ${shop.pages} pages, ${shop.failures.length} failed; ` +
-                `scalings of ${shop.scalings.map(Math.round).join(", ")} s`,
+                `scalings of ${shop.scalings.map(Math.round).join(", ")} s; the watch expired ${watch.expirations} times`,
         );
         expect(report.acknowledged).toBeGreaterThan(0);
         expect({ lost, doubled, unseen: unseen(), disorder: watch.disorder }).toEqual({
@@ -103,7 +110,21 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             disorder: 0,
         });
         expect(shop.failures).toEqual([]);
+        return { expirations: watch.expirations };
     };
+
+    const asAdmin = async (...texts: string[]) => {
+        const { all, exitCode } = await sqlAsAdmin(
+            trial.name,
+            texts.flatMap((text) => ["--command", text]),
+        );
+        expect(exitCode, all).toBe(0);
+    };
+    const twoInstances = () =>
+        eventually("two instances again", 90, async () => {
+            const pods = await kineInstances(namespace);
+            return pods.length === 2 && pods.every(isReady);
+        });
 
     describe(`Kine on ${subject.title}`, () => {
         afterAll(stopKubernetesOnKine);
@@ -161,8 +182,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             withKine(async (client) => {
                 const seen: string[] = [];
                 const endWatch = await client.watch("/late/", (key) => seen.push(key));
-                const insert = `INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value)
-                    VALUES ('/late/row', 1, 0, 0, 0, 0, 'value')`;
+                const insert = insertOf("/late/row");
                 // The control plane's leases are the later writes.
                 const { all, exitCode } = await sqlAsAdmin(
                     trial.name,
@@ -196,11 +216,31 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             underLoad("an instance of Kine deleted", async () => {
                 const [first] = await kineInstances(namespace);
                 await namespace.kubectl("delete", "pod", first!.metadata.name);
-                await eventually("two instances again", 90, async () => {
-                    const pods = await kineInstances(namespace);
-                    return pods.length === 2 && pods.every(isReady);
-                });
+                await twoInstances();
             }));
+
+        // In a rotation, a watch can move to an instance that still has the previous password.
+        test.runIf(engine === "postgresql")(
+            "a watch that moves to an instance without a login expires, and its client gets every write",
+            async () => {
+                const { expirations } = await underLoad("instances without a login", async () => {
+                    for (const { metadata } of await kineInstances(namespace)) {
+                        await asAdmin("ALTER ROLE kine NOLOGIN");
+                        await asAdmin(END_SESSIONS);
+                        await namespace.kubectl("delete", "pod", metadata.name);
+                        await sleep(5000);
+                        // In a rotation, the new instance writes meanwhile.
+                        await asAdmin(
+                            "\\connect kine",
+                            insertOf(`/${metadata.name}`),
+                            "ALTER ROLE kine LOGIN",
+                        );
+                        await twoInstances();
+                    }
+                });
+                expect(expirations).toBeGreaterThan(0);
+            },
+        );
 
         test("nothing is lost, and the shop works, when the primary is killed", async () => {
             const primary = await subject.leader(namespace);
@@ -257,16 +297,10 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         test.runIf(engine === "postgresql")(
             "the instances keep working if Kine's job refuses a new password",
             async () => {
-                const asAdmin = async (text: string) => {
-                    const { all, exitCode } = await sqlAsAdmin(trial.name, ["--command", text]);
-                    expect(exitCode, all).toBe(0);
-                };
                 const rotated = { credentials: { rotate: 2 } };
                 await asAdmin("GRANT kine TO app");
                 await trial.refused(rotated, "these roles can act as kine");
-                await asAdmin(
-                    "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'kine'",
-                );
+                await asAdmin(END_SESSIONS);
                 await eventually("a write on a new connection", 30, () =>
                     withKine((client) =>
                         client.put(`/after-refusal/${Date.now()}`, 0).then(() => true),

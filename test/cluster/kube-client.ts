@@ -80,6 +80,7 @@ export class ApiServer {
 
 interface List {
     metadata: { resourceVersion: string };
+    items: { metadata: { name: string } }[];
 }
 
 const configMaps = (namespace: string) => `/api/v1/namespaces/${namespace}/configmaps`;
@@ -121,6 +122,9 @@ export class ConfigMapWatch {
     public readonly seen = new Set<number>();
     /** Number of events with a lower revision than the event before them. */
     public disorder = 0;
+    /** How often the API server has said that the watch's revision is too old. It does so after it has filled its cache again. */
+    public expirations = 0;
+    private isExpired = false;
     private readonly stopping = new AbortController();
     private running: Promise<void> = Promise.resolve();
 
@@ -147,6 +151,7 @@ export class ConfigMapWatch {
         const { signal } = this.stopping;
         while (!signal.aborted) {
             try {
+                if (this.isExpired) await this.listAgain();
                 const query = `watch=1&resourceVersion=${this.revision}`;
                 const stream = await this.api.open("GET", `${this.path}?${query}`, signal);
                 let rest = "";
@@ -161,12 +166,24 @@ export class ConfigMapWatch {
         }
     }
 
+    /** Kubernetes' own clients do the same. The list comes from the API server's cache, so a write that this lacks stays unseen. */
+    private async listAgain(): Promise<void> {
+        const { metadata, items } = await this.api.get<List>(
+            `${this.path}?resourceVersion=0`,
+            LIST_TIMEOUT,
+        );
+        for (const item of items) this.seen.add(idOf(item.metadata.name));
+        [this.revision, this.isExpired] = [metadata.resourceVersion, false];
+        this.expirations++;
+    }
+
     private note(line: string): void {
         const { type, object } = JSON.parse(line) as {
             type: string;
-            object: { metadata: { name: string; resourceVersion: string } };
+            object: { reason?: string; metadata: { name: string; resourceVersion: string } };
         };
         if (type === "ERROR") {
+            this.isExpired = object.reason === "Expired";
             throw new Error(line);
         }
         const { name, resourceVersion } = object.metadata;
