@@ -253,7 +253,7 @@ function addOnOutOfMemory(
         what: `An instance of ${title} ran out of memory ${duration(Math.min(...kills))} ago`,
         remedy:
             kind === "kine"
-                ? "Raise quorum:kine.memory, and run pulumi up"
+                ? "Raise quorum:kine.memoryLimit, and run pulumi up"
                 : "Set quorum:pod.minMemory above its memory limit, and run pulumi up. That restarts the members too",
     };
 }

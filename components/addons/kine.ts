@@ -33,7 +33,7 @@ import { hasKineExporter, registerKineExporter } from "./monitoring/kine-exporte
 /** etcd's client port. */
 const PORT = 2379;
 const METRICS_PORT = 8080;
-/** What an instance needs at rest. `kine.memory` is its limit. */
+/** What an instance needs at rest. `kine.memoryLimit` is its limit. */
 const REQUESTS = { cpu: "50m", memory: "64Mi" };
 /**
  * The share of the memory limit from which Go collects garbage more often (GOMEMLIMIT). Go does not know the container's limit. Two lists of
@@ -270,8 +270,8 @@ function kineArguments(replicas: number): string[] {
 
 function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
     const { spec } = kine.cluster;
-    const { image, memory, replicas } = spec.kine!;
-    const room = resources(spec, REQUESTS, memory);
+    const { image, memoryLimit, replicas } = spec.kine!;
+    const room = resources(spec, REQUESTS, memoryLimit);
     const GOMEMLIMIT = `${Math.floor((HEAP_SHARE * parseQuantity(room.limits.memory)) / MIB)}MiB`;
     const variables = { ...COMPACTION, ...POLLING, GOMEMLIMIT, ...kine.part.options };
     const authority = authorityOf(kine);

@@ -354,14 +354,14 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         test("the status names too little memory, and its remedy works", async () => {
             const kineKeys = WITH_KINE["kine"] as object;
             const list = () => withKine((client) => client.keys("/releases/"));
-            await trial.up({ kine: { ...kineKeys, memory: "256Mi" } });
+            await trial.up({ kine: { ...kineKeys, memoryLimit: "256Mi" } });
             await expect(list()).rejects.toThrow("UNAVAILABLE");
             await expect
                 .poll(() => status(namespace), { timeout: 60_000, interval: 3000 })
-                .toContain("Raise quorum:kine.memory");
-            await trial.up({ kine: { ...kineKeys, memory: "1Gi" } });
+                .toContain("Raise quorum:kine.memoryLimit");
+            await trial.up({ kine: { ...kineKeys, memoryLimit: "1Gi" } });
             await eventually("the list", 60, async () => (await list()).length === 400);
-            expect(await status(namespace)).not.toContain("kine.memory");
+            expect(await status(namespace)).not.toContain("kine.memoryLimit");
         });
     });
 }

@@ -69,7 +69,11 @@ describe("a specification", () => {
 
     test("with the add-on kine has Kine's defaults, and is accepted again unchanged", () => {
         const { spec } = acceptSpec({ ...good, addons: ["kine"], kine: { replicas: 3 } });
-        expect(spec.kine).toEqual({ image: "rancher/kine:v0.16.4", memory: "2Gi", replicas: 3 });
+        expect(spec.kine).toEqual({
+            image: "rancher/kine:v0.16.4",
+            memoryLimit: "2Gi",
+            replicas: 3,
+        });
         expect(acceptSpec({ ...good, addons: ["kine"] }).spec.kine?.replicas).toBe(2);
         expect(acceptSpec(spec).spec).toEqual(spec);
     });
@@ -106,7 +110,7 @@ describe("a specification", () => {
             [
                 '  quorum:addons.0 = "kin": must be one of backup, kine, monitoring, pooler; did you mean "kine"?',
                 "  quorum:kine.replicas = 9: must be at most 4",
-                "  quorum:kine.pool = 3: there is no such key; known are image, memory, replicas",
+                "  quorum:kine.pool = 3: there is no such key; known are image, memoryLimit, replicas",
                 '  quorum:kine = {"replicas":9,"pool":3}: belongs to the add-on kine: add it (quorum:addons ["kine"]), or remove this key',
             ],
         ],

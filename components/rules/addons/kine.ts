@@ -46,15 +46,15 @@ function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Prob
         : [];
 }
 
-const restarting = (key: "kine.image" | "kine.memory") =>
+const restarting = (key: "kine.image" | "kine.memoryLimit") =>
     announced(key, (old, wanted) =>
         old.kine && wanted.kine ? "Kine's instances are restarted one after the other." : undefined,
     );
 
 /** The change rules of the add-on's keys. */
-const changes: RulesOf<"kine.image" | "kine.memory" | "kine.replicas"> = {
+const changes: RulesOf<"kine.image" | "kine.memoryLimit" | "kine.replicas"> = {
     "kine.image": ["restarts Kine's instances one by one", restarting("kine.image")],
-    "kine.memory": ["restarts Kine's instances one by one", restarting("kine.memory")],
+    "kine.memoryLimit": ["restarts Kine's instances one by one", restarting("kine.memoryLimit")],
     "kine.replicas": ["adds and removes instances"],
 };
 

@@ -18,7 +18,7 @@ export const kineSchema = z.strictObject({
      *
      * @example 4Gi
      */
-    memory: bytes("memory", "4Gi", ["128Mi", "1Ti"]).default("2Gi"),
+    memoryLimit: bytes("memory", "4Gi", ["128Mi", "1Ti"]).default("2Gi"),
     /**
      * Number of instances. Each instance serves all clients; together they use a limited number of connections to the database.
      */

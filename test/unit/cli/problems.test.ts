@@ -230,7 +230,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     ...(
         [
-            ["kine", "Kine", "Raise quorum:kine.memory"],
+            ["kine", "Kine", "Raise quorum:kine.memoryLimit"],
             ["pooler", "the pooler", "Set quorum:pod.minMemory above its memory limit"],
         ] as const
     ).map(([addon, title, remedy]): [string, (scene: Scene) => unknown, string] => [
