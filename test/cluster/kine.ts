@@ -81,8 +81,15 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
     };
     const writer = () => configMapClient(api, WRITES, storedNames);
 
-    /** Writes, watches and uses the shop while `action` runs. Then compares the stored objects with the acknowledged writes. */
-    const underLoad = async (what: string, action: () => Promise<unknown>) => {
+    /**
+     * Writes, watches and uses the shop while `action` runs. Then compares the stored objects with the acknowledged writes. The watch may
+     * expire only if `loginsFail`: an instance without a login cannot give it the writes that it has missed.
+     */
+    const underLoad = async (
+        what: string,
+        action: () => Promise<unknown>,
+        { loginsFail = false } = {},
+    ) => {
         const client = writer();
         const watch = await ConfigMapWatch.start(api, WRITES);
         const workload = Workload.start(client, { write: "", read: "" });
@@ -110,6 +117,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             disorder: 0,
         });
         expect(shop.failures).toEqual([]);
+        if (!loginsFail) expect(watch.expirations).toBe(0);
         return { expirations: watch.expirations };
     };
 
@@ -223,7 +231,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         test.runIf(engine === "postgresql")(
             "a watch that moves to an instance without a login expires, and its client gets every write",
             async () => {
-                const { expirations } = await underLoad("instances without a login", async () => {
+                const moveWatch = async () => {
                     for (const { metadata } of await kineInstances(namespace)) {
                         await asAdmin("ALTER ROLE kine NOLOGIN");
                         await asAdmin(END_SESSIONS);
@@ -237,6 +245,9 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                         );
                         await twoInstances();
                     }
+                };
+                const { expirations } = await underLoad("instances without a login", moveWatch, {
+                    loginsFail: true,
                 });
                 expect(expirations).toBeGreaterThan(0);
             },
@@ -281,7 +292,8 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                 (await kineInstances(namespace)).map(({ metadata }) => metadata.name);
             const rotate = async (step: string, ...options: string[]) => {
                 const [before, readers] = [await password(), await instances()];
-                await underLoad(step, () => trial.up({ credentials: { rotate: 1 } }, ...options));
+                const update = () => trial.up({ credentials: { rotate: 1 } }, ...options);
+                await underLoad(step, update, { loginsFail: true });
                 expect(await password()).not.toBe(before);
                 await eventually("no instance with the previous password", 60, async () =>
                     (await instances()).every((name) => !readers.includes(name)),
@@ -311,7 +323,9 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                 );
                 await asAdmin("REVOKE kine FROM app CASCADE");
                 await trial.refused({}, "Keep the number 2");
-                await underLoad("a new password after a refusal", () => trial.up(rotated));
+                await underLoad("a new password after a refusal", () => trial.up(rotated), {
+                    loginsFail: true,
+                });
             },
         );
 
