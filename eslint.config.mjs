@@ -80,6 +80,32 @@ const commandLoadsNoDefinitions = {
     },
 };
 
+/** Syntax that only one file of components/ may use. */
+const RESERVED = {
+    "components/specification/refusal.ts": {
+        selector:
+            ":matches(NewExpression[callee.name='RunError'], NewExpression[callee.property.name='RunError'])",
+        message: "Throw a Refusal: on Node 20 and 22 Pulumi needs a minute to print others.",
+    },
+    "components/pod/agent/disk.ts": {
+        selector: "Identifier[name=/^statfs(Sync)?$/]",
+        message:
+            "Call spaceOf. In a job call hasRoom or needRoom, which wait for the space of deleted files.",
+    },
+};
+
+const restrictedSyntax = ["components/**/*.ts", ...Object.keys(RESERVED)].map((files) => ({
+    files: [files],
+    rules: {
+        "no-restricted-syntax": [
+            "error",
+            ...Object.entries(RESERVED).flatMap(([owner, syntax]) =>
+                owner === files ? [] : [syntax],
+            ),
+        ],
+    },
+}));
+
 export default tseslint.config(
     // The rules need types, and those of site/ come from its own packages. `make site` checks them.
     { ignores: ["node_modules", "dist", "site", "**/*.mjs"] },
@@ -102,26 +128,7 @@ export default tseslint.config(
             ],
         },
     },
-    {
-        files: ["components/**/*.ts"],
-        ignores: ["components/specification/refusal.ts", "components/pod/agent/disk.ts"],
-        rules: {
-            "no-restricted-syntax": [
-                "error",
-                {
-                    selector:
-                        ":matches(NewExpression[callee.name='RunError'], NewExpression[callee.property.name='RunError'])",
-                    message:
-                        "Throw a Refusal: on Node 20 and 22 Pulumi needs a minute to print others.",
-                },
-                {
-                    selector: "Identifier[name=/^statfs(Sync)?$/]",
-                    message:
-                        "Call spaceOf. In a job call freeBytesOf, which waits for the space of deleted files.",
-                },
-            ],
-        },
-    },
+    ...restrictedSyntax,
     ...noImportsUpwards,
     ...podsKnowNoDefinitions,
     commandLoadsNoDefinitions,

@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { freeBytesOf, needRoom } from "../../components/pod/backup/room.js";
+import { spaceOf } from "../../components/pod/agent/disk.js";
+import { hasRoom, needRoom } from "../../components/pod/backup/room.js";
 import { MIB } from "../../components/specification/quantity.js";
 import { ensurePackages } from "../../sandbox/packages.js";
 
@@ -13,6 +14,8 @@ const FILES = 200;
 const folder = mkdtempSync(join(tmpdir(), "quorum-xfs-"));
 const [image, disk] = [join(folder, "image"), join(folder, "disk")];
 const attempt = join(disk, "attempt");
+/** Nearly all bytes of the empty disk. */
+let whole: number;
 
 /** Fills more than half of the disk, and deletes these files. */
 async function abandonAttempt(): Promise<void> {
@@ -29,6 +32,7 @@ beforeAll(async () => {
     await execa("truncate", ["--size=400M", image]);
     await execa("mkfs.xfs", ["-q", image]);
     await execa("mount", ["--options", "loop", image, disk]);
+    whole = (await spaceOf(disk)).free - MIB;
 });
 afterAll(async () => {
     await execa("umount", [disk], { reject: false });
@@ -36,19 +40,18 @@ afterAll(async () => {
 });
 
 test("a restore that needs the whole disk is accepted after an earlier attempt", async () => {
-    const whole = (await freeBytesOf(disk)) - MIB;
     for (let round = 0; round < ROUNDS; round++) {
         await abandonAttempt();
         await needRoom(disk, whole, "quorum:storage.size");
     }
 });
 
-test("the free bytes include those of an earlier attempt", async () => {
-    const before = await freeBytesOf(disk);
+test("a migration has the whole disk after an earlier attempt, and no more", async () => {
     for (let round = 0; round < ROUNDS; round++) {
         await abandonAttempt();
-        expect(before - (await freeBytesOf(disk))).toBeLessThan(MIB);
+        expect(await hasRoom(disk, whole)).toBe(true);
     }
+    expect(await hasRoom(disk, whole + 2 * MIB)).toBe(false);
 });
 
 test("a restore that is larger than the disk is refused, with the key", async () => {

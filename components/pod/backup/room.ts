@@ -16,7 +16,7 @@ const FREEING_SECONDS = 120;
  * The free bytes of a folder's disk. A job deletes the files of its earlier attempt, and XFS frees them in the background. So this measures
  * until the number is `enough`, or has not risen for a second.
  */
-export async function freeBytesOf(folder: string, enough = Infinity): Promise<number> {
+async function freeBytesOf(folder: string, enough: number): Promise<number> {
     let free = -1;
     await waitFor({ seconds: FREEING_SECONDS }, async () => {
         const before = free;
@@ -25,6 +25,10 @@ export async function freeBytesOf(folder: string, enough = Infinity): Promise<nu
     });
     return free;
 }
+
+/** Whether the folder's disk has that many free bytes, or has them once deleted files are freed. */
+export const hasRoom = async (folder: string, bytes: number): Promise<boolean> =>
+    (await freeBytesOf(folder, bytes)) >= bytes;
 
 /** Refuses a folder whose disk has fewer free bytes. `sizeKey` is the key that gives it more. */
 export async function needRoom(folder: string, bytes: number, sizeKey: string): Promise<void> {

@@ -3,7 +3,6 @@
 import { randomUUID } from "node:crypto";
 import type { BackupContext } from "../../../../../pod/backup/database";
 import type { Opened } from "../../../../../pod/backup/opened";
-import { freeBytesOf } from "../../../../../pod/backup/room";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
 import type { Description } from "../../../../../pod/backup/migration/link";
@@ -42,7 +41,7 @@ export async function copy(
         const [admin, old, reader] = sessions as [Session, Session, Session];
         await installHashes(admin);
         const obstacles = await obstaclesOf({ old, new: admin }, source);
-        refuseObstacles(source, [...obstacles, await spaceObstacle(old, await freeBytesOf(data))]);
+        refuseObstacles(source, [...obstacles, await spaceObstacle(old, data)]);
         await withFirstStatements(runner, passwordOf, (file) =>
             runner.run(["bash", "-c", 'mysql "$1" <"$2"', "accounts", server.login, file]),
         );

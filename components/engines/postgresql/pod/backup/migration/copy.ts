@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { BackupContext } from "../../../../../pod/backup/database";
 import type { Opened } from "../../../../../pod/backup/opened";
-import { freeBytesOf } from "../../../../../pod/backup/room";
 import { writeShared } from "../../../../../pod/shared-files";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
@@ -112,7 +111,7 @@ const DATABASE_OPTIONS = `SELECT format('TEMPLATE template0 ENCODING %L %s', pg_
 /** Creates the empty database, or refuses with all obstacles. */
 function prepare(old: Session, source: Source, database: string, data: string): Promise<void> {
     return Session.with(local(BOOTSTRAP), async (target) => {
-        const obstacles = await firstObstacles(source, old, target, await freeBytesOf(data));
+        const obstacles = await firstObstacles(source, old, target, data);
         let outside: string | undefined;
         await openOutside(source).then(
             (session) => session.end(),

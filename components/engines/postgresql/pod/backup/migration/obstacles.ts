@@ -3,6 +3,7 @@
 
 import { messageOf } from "../../../../../pod/log";
 import { about, type Source } from "../../../../../pod/backup/migration/source";
+import { hasRoom } from "../../../../../pod/backup/room";
 import { IS_EXPOSED } from "./forced";
 import {
     HIDES_ROWS,
@@ -161,7 +162,7 @@ export async function firstObstacles(
     source: Source,
     old: Session,
     target: Session,
-    freeBytes: number,
+    dataFolder: string,
 ) {
     const [theirs, ours] = [await majorOfServer(old), await majorOfServer(target)];
     if (theirs < LEAST_MAJOR || theirs > ours) {
@@ -177,6 +178,7 @@ export async function firstObstacles(
         await target.run("ROLLBACK");
     }
     const collations = await target.column("SELECT collname FROM pg_collation");
+    const bytes = Number(await old.value("SELECT pg_database_size(current_database())"));
     return [
         ...(await whichHold(old, OF_SERVER)),
         ...(await obstaclesIn(old, source)),
@@ -190,7 +192,7 @@ export async function firstObstacles(
             (names) =>
                 `quorum:image lacks the collations ${names}: change these columns, or name an image that has them`,
         ),
-        Number(await old.value("SELECT pg_database_size(current_database())")) > freeBytes &&
+        !(await hasRoom(dataFolder, bytes)) &&
             "the database is larger than the disk: raise quorum:storage.size",
     ];
 }
