@@ -119,15 +119,26 @@ const containers: Diagnosis = (situation, member) => {
         .find(Boolean);
 };
 
-/** `undefined` unless the container has been killed at its memory limit, and that is still news. */
-export function secondsSinceOutOfMemory(
+interface End {
+    readonly secondsAgo: number;
+    readonly exitCode: number;
+    /** Whether the container was killed at its memory limit, and that is still news. */
+    readonly ranOutOfMemory: boolean;
+}
+
+/** `undefined` if the container has never ended. */
+export function lastEndOf(
     situation: Situation,
     { state, lastState }: ContainerStatus,
-): number | undefined {
+): End | undefined {
     const end = state?.terminated ?? lastState?.terminated;
-    if (end?.reason !== "OOMKilled") return undefined;
-    const seconds = secondsSince(situation, end.finishedAt);
-    return seconds < REMEMBERED.outOfMemory ? seconds : undefined;
+    if (!end) return undefined;
+    const secondsAgo = secondsSince(situation, end.finishedAt);
+    return {
+        secondsAgo,
+        exitCode: end.exitCode,
+        ranOutOfMemory: end.reason === "OOMKilled" && secondsAgo < REMEMBERED.outOfMemory,
+    };
 }
 
 function containerProblem(
@@ -135,7 +146,7 @@ function containerProblem(
     { name, container: server }: Member,
     container: ContainerStatus,
 ): Problem | undefined {
-    const { state, lastState, image, ready, restartCount } = container;
+    const { state, image, ready, restartCount } = container;
     const { reason = "", message } = state?.waiting ?? {};
     const isServer = container === server;
     const subject = `The ${isServer ? "server" : "agent"} of ${name}`;
@@ -145,17 +156,16 @@ function containerProblem(
             remedy: `Correct quorum:${isServer ? "image" : "agentImage"} or quorum:pod.imagePullSecrets. Then: ${REFRESH}`,
         };
     }
-    const end = state?.terminated ?? lastState?.terminated;
-    const seconds = end ? secondsSince(situation, end.finishedAt) : Infinity;
-    if (secondsSinceOutOfMemory(situation, container) !== undefined) {
+    const end = lastEndOf(situation, container);
+    if (end?.ranOutOfMemory) {
         return {
-            what: `${subject} ran out of memory ${duration(seconds)} ago`,
+            what: `${subject} ran out of memory ${duration(end.secondsAgo)} ago`,
             remedy: isServer
                 ? "Raise quorum:resources.memory, and run pulumi up"
                 : `That is a defect of Quorum. Please report it with the file from: ${quorum(situation, "report")}`,
         };
     }
-    if (!ready && restartCount >= 2 && end && seconds < REMEMBERED.crash) {
+    if (!ready && restartCount >= 2 && end && end.secondsAgo < REMEMBERED.crash) {
         return {
             what: `${subject} keeps crashing: ${restartCount} restarts, the last one after exit code ${end.exitCode}`,
             remedy: `Correct what its log names: ${quorum(situation, "logs", name)} --previous. If that is a setting, set it back and run pulumi up`,

@@ -5,7 +5,7 @@ import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
-import { missingSecret, outageOf, secondsSinceOutOfMemory } from "./outages";
+import { lastEndOf, missingSecret, outageOf } from "./outages";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
@@ -239,15 +239,25 @@ function servingAddOns(situation: Situation): ServingAddOn[] {
     ];
 }
 
+/** An evicted pod stays in the list of pods, beside its replacement. It is no instance. */
+const instancesOf = ({ pods }: Situation, kind: ServingAddOn["kind"]) =>
+    pods.filter(
+        (pod) =>
+            componentOf(pod) === kind &&
+            !pod.metadata.deletionTimestamp &&
+            !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
+    );
+
 /** An instance is ready again between two kills, while its clients fail. */
 function addOnOutOfMemory(
     situation: Situation,
     { kind, title }: ServingAddOn,
 ): Problem | undefined {
-    const kills = situation.pods
-        .filter((pod) => componentOf(pod) === kind && !pod.metadata.deletionTimestamp)
+    const kills = instancesOf(situation, kind)
         .flatMap(({ status }) => status?.containerStatuses ?? [])
-        .flatMap((container) => secondsSinceOutOfMemory(situation, container) ?? []);
+        .flatMap((container) => lastEndOf(situation, container) ?? [])
+        .filter(({ ranOutOfMemory }) => ranOutOfMemory)
+        .map(({ secondsAgo }) => secondsAgo);
     if (kills.length === 0) return undefined;
     return {
         what: `An instance of ${title} ran out of memory ${duration(Math.min(...kills))} ago`,
@@ -265,13 +275,7 @@ function unreadyAddOn(
     const service = situation.services.find((each) => each.name === name);
     // An update that removes the add-on deletes its Service last.
     if (!service || !situation.description!.services.includes(name)) return undefined;
-    // An evicted pod stays in the list, beside its replacement.
-    const instances = situation.pods.filter(
-        (pod) =>
-            componentOf(pod) === kind &&
-            !pod.metadata.deletionTimestamp &&
-            !["Failed", "Succeeded"].includes(pod.status?.phase ?? ""),
-    );
+    const instances = instancesOf(situation, kind);
     // An update creates the Service at once, and the instances only after it has restarted the members.
     const isNew = secondsSince(situation, service.creationTimestamp) < START_SECONDS;
     const isRestarting = situation.members.some(({ state }) => state !== "ready");

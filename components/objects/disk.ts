@@ -50,7 +50,8 @@ export function claimOf(
     { name }: Member,
     newSize: pulumi.Input<string> = diskSizes.largest,
 ): ClaimParts {
-    // The claim may grow during the update. For an ignored field, the provider sends the value that it finds at that moment.
+    // The claim may grow during the update. For the ignored request, the provider sends the value that it finds at that moment. For the
+    // annotation it sends the state's value. So after a killed update, a request of `storage.size` can count as a person's, which is never lowered.
     const kept = diskSizes.isResized(name) ? [] : REQUEST;
     return {
         size: diskSizes.requestOf(name) ?? newSize,
