@@ -118,7 +118,7 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         });
         expect(shop.failures).toEqual([]);
         if (!loginsFail) expect(watch.expirations).toBe(0);
-        return { expirations: watch.expirations };
+        return report;
     };
 
     const asAdmin = async (...texts: string[]) => {
@@ -227,9 +227,10 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                 await twoInstances();
             }));
 
-        // In a rotation, a watch can move to an instance that still has the previous password.
+        // In a rotation, a watch can move to an instance that still has the previous password. Whether it expires then is chance: the API
+        // server fills a cache again only if Kine ends its watch within a second.
         test.runIf(engine === "postgresql")(
-            "a watch that moves to an instance without a login expires, and its client gets every write",
+            "a watch gets every write when it moves to an instance without a login",
             async () => {
                 const moveWatch = async () => {
                     for (const { metadata } of await kineInstances(namespace)) {
@@ -246,10 +247,10 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
                         await twoInstances();
                     }
                 };
-                const { expirations } = await underLoad("instances without a login", moveWatch, {
+                const { failed } = await underLoad("instances without a login", moveWatch, {
                     loginsFail: true,
                 });
-                expect(expirations).toBeGreaterThan(0);
+                expect(failed, "writes that failed for the lack of a login").toBeGreaterThan(0);
             },
         );
 
