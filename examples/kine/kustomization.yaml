@@ -16,6 +16,8 @@ patches:
       spec:
         template:
           spec:
+            # A deleted pod answers while requests come, for at most this time. It is longer than an outage of the control plane.
+            terminationGracePeriodSeconds: 120
             containers:
               - name: service
                 image: node:24.22.2-bookworm-slim
@@ -23,6 +25,4 @@ patches:
                 volumeMounts: [{ name: program, mountPath: /program }]
                 securityContext: { runAsUser: 65534, allowPrivilegeEscalation: false }
                 readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 }
-                # A pod that is deleted answers until the Service has stopped sending requests to it.
-                lifecycle: { preStop: { exec: { command: [sleep, "10"] } } }
             volumes: [{ name: program, configMap: { name: program } }]

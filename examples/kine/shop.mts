@@ -6,6 +6,9 @@ import { hostname } from "node:os";
 const PRODUCTS = ["teapot", "kettle", "mug"];
 const STOCK = [4, 0, 27];
 
+/** A deleted pod ends when no request has come for this time, in milliseconds. */
+const QUIET = 10_000;
+
 /** The answer of another service: the name of its pod, and one line for each product. */
 async function ask(service = "") {
     // Each request has its own connection, so that the Service chooses among all pods.
@@ -41,11 +44,14 @@ async function answer(service = "") {
     }
 }
 
-createServer((_, response) => {
+const server = createServer((_, response) => {
     void answer(process.argv[2]).then(({ status, text }) =>
         response.writeHead(status, { "content-type": "text/html" }).end(text),
     );
 }).listen(8080);
 
-// The first process of a container ignores a signal for which it has no handler.
-process.on("SIGTERM", () => process.exit());
+// A Service sends requests to a deleted pod until the controllers remove its address. They cannot while their database is away.
+process.on("SIGTERM", () => {
+    const end = setTimeout(() => process.exit(), QUIET);
+    server.on("request", () => end.refresh());
+});

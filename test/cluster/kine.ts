@@ -24,7 +24,7 @@ import { kineClients, kineInstances, WITH_KINE } from "./kine-instances.js";
 import { ApiServer, configMapClient, ConfigMapWatch } from "./kube-client.js";
 import { eventually, isReady, restartsOf } from "./kubernetes.js";
 import { Monitor } from "./monitoring.js";
-import { shopDuring } from "./shop.js";
+import { askDeletedPod, shopDuring } from "./shop.js";
 import type { Config } from "./stack.js";
 import { openTrial } from "./trial.js";
 import { differenceOf, sleep, Workload } from "./workload.js";
@@ -213,6 +213,10 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await startKubernetes();
             expect(await awaitShop()).toContain("<p>teapot: 4 in stock</p>");
         });
+
+        // That is longer than the pod's wait for a request, and than Kubernetes' default grace period.
+        test("a deleted pod of the shop answers for 35 s, because requests keep coming", () =>
+            askDeletedPod(api, 35));
 
         test("an update without a change changes nothing, and a refresh finds no drift", async () => {
             const { output } = await trial.up({}, "--refresh", "--expect-no-changes");

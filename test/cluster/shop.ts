@@ -5,6 +5,7 @@ import { eventually } from "./kubernetes.js";
 import { sleep } from "./workload.js";
 
 const STOREFRONT = "/apis/apps/v1/namespaces/shop/deployments/storefront";
+const PODS = "/api/v1/namespaces/shop/pods";
 
 /** Pauses between two pages and between two scalings, in milliseconds. */
 const [PAGE_PAUSE, SCALING_PAUSE] = [200, 5000];
@@ -18,6 +19,10 @@ export interface ShopReport {
     readonly failures: string[];
     /** How long each scaling took, in seconds. */
     readonly scalings: number[];
+}
+
+interface PodList {
+    readonly items: readonly { readonly metadata: { readonly name: string } }[];
 }
 
 interface Deployment {
@@ -62,6 +67,24 @@ export async function shopDuring(
     ]);
     for (const result of results) if (result.status === "rejected") throw result.reason;
     return report;
+}
+
+/**
+ * Deletes the storefront's pod, and asks it for pages for that many seconds. A Service does so if the controllers end just after a deletion.
+ * Rejects if a page fails, or if the pod does not end afterwards.
+ */
+export async function askDeletedPod(api: ApiServer, seconds: number): Promise<void> {
+    const selection = "labelSelector=app%3Dstorefront&fieldSelector=status.phase%3DRunning";
+    const names = async () =>
+        (await api.get<PodList>(`${PODS}?${selection}`)).items.map(({ metadata }) => metadata.name);
+    const pod = (await names())[0]!;
+    await api.ask("DELETE", `${PODS}/${pod}`);
+    const end = Date.now() + seconds * 1000;
+    while (Date.now() < end) {
+        await api.ask("GET", `${PODS}/${pod}:8080/proxy/`, undefined, 5000);
+        await sleep(PAGE_PAUSE);
+    }
+    await eventually("the deleted pod's end", 60, async () => !(await names()).includes(pod));
 }
 
 /** Adds a pod, waits until a customer has got a page from a new pod, and removes a pod. */
