@@ -102,6 +102,10 @@ function testRogue(subject: (typeof SUBJECTS)[number]): void {
         await trial.up();
         for (const [port, protocol] of ports) await rogue.listen(HERE, port, protocol);
         await trial.namespace.kubectl("scale", "statefulset", away, "--replicas=0");
+        // MongoDB stays a healthy member for 15 s after SIGTERM (quiesce mode). A job would not wait for it then.
+        await eventually(`${away} to be down`, 120, async () => {
+            return !(await trial.namespace.members()).has(away);
+        });
         await leadAstray(trial, [away], ports);
         await eventually("the name to lead to the rogue server", 60, async () =>
             (await trial.inside(trial.member("a"), "getent", "hosts", `${away}.${name}`)).includes(
