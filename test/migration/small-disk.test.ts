@@ -38,7 +38,9 @@ test.for([
         const { disk } = move.cluster;
         const options = `size=${MEBIBYTES}M,uid=${DATABASE_USER_ID},mode=700`;
         await execa("mount", ["--types=tmpfs", "--options", options, "tmpfs", disk]);
-        onTestFinished(async () => void (await execa("umount", ["--lazy", disk])));
+        onTestFinished(async () => {
+            await execa("umount", ["--lazy", disk]);
+        });
 
         const { exitCode, output } = await move.copy();
         expect(output).toMatch(
