@@ -1,9 +1,10 @@
 // An update of Quorum itself: an earlier version of the program has created a database, and the current version updates it while clients
 // write. The current version must understand the earlier one's records, Secrets and disks.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { REPORT_SECONDS } from "../../components/pod/report.js";
 import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
 import { earlierVersion, WITH_SCRIPTS, type Version } from "../cluster/earlier.js";
-import { isReady, Namespace } from "../cluster/kubernetes.js";
+import { eventually, isReady, Namespace } from "../cluster/kubernetes.js";
 import { mongodbClient } from "../cluster/mongodb-in-sandbox.js";
 import { unless } from "../cluster/skipped.js";
 import { clear, discard, LOCAL_STORAGE, Stack, succeeded } from "../cluster/stack.js";
@@ -55,6 +56,14 @@ function updating({ subject, cluster }: (typeof CASES)[number]): void {
     });
     afterAll(() => discard(stack, namespace));
 
+    /** An update ends with ready pods. The agents' reports follow some seconds later. */
+    async function expectMembers(count: number): Promise<void> {
+        expect(await areReady(namespace, count)).toBe(true);
+        await eventually(`reports of ${count} ready members`, REPORT_SECONDS, () =>
+            subject.allIn(namespace, count),
+        );
+    }
+
     if (subject === mysqlGroup)
         test("keeps its members while the new programs cannot start", async () => {
             const members = async () =>
@@ -93,7 +102,7 @@ function updating({ subject, cluster }: (typeof CASES)[number]): void {
             report.failures,
         );
         expect(await compare(client, hosts.write, report.ids)).toEqual({ lost: [], doubled: [] });
-        expect(await subject.allIn(namespace, 3)).toBe(true);
+        await expectMembers(3);
         if (subject.failsOver) expect(report.longestGap).toBeLessThan(LONGEST_HAND_OVER);
 
         const uids = async () =>
@@ -102,6 +111,6 @@ function updating({ subject, cluster }: (typeof CASES)[number]): void {
         succeeded(await stack.up(config));
         expect(await uids()).toEqual(before);
         succeeded(await stack.up({ ...config, replicas: 5 }));
-        expect(await subject.allIn(namespace, 5)).toBe(true);
+        await expectMembers(5);
     });
 }
