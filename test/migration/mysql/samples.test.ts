@@ -1,5 +1,6 @@
 // Migrations of MySQL that take longer: the sample database sakila, and a large database. sakila is not in this repository: QUORUM_SAKILA
-// names a folder with sakila-schema.sql and sakila-data.sql. QUORUM_ORIGIN_MEGABYTES is the size of the large one; the default is 1000.
+// names a folder with sakila-schema.sql and sakila-data.sql, which must create and use the database `sakila`.
+// QUORUM_ORIGIN_MEGABYTES is the size of the large one; the default is 1000.
 import { readFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "../../cluster/kubernetes.js";
