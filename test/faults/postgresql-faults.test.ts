@@ -1,7 +1,7 @@
 // PostgreSQL: faults that last for seconds, three times each; two members that are lost in turn; and local disks whose claim or node is lost.
 import { execaCommand } from "execa";
-import { expect, test } from "vitest";
-import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
+import { describe, expect, test } from "vitest";
+import { disturbNetwork, healNetwork, kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { connect } from "../cluster/backup.js";
 import { faults } from "../cluster/faults.js";
 import { ADMIN_CLIENT, eventually, signalControlPlane, signalPod } from "../cluster/kubernetes.js";
@@ -176,6 +176,106 @@ faults(postgresql, ROUNDS, (story) => {
         );
         await eventually(`${other} to lead`, 60, async () => (await story.leading()) === other);
         await returnsWithoutLoss(leader, ids);
+    });
+
+    // Patroni promotes no member that is missing in this list. The leader removes each member from it whose pod is gone.
+    describe("after the loss of a leader that was alone in Patroni's failsafe list", () => {
+        const lock = () => ["configmap", `${story.namespace.name}-leader`] as const;
+        const writeSome = () => Workload.during(story.client(), story.hosts(), () => sleep(1000));
+        const oneLeadsOf = (members: readonly string[], seconds = 120) =>
+            eventually(`${members.join(" or ")} to lead`, seconds, async () =>
+                members.includes(await story.leading()),
+            );
+        async function leaveAlone(replicas: readonly string[]) {
+            await story.namespace.takeAway(replicas);
+            await eventually("the list to name only the leader", 60, async () => {
+                const { annotations } = (await story.namespace.get<Annotated>(...lock())).metadata;
+                return Object.keys(JSON.parse(annotations["failsafe"]!) as object).length === 1;
+            });
+        }
+
+        test("a replica takes over when all replicas are back", async () => {
+            const [leader, ...replicas] = await roles();
+            const { ids } = await writeSome();
+            await leaveAlone(replicas);
+            await hasVoters(story.namespace, "");
+            await lose(leader);
+            await story.namespace.bringBack(replicas);
+            await oneLeadsOf(replicas);
+            await returnsWithoutLoss(leader, ids);
+        });
+
+        test("no acknowledged write is lost if that leader was only cut off, and has stayed primary", async () => {
+            const [leader, ...replicas] = await roles();
+            const cutOff = async () => {
+                await sleep(1000);
+                await leaveAlone(replicas);
+                await disturbNetwork("cut", [await placeOf(leader)]);
+                try {
+                    await story.namespace.bringBack(replicas);
+                    await eventually("a replica to be labelled as primary", 120, async () =>
+                        (await story.namespace.names("pods", "role=primary")).some(
+                            (pod) => pod !== `${leader}-0`,
+                        ),
+                    );
+                    await sleep(5000);
+                } finally {
+                    await healNetwork();
+                }
+                await allIn(180);
+            };
+            const { ids } = await Workload.during(story.client(), story.hosts(), cutOff, 60);
+            await returnsWithoutLoss(leader, ids);
+        });
+
+        test("the elected replica leads after a start of all replicas", async () => {
+            const [leader, ...replicas] = await roles();
+            const { ids } = await writeSome();
+            await lose(leader);
+            await story.namespace.takeAway(replicas);
+            // The leader leaves these notes behind if it stops after it has changed the list, and before it has changed the voters.
+            const list = JSON.stringify({ [`${leader}-0`]: "https://127.0.0.1:1/patroni" });
+            await story.namespace.kubectl("annotate", "--overwrite", ...lock(), `failsafe=${list}`);
+            await eventually(
+                "all pods to be gone",
+                60,
+                async () => (await story.namespace.members()).size === 0,
+            );
+            await story.namespace.bringBack(replicas);
+            await oneLeadsOf(replicas);
+            await returnsWithoutLoss(leader, ids);
+        });
+
+        test.each(["async", "quorum"])(
+            "with durability %s, the only replica leads when the leader's writes are given up, and not before",
+            async (durability) => {
+                await story.up({ durability, allowChanges: [] });
+                await allIn();
+                const leader = await story.leading();
+                const replicas = [...(await story.namespace.members()).keys()].filter(
+                    (name) => name !== leader,
+                );
+                const { ids } = await writeSome();
+                await leaveAlone(replicas);
+                // More WAL than a replica may lack in an automatic failover.
+                await sqlIn(
+                    leader,
+                    "SELECT pg_logical_emit_message(false, '', repeat('x', 10000000), true)",
+                );
+                await sleep(5000);
+                await lose(leader);
+                await scale(replicas[0]!, 1);
+                await sleep(45_000);
+                expect(await sqlIn(replicas[0]!, "SELECT pg_is_in_recovery()")).toBe("t");
+                await Promise.all([
+                    story.up({ allowChanges: [`failover:${leader}`] }),
+                    oneLeadsOf([replicas[0]!], 150).finally(() =>
+                        story.namespace.bringBack([leader, replicas[1]!]),
+                    ),
+                ]);
+                await returnsWithoutLoss(leader, ids);
+            },
+        );
     });
 
     test("a replica takes over although the lost leader had much WAL that it never acknowledged", async () => {

@@ -643,8 +643,8 @@ export const postgresql: Engine = {
     memberAccess,
     client: (facts) => ({ ...programs(facts), credentials: true, certificates: true }),
     membership,
-    // Patroni's settings, and its note of the last leader, which the job removes when that leader is lost for good.
-    jobAccess: (facts) => [patroniAccess(facts, "config", "sync")],
+    // Patroni's settings, and the notes of the last leader, which the job removes when that leader is lost for good.
+    jobAccess: (facts) => [patroniAccess(facts, "config", "leader", "sync")],
     certificates: { keys: "EC", reloaded: true },
     exporter,
     protocol: {

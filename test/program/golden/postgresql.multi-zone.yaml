@@ -1021,6 +1021,7 @@ Role database-membership-role:
         - ""
       resourceNames:
         - orders-config
+        - orders-leader
         - orders-sync
       resources:
         - configmaps

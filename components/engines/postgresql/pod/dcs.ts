@@ -2,6 +2,7 @@
 // the members that confirm writes.
 
 import { isDeepStrictEqual } from "node:util";
+import { podOf } from "../../../plan/names";
 import { unlessMissing } from "../../../pod/kubernetes";
 import type { Pod } from "../../../pod/pod";
 import type { PatroniSettings } from "./plans";
@@ -33,6 +34,33 @@ export const lastLeaderOf = (sync: Notes<"sync">): string => memberOf(sync.leade
 
 export const votersOf = ({ sync_standby = "" }: Notes<"sync">): string[] =>
     [...new Set(sync_standby.split(","))].filter(Boolean).map(memberOf);
+
+/**
+ * The members in Patroni's failsafe list; `undefined` if there is no list. A leader that cannot reach the API server stays primary while it
+ * reaches them. So Patroni promotes no other member, and logs no reason (patroni/ha.py, is_healthiest_node). Only a leader writes the
+ * list, and it leaves out each member that has no pod.
+ */
+export const failsafeListOf = ({ failsafe }: Notes<"leader">): string[] | undefined =>
+    failsafe?.startsWith("{")
+        ? Object.keys(JSON.parse(failsafe) as object).map(memberOf)
+        : undefined;
+
+/** Whether the failsafe list lets Patroni promote a member. */
+export const passesFailsafe = (lock: Notes<"leader">, member: string): boolean =>
+    failsafeListOf(lock)?.includes(member) ?? true;
+
+/** The failsafe list with one more member. The next leader writes the addresses again. */
+export const failsafeWith = ({ failsafe = "{}" }: Notes<"leader">, member: string): string =>
+    JSON.stringify({ ...(JSON.parse(failsafe) as object), [podOf(member)]: "" });
+
+/**
+ * Whether a leader needs another member to acknowledge a write. A leader without voters takes the confirmation of any client that replicates
+ * (`synchronous_standby_names = '*'`), and a client of logical decoding gives one.
+ */
+export function needsReplica(config: Notes<"config">): boolean {
+    const { synchronous_mode_strict, postgresql } = settingsOf(config);
+    return synchronous_mode_strict === true && postgresql?.parameters?.["wal_level"] !== "logical";
+}
 
 export const settingsOf = ({ config }: Notes<"config">): PatroniSettings =>
     config ? (JSON.parse(config) as PatroniSettings) : {};

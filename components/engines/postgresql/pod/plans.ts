@@ -29,6 +29,7 @@ export interface PatroniSettings {
     readonly synchronous_mode?: string | boolean;
     readonly synchronous_mode_strict?: boolean;
     readonly synchronous_node_count?: number;
+    readonly postgresql?: { readonly parameters?: Readonly<Record<string, unknown>> };
     /** A copy of the settings that `quorum:durability` depends on. Patroni ignores it. Agents report a setting that differs from its copy. */
     readonly quorum_durability?: Readonly<Record<string, string | number | boolean>>;
     /** The names of the slots of `quorum:logicalDecoding`. Patroni ignores them. Slots that people have added are not among them. */

@@ -22,6 +22,8 @@ export interface Status {
     }[];
     readonly database_system_identifier?: string;
     readonly cluster_unlocked?: boolean;
+    /** Whether a leader that cannot reach the API server has called this member lately. */
+    readonly failsafe_mode_is_active?: boolean;
     readonly pending_restart?: boolean;
     readonly tags?: { readonly failover_priority?: number };
 }
@@ -90,6 +92,24 @@ export class View {
         return (
             (xlog?.received_location ?? 0) - (xlog?.replayed_location ?? Infinity) > MAX_LAG_BYTES
         );
+    }
+
+    /** The members that have data, whether or not their servers run. */
+    public get withData(): string[] {
+        return this.those(({ role }) => role !== "uninitialized");
+    }
+
+    /** Whether a server runs as primary, with or without the lock. A replica shows that by its stream, or by a call in failsafe mode. */
+    public get hasPrimary(): boolean {
+        const signs = (status: Status) =>
+            (status.role === "primary" && status.state === "running") ||
+            isStreaming(status) ||
+            status.failsafe_mode_is_active === true;
+        return this.those(signs).length > 0;
+    }
+
+    public get runningReplicas(): string[] {
+        return this.those(isRunningReplica);
     }
 
     /** Whether only this member has the priority of the preferred leader (agent/configuration.ts). */

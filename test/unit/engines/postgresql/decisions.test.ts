@@ -84,12 +84,39 @@ test.each<[string, Sync, Status[], string[]]>([
         [],
     ],
     ["the lock is held", ALONE, [replica("b"), replica("c", { cluster_unlocked: false })], []],
+    [
+        "one still streams",
+        ALONE,
+        [replica("b"), replica("c", { replication_state: "streaming" })],
+        [],
+    ],
+    [
+        "the leader is in failsafe mode",
+        ALONE,
+        [replica("b"), replica("c", { failsafe_mode_is_active: true })],
+        [],
+    ],
     ["there are voters", noted("b-0", 0), [replica("b"), replica("c")], []],
     ["Patroni has no note", {}, THREE.map((each) => replica(each)), []],
 ])("the replicas that become voters after the loss of a leader: %s", (_, sync, said, voters) => {
-    expect(missingVoters(sync, { members: ["a", "b"], leaving: ["c"] }, new View(said))).toEqual(
-        voters,
-    );
+    expect(
+        missingVoters(
+            sync,
+            { members: ["a", "b"], planned: ["a", "b"], leaving: ["c"] },
+            new View(said),
+        ),
+    ).toEqual(voters);
+});
+
+test("a member that joins may have the last writes, so the others wait for it and it becomes a voter", () => {
+    const record = { members: THREE, planned: [...THREE, "d"], leaving: [] };
+    const said = [replica("b"), replica("c")];
+    expect(missingVoters(ALONE, record, new View(said))).toEqual([]);
+    expect(missingVoters(ALONE, record, new View([...said, replica("d")]))).toEqual([
+        "b",
+        "c",
+        "d",
+    ]);
 });
 
 test.each<[string, string[], Sync, number]>([

@@ -153,6 +153,33 @@ describe("leadership", () => {
         expect(cluster.events).toEqual([`${A} /switchover {"leader":"${A}-0"${candidate}}`]);
     });
 
+    test("moves only when the member is a voter, because another one would win before", async () => {
+        const cluster = new Cluster();
+        const vote = (sync_standby: string) =>
+            cluster.note("sync", { leader: `${A}-0`, sync_standby });
+        vote(`${C}-0`);
+        cluster.scene.clock.after(20, () => {
+            cluster.events.push("voter");
+            vote(`${B}-0,${C}-0`);
+        });
+        expect((await cluster.run({ primary: B })).hasSucceeded).toBe(true);
+        expect(cluster.events).toEqual(["voter", `${A} /switchover {"leader":"${A}-0"}`]);
+    });
+
+    test("moves by name after another member has won", async () => {
+        const cluster = Object.assign(new Cluster(), { refusedSwitchovers: 1 });
+        cluster.beforeRequest = () => {
+            if (cluster.events.length !== 1) return;
+            cluster.servers[A]!.is = "streaming";
+            cluster.servers[C]!.is = "primary";
+        };
+        expect((await cluster.run({ primary: B })).hasSucceeded).toBe(true);
+        expect(cluster.events).toEqual([
+            `${A} /switchover {"leader":"${A}-0"}`,
+            `${C} /switchover {"leader":"${C}-0","candidate":"${B}-0"}`,
+        ]);
+    });
+
     test("does not move to a member that has received everything, and whose replay is paused", async () => {
         const cluster = new Cluster();
         cluster.servers[B]!.says = { xlog: { received_location: 2 ** 40, replayed_location: 1 } };
@@ -428,6 +455,78 @@ describe("a leader that is lost for good", () => {
         expect((await cluster.run({ timeout: 60, givenUp: [B] })).output).toContain(
             `give up writes that only ${B} may have`,
         );
+        expect(cluster.notes("sync")).toEqual({});
+    });
+
+    test.each([
+        ["the note of quorum commit", { leader: `${B}-0` }, {}],
+        ["the lock", {}, { leader: `${B}-0` }],
+        ["the failsafe list", {}, {}],
+    ])("is found in %s, and its position and list go with its writes", async (_, sync, lock) => {
+        const cluster = Object.assign(new Cluster(), { servers: { [A]: { is: "waiting" } } });
+        const notes = { ...lock, optime: "9", failsafe: `{"${A}-0":"","${B}-0":""}` };
+        cluster.note("sync", sync);
+        cluster.note("leader", notes);
+        expect((await cluster.run({ timeout: 60 })).output).toContain(`["failover:${B}"]`);
+        expect(cluster.notes("leader")).toEqual(notes);
+        await cluster.run({ timeout: 60, givenUp: [B] });
+        expect([cluster.notes("leader"), cluster.notes("sync")]).toEqual([
+            { ...lock, optime: "0" },
+            {},
+        ]);
+    });
+
+    const UNLOCKED = { is: "waiting", says: { role: "primary" } } as const;
+    const CALLED = { is: "waiting", says: { failsafe_mode_is_active: true } } as const;
+    test.each<[string, Cluster["servers"], string]>([
+        ["it still runs", { [A]: { is: "waiting" }, [B]: UNLOCKED }, "a primary still runs"],
+        ["it still calls a replica", { [A]: CALLED }, "a primary still runs"],
+        [
+            "another member starts",
+            { [A]: { is: "waiting" }, [C]: { is: "waiting", says: { state: "starting" } } },
+            `${C} may have the newest data`,
+        ],
+        ["a replica still streams", { [A]: { is: "streaming" } }, "a primary still runs"],
+        ["no other member runs", {}, "no member with data runs"],
+    ])("is not given up while %s", async (_, servers, said) => {
+        const cluster = lost(servers);
+        expect((await cluster.run({ timeout: 60, givenUp: [B] })).output).toContain(said);
+        expect(cluster.notes("sync")).toEqual({ leader: `${B}-0` });
+    });
+
+    test("keeps its notes if it leads again while the job waits", async () => {
+        const cluster = lost({ [A]: { is: "waiting" }, [B]: UNLOCKED });
+        cluster.scene.clock.after(45, () => (cluster.servers[B] = { is: "primary" }));
+        const { output } = await cluster.run({ timeout: 60, givenUp: [B] });
+        expect(output).toContain(`give up writes that only ${B} may have`);
+        expect(cluster.notes("sync")).toEqual({ leader: `${B}-0` });
+    });
+
+    test("is given up while its Patroni answers and its server does not start", async () => {
+        const cluster = lost({
+            [A]: { is: "waiting" },
+            [B]: { is: "waiting", says: { state: "start failed" } },
+        });
+        cluster.note("sync", {});
+        cluster.note("leader", { failsafe: `{"${B}-0":""}` });
+        await cluster.run({ timeout: 60, givenUp: [B] });
+        expect(cluster.notes("leader")).toEqual({ optime: "0" });
+    });
+
+    test("is given up although it has left a member with an unfinished copy", async () => {
+        const copying = {
+            is: "waiting",
+            says: { role: "uninitialized", state: "stopped" },
+        } as const;
+        const cluster = lost({ [A]: { is: "waiting" }, [C]: copying });
+        await cluster.run({ timeout: 60, givenUp: [B] });
+        expect(cluster.notes("sync")).toEqual({});
+    });
+
+    test("is given up for a majority that waits for an election", async () => {
+        const cluster = lost({});
+        cluster.scene.api.setRecord({ positions: { [A]: "00000001.0.1", [C]: "00000001.0.1" } });
+        await cluster.run({ timeout: 60, givenUp: [B] });
         expect(cluster.notes("sync")).toEqual({});
     });
 

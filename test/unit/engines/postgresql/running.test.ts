@@ -296,6 +296,42 @@ describe("a replica", () => {
         await run(5);
         expect(cluster.notes("sync")).toEqual({ leader: `${A}-0`, ...note });
     });
+
+    const WAITING = { is: "waiting" } as const;
+    const CALLED = { ...WAITING, says: { failsafe_mode_is_active: true } };
+    const ATTACHED = { ...WAITING };
+    const STRICT = { synchronous_mode_strict: true };
+    const LOGICAL = { ...STRICT, postgresql: { parameters: { wal_level: "logical" } } };
+    test.each([
+        ["removes", "it names only the lost leader", [A], "", WAITING, STRICT],
+        ["removes", "it lacks one replica, and there are voters", [A, C], C, WAITING, STRICT],
+        ["keeps", "it names every member", [A, B, C], "", WAITING, STRICT],
+        ["keeps", "a replica is away", [A], "", undefined, STRICT],
+        ["keeps", "the leader still calls a replica", [A, C], C, CALLED, STRICT],
+        ["keeps", "a replica still has the leader's address", [A], "", ATTACHED, STRICT],
+        ["keeps", "the leader needs no replica for a write", [A], "", WAITING, {}],
+        ["keeps", "a client of logical decoding can confirm writes", [A], "", WAITING, LOGICAL],
+    ])("%s the failsafe list if %s", async (verb, _, listed, voter, other, settings) => {
+        const { cluster, run } = beside(B);
+        const failsafe = JSON.stringify(
+            Object.fromEntries(listed.map((each) => [`${each}-0`, ""])),
+        );
+        cluster.servers = { [B]: WAITING, ...(other && { [C]: other }) };
+        const { sql } = cluster;
+        cluster.sql = (statement) =>
+            statement.text.includes("primary_conninfo")
+                ? [{ isDetached: cluster.servers[statement.to] !== ATTACHED }]
+                : sql(statement);
+        cluster.note("leader", { failsafe });
+        cluster.note("sync", {
+            leader: `${A}-0`,
+            sync_standby: voter && `${voter}-0`,
+            quorum: "0",
+        });
+        cluster.note("config", { config: JSON.stringify(settings) });
+        await run(5);
+        expect(cluster.notes("leader")["failsafe"]).toBe(verb === "keeps" ? failsafe : undefined);
+    });
 });
 
 describe("a member that is told to stop", () => {

@@ -1,6 +1,7 @@
 // A member's start: forming, copying, and the election of a leader after all members were down. Several real agents run at once.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { describe, expect, test } from "vitest";
+import { failsafeListOf } from "../../../../components/engines/postgresql/pod/dcs.js";
 import { contextOf } from "../../../../components/engines/postgresql/pod/agent/context.js";
 import { awaitStart } from "../../../../components/pod/agent/main.js";
 import type { RecordValues } from "../../pod/api.js";
@@ -91,6 +92,25 @@ describe("the election", () => {
             expect(cluster.started).toEqual([A]);
             expect([cluster.notes("leader"), cluster.notes("sync")]).toEqual([lock, {}]);
             expect(cluster.notes("config")["config"]).toBe('{"ttl":20}');
+        },
+    );
+
+    test.each([
+        [[A, B, C], false, true],
+        [[A, B], true, false],
+        [[A, B], false, true],
+    ])(
+        "adds the elected member to the failsafe list, unless a leader can acknowledge writes alone: %j, strict %s",
+        async (some, isStrict, isKept) => {
+            const cluster = new Restart();
+            cluster.note("config", {
+                config: JSON.stringify({ synchronous_mode_strict: isStrict }),
+            });
+            cluster.note("leader", { failsafe: `{"${B}-0":"","${C}-0":""}` });
+            for (const name of some) cluster.start(name, {});
+            await cluster.pass(20);
+            expect(cluster.started).toEqual([A]);
+            expect(failsafeListOf(cluster.notes("leader"))).toEqual(isKept ? [B, C] : [B, C, A]);
         },
     );
 

@@ -11,6 +11,7 @@ import type { ClusterRecord } from "../../../../pod/record";
 import { readTextIfAny, writeShared } from "../../../../pod/shared-files";
 import { ADMIN } from "../accounts";
 import { REST_PORT, SQL_PORT } from "../plans";
+import { passesFailsafe } from "../dcs";
 import type { Context } from "./context";
 
 /** What a reload can change, by the name that the log has for it. */
@@ -110,6 +111,5 @@ async function reloadableOf(context: Context, record: ClusterRecord): Promise<Re
  * still defer to its priority, and then nobody would lead [measured: Patroni 4.1.0].
  */
 async function mayBePromoted({ dcs, member }: Context): Promise<boolean> {
-    const { failsafe } = await dcs.read("leader").catch(() => ({ failsafe: undefined }));
-    return !failsafe?.startsWith("{") || podOf(member.name) in (JSON.parse(failsafe) as object);
+    return passesFailsafe(await dcs.read("leader").catch(() => ({})), member.name);
 }

@@ -6,7 +6,7 @@ import { podOf } from "../../../../plan/names";
 import { isConflict } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
-import { NO_LAST_LEADER } from "../dcs";
+import { failsafeWith, needsReplica, NO_LAST_LEADER, passesFailsafe } from "../dcs";
 import type { Context } from "./context";
 import { canPatroniDecide, electedBy } from "./newest";
 
@@ -145,12 +145,21 @@ class Election {
      * Removes Patroni's notes from before all members stopped. With them, Patroni would wait for members that now wait for this one, or for
      * WAL that is lost with them. The lock is removed only when every member has answered: a missing member may hold it. It expires after
      * 20 s.
+     *
+     * Patroni promotes this member only if it is in the failsafe list. It is added, unless a missing leader can acknowledge writes alone.
+     * The list is not removed: it also keeps out a member with older data that has started earlier.
      */
     private async forgetLastLeader(): Promise<true> {
-        const { dcs } = this.context;
+        const { dcs, member } = this.context;
         await dcs.resume();
+        const [config, lock] = await Promise.all([dcs.read("config"), dcs.read("leader")]);
+        const isAdded = needsReplica(config) && !passesFailsafe(lock, member.name);
+        await dcs.change("leader", {
+            optime: null,
+            ...(isAdded && { failsafe: failsafeWith(lock, member.name) }),
+            ...(this.isElectedByAll && { leader: null }),
+        });
         await dcs.change("sync", NO_LAST_LEADER);
-        await dcs.change("leader", { optime: null, ...(this.isElectedByAll && { leader: null }) });
         return true;
     }
 }

@@ -2,12 +2,12 @@
 
 import { podOf } from "../../../../plan/names";
 import type { ClusterRecord } from "../../../../pod/record";
-import { settingsOf } from "../dcs";
+import { needsReplica, passesFailsafe } from "../dcs";
 import { verifiedLogin } from "../members";
 import { withSession } from "../network";
 import { isStreaming } from "../view";
 import type { Context } from "./context";
-import { missingVoters } from "./votes";
+import { leftBehind, missingVoters } from "./votes";
 
 /**
  * How long a replica may be without a stream although the leader accepts its connection, in seconds. After that it never gets one: the
@@ -22,6 +22,8 @@ const QUERY_SECONDS = 5;
 const STREAM = `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') AS streams, EXISTS (
     SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
     AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream')) AS "waitsForWal"`;
+
+const IS_DETACHED = `SELECT current_setting('primary_conninfo') = '' AS "isDetached"`;
 
 interface Stream {
     readonly streams: boolean;
@@ -61,7 +63,7 @@ export class Follower {
         if (stream?.streams && isNoted) return;
         const view = await members.view(record);
         const [leader, own] = [view.leader, view.statusOf(member.name)];
-        if (leader === undefined) return this.nameVoters(record);
+        if (leader === undefined) return this.allowFailover(record);
         if (own && isStreaming(own)) return this.noteStreaming(record);
         if (own?.state !== "running" || own.replication_state || !stream?.waitsForWal) return;
         this.stuckSince = since;
@@ -79,19 +81,49 @@ export class Follower {
         if (record.copying === member.name) await member.writeRecord(record, { copying: "" });
     }
 
-    private async nameVoters(record: ClusterRecord): Promise<void> {
+    /** A leader that was lost while replicas were away has left notes that keep these replicas from leading. */
+    private async allowFailover(record: ClusterRecord): Promise<void> {
         const { member, members, dcs } = this.context;
-        const sync = await dcs.read("sync");
-        // The members are asked after the note was read, and the write fails if the note has changed since.
-        const voters = missingVoters(sync, record, await members.view(record));
-        if (voters.length === 0) return;
+        const [sync, lock] = await Promise.all([dcs.read("sync"), dcs.read("leader")]);
+        // The members are asked after the notes were read, and a write fails if its note has changed since.
+        const view = await members.view(record);
+        const voters = missingVoters(sync, record, view);
+        const others = leftBehind(sync, record, view);
+        const isListShort = !others.every((each) => passesFailsafe(lock, each));
+        if (voters.length === 0 && !isListShort) return;
         // Otherwise a leader alone may have acknowledged writes.
-        if (settingsOf(await dcs.read("config")).synchronous_mode_strict !== true) return;
-        const note = { sync_standby: voters.map(podOf).join(","), quorum: `${voters.length - 1}` };
-        await dcs.change("sync", note, sync.version);
+        if (!needsReplica(await dcs.read("config"))) return;
+        // The last leader may still run as primary. It acknowledges nothing while no replica tries to connect to it.
+        const isRemoved = isListShort && (await this.areDetached(others));
+        if (isRemoved) await dcs.change("leader", { failsafe: null }, lock.version);
+        else if (voters.length === 0) return;
+        if (voters.length > 0) {
+            const note = {
+                sync_standby: voters.map(podOf).join(","),
+                quorum: `${voters.length - 1}`,
+            };
+            await dcs.change("sync", note, sync.version);
+        }
         member.log(
             "the last leader is lost, and all other members are there: the one with the newest data may lead",
         );
+    }
+
+    /** Patroni removes a replica's address of the leader when it has seen the lock end, but not while it cannot reach the API server. */
+    private async areDetached(replicas: readonly string[]): Promise<boolean> {
+        const answers = replicas.map((replica) =>
+            this.context.members
+                .withSession(
+                    replica,
+                    (session) => session.rows<{ isDetached: boolean }>(IS_DETACHED),
+                    { seconds: QUERY_SECONDS },
+                )
+                .then(
+                    ([row]) => row?.isDetached === true,
+                    () => false,
+                ),
+        );
+        return (await Promise.all(answers)).every(Boolean);
     }
 
     /** Whether the leader accepts a connection for replication. Without that, a new copy would not help. */

@@ -2,7 +2,7 @@
 
 import { type ClusterRecord, union, without } from "../../../../pod/record";
 import { lastLeaderOf, type Notes, votersOf } from "../dcs";
-import { endOfWal, isRunningReplica, type Status, type View } from "../view";
+import { endOfWal, isRunningReplica, isStreaming, type Status, type View } from "../view";
 
 /** How many members must have no newer data than the candidate, so that one of them has each acknowledged write. 0: it needs no vote. */
 export function votesNeeded(sync: Notes<"sync">, members: readonly string[], candidate: string) {
@@ -42,6 +42,29 @@ export function hasVotes(
     );
 }
 
+/** A member that joins confirms writes before it is among `members`. */
+type Membership = Pick<ClusterRecord, "members" | "planned" | "leaving">;
+
+/** Without the lock, a replica still follows a leader that is in failsafe mode. */
+const followsNobody = (status: Status): boolean =>
+    isRunningReplica(status) &&
+    status.cluster_unlocked === true &&
+    !status.failsafe_mode_is_active &&
+    !isStreaming(status);
+
+/**
+ * All members but the last leader, if each of them is there and follows nobody. Otherwise none. With quorum commit they have every
+ * acknowledged write.
+ */
+export function leftBehind(sync: Notes<"sync">, record: Membership, view: View): string[] {
+    if (lastLeaderOf(sync) === "") return [];
+    const all = union(record.members, record.planned, record.leaving);
+    const others = without(all, lastLeaderOf(sync)).sort();
+    const replicas = others.flatMap((member) => view.statusOf(member) ?? []).filter(followsNobody);
+    const databases = new Set(replicas.map((status) => status.database_system_identifier));
+    return replicas.length < others.length || databases.size > 1 ? [] : others;
+}
+
 /**
  * The voters by which replicas can replace a leader that was lost after they were away. None while that is not needed, or not safe.
  *
@@ -49,18 +72,9 @@ export function hasVotes(
  * the other members. So those on the newest timeline become voters, and Patroni promotes the one that is not behind any other. It compares
  * positions, which is right only within one timeline.
  */
-export function missingVoters(
-    sync: Notes<"sync">,
-    { members, leaving }: Pick<ClusterRecord, "members" | "leaving">,
-    view: View,
-): string[] {
-    if (lastLeaderOf(sync) === "" || votersOf(sync).length > 0) return [];
-    const others = without(union(members, leaving), lastLeaderOf(sync)).sort();
-    const replicas = others
-        .flatMap((member) => view.statusOf(member) ?? [])
-        .filter((status) => isRunningReplica(status) && status.cluster_unlocked);
-    const databases = new Set(replicas.map((status) => status.database_system_identifier));
-    if (replicas.length < others.length || databases.size > 1) return [];
-    const newest = Math.max(...replicas.map(({ timeline }) => timeline ?? 0));
+export function missingVoters(sync: Notes<"sync">, record: Membership, view: View): string[] {
+    if (votersOf(sync).length > 0) return [];
+    const others = leftBehind(sync, record, view);
+    const newest = Math.max(...others.map((member) => view.statusOf(member)!.timeline ?? 0));
     return others.filter((member) => (view.statusOf(member)!.timeline ?? newest) === newest);
 }

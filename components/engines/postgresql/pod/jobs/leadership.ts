@@ -1,8 +1,10 @@
 // The membership job and the leader: it waits for one, and moves leadership to the preferred member.
 
-import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed, isMajority } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
-import { lastLeaderOf, NO_LAST_LEADER } from "../dcs";
+import { union, without } from "../../../../pod/record";
+import { failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
+import { memberOf } from "../view";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
 
 /**
@@ -21,27 +23,83 @@ export async function ensureLeader(cluster: Cluster): Promise<void> {
         return false;
     };
     if (await job.waitUpTo(ELECTION_SECONDS, NO_LEADER, hasLeader)) return;
-    const last = await job.retry(
+    const { lost } = await job.retry(
         `${NO_LEADER}, and the API server does not say who led last`,
-        async () => lastLeaderOf(await dcs.read("sync")),
+        () => readLoss(cluster),
     );
-    if (last !== "" && !isAllowed(givenUpBy(job), last)) {
+    const names = lost.join(" or ");
+    if (lost.length > 0 && !isAllowed(givenUpBy(job), ...lost)) {
         const what =
-            `${last} led when it was lost, and other members are away that may have its last writes. ` +
-            `Bring one of them back with its data, or give these writes up with ${allowance("failover", last)}: ${NO_LEADER}`;
+            `the members that are here may lack the last writes of ${names}. ` +
+            `Bring the others back with their data, or stop them for good and give these writes up with ${allowance("failover", ...lost)}: ${NO_LEADER}`;
         await job.await(what, hasLeader);
         return;
     }
-    if (last !== "") {
+    if (lost.length > 0) {
         await job.step(
-            `give up writes that only ${last} may have: the member with the newest data leads`,
+            `give up writes that only ${names} may have: the member with the newest data leads`,
         );
-        await job.change(`Patroni's note of ${last} cannot be removed`, async () => {
-            const sync = await dcs.read("sync");
-            if (lastLeaderOf(sync) === last) await dcs.change("sync", NO_LAST_LEADER, sync.version);
-        });
+        await job.await(
+            `the writes of ${names} are not given up yet`,
+            async () => (await hasLeader()) || giveUp(cluster),
+        );
     }
     await job.await(NO_LEADER, hasLeader);
+}
+
+/**
+ * Patroni's notes, and the members that may have led last. Without quorum commit only the lock names the last leader. If it has released
+ * the lock, it is one of the members in the failsafe list that neither run nor start.
+ */
+async function readLoss(cluster: Cluster) {
+    const { job, dcs } = cluster;
+    const [sync, lock] = await Promise.all([dcs.read("sync"), dcs.read("leader")]);
+    const view = await cluster.view();
+    const last = lastLeaderOf(sync) || memberOf(lock.leader ?? "");
+    const isDown = (member: string) =>
+        !/^(running|starting)$/.test(view.statusOf(member)?.state ?? "");
+    const lost = last === "" ? (failsafeListOf(lock) ?? []).filter(isDown).sort() : [last];
+    // Writes can be given up only if a member remains.
+    const remaining = without(union(job.record.members, job.plan.members), ...lost);
+    return { sync, lock, view, lost: remaining.length > 0 ? lost : [] };
+}
+
+/**
+ * One attempt to remove Patroni's notes of the members that are given up. It does nothing if a member leads.
+ *
+ * @throws Error while a second primary could follow, or a member with older data could win, or no member could start any more.
+ */
+async function giveUp(cluster: Cluster): Promise<true> {
+    const { job, dcs } = cluster;
+    const { sync, lock, view, lost } = await readLoss(cluster);
+    if (view.leader !== undefined || lost.length === 0) return true;
+    if (!isAllowed(givenUpBy(job), ...lost)) {
+        throw new Error(
+            `other members are lost now. Bring them back, or set ${allowance("failover", ...lost)}`,
+        );
+    }
+    if (view.hasPrimary) {
+        throw new Error(
+            "a primary still runs without the lock. Stop it, or let it reach the API server again",
+        );
+    }
+    const [unready] = without(view.withData, ...view.runningReplicas, ...lost);
+    if (unready !== undefined) {
+        throw new Error(
+            `${unready} may have the newest data, and its server does not run yet. Wait for it, or scale its StatefulSet to 0 if it is broken`,
+        );
+    }
+    // Without the notes a member starts only by an election, which then needs all members but one (agent/newest.ts).
+    const { positions, members } = job.record;
+    const waiting = members.filter((member) => positions[member]).length;
+    const canElect = isMajority(waiting, members.length) && waiting >= members.length - 1;
+    if (view.runningReplicas.length === 0 && !canElect) {
+        throw new Error("no member with data runs. Bring one back");
+    }
+    // Patroni promotes no member that is far behind the leader's position, or missing in its failsafe list.
+    await dcs.change("leader", { optime: "0", failsafe: null }, lock.version);
+    await dcs.change("sync", NO_LAST_LEADER, sync.version);
+    return true;
 }
 
 export async function moveLeadership(cluster: Cluster): Promise<void> {
@@ -58,25 +116,38 @@ export async function moveLeadership(cluster: Cluster): Promise<void> {
     await job.waitUpTo(PREFERENCE_SECONDS, `not every member prefers ${primary} yet`, async () =>
         (await cluster.view()).prefers(primary),
     );
-    await job.await(`${primary} could not take over the leadership`, () => switchOver(cluster));
+    await job.await(`${primary} could not take over the leadership`, () =>
+        switchOver(cluster, leader),
+    );
     await cluster.awaitStreaming(job.plan.members);
     await pooler.resume("reads");
     await awaitWriteAddress(cluster);
     job.log(`${primary} leads, and the others follow it`);
 }
 
-/** One attempt. The new primary resumes the pooler for writes. */
-async function switchOver(cluster: Cluster): Promise<boolean> {
-    const { job, members, pooler } = cluster;
+/**
+ * One attempt. The new primary resumes the pooler for writes.
+ *
+ * @param first the leader before the first attempt. If another member has taken over since, the request names the candidate. Patroni then
+ * refuses a request that it cannot fulfil. Without a candidate it would move leadership between the other members at each attempt.
+ */
+async function switchOver(cluster: Cluster, first: string): Promise<boolean> {
+    const { job, dcs, members, pooler } = cluster;
     const { primary } = job.plan;
     await job.lookAtRecord();
     const view = await cluster.view();
     const { leader } = view;
     if (leader === undefined || leader === primary) return leader === primary;
     if (!view.takingPart.includes(primary) || view.lagOf(primary) !== 0) return false;
+    // With quorum commit only a voter can take over. A member becomes one some seconds after it has begun to stream.
+    const sync = await dcs.read("sync");
+    if (lastLeaderOf(sync) !== "" && !votersOf(sync).includes(primary)) return false;
     if (view.hasBacklog(primary)) throw new Error("its replay of the WAL is paused or far behind");
     await pooler.pause("reads", "writes");
-    await members.switchOver(leader, view.prefers(primary) ? undefined : primary);
+    await members.switchOver(
+        leader,
+        leader === first && view.prefers(primary) ? undefined : primary,
+    );
     const next = await cluster.leader();
     if (next === leader) await pooler.resume("reads", "writes");
     return next === primary;
