@@ -4,7 +4,13 @@ import { describe, expect, test } from "vitest";
 import { disturbNetwork, healNetwork, kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { connect } from "../cluster/backup.js";
 import { faults } from "../cluster/faults.js";
-import { ADMIN_CLIENT, eventually, signalControlPlane, signalPod } from "../cluster/kubernetes.js";
+import {
+    ADMIN_CLIENT,
+    commandLinesOf,
+    eventually,
+    signalControlPlane,
+    signalPod,
+} from "../cluster/kubernetes.js";
 import { missingRows } from "../cluster/missing-rows.js";
 import { hasVoters } from "../cluster/patroni.js";
 import { LOCAL_STORAGE } from "../cluster/stack.js";
@@ -210,7 +216,8 @@ faults(postgresql, ROUNDS, (story) => {
             const cutOff = async () => {
                 await sleep(1000);
                 await leaveAlone(replicas);
-                await disturbNetwork("cut", [await placeOf(leader)]);
+                const pod = (await story.namespace.members()).get(leader)!;
+                await disturbNetwork("cut", [pod.spec.nodeName]);
                 try {
                     await story.namespace.bringBack(replicas);
                     await eventually("a replica to be labelled as primary", 120, async () =>
@@ -219,6 +226,8 @@ faults(postgresql, ROUNDS, (story) => {
                         ),
                     );
                     await sleep(5000);
+                    // Only a primary has a WAL writer.
+                    expect((await commandLinesOf(pod, "postgres")).join()).toContain("walwriter");
                 } finally {
                     await healNetwork();
                 }

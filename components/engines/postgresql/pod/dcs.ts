@@ -37,8 +37,8 @@ export const votersOf = ({ sync_standby = "" }: Notes<"sync">): string[] =>
 
 /**
  * The members in Patroni's failsafe list; `undefined` if there is no list. A leader that cannot reach the API server stays primary while it
- * reaches them. So Patroni promotes no other member, and logs no reason (patroni/ha.py, is_healthiest_node). Only a leader writes the
- * list, and it leaves out each member that has no pod.
+ * reaches them. So Patroni promotes no other member, and logs no reason (patroni/ha.py, is_healthiest_node). The leader leaves out
+ * each member that has no pod. Quorum changes the list only to let a member replace a lost leader.
  */
 export const failsafeListOf = ({ failsafe }: Notes<"leader">): string[] | undefined =>
     failsafe?.startsWith("{")

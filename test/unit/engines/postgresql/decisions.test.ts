@@ -3,9 +3,10 @@ import { describe, expect, test } from "vitest";
 import {
     canPatroniDecide,
     electedBy,
-} from "../../../../components/engines/postgresql/pod/agent/newest.js";
+} from "../../../../components/engines/postgresql/pod/newest.js";
 import {
     hasVotes,
+    leftBehind,
     missingVoters,
     votesNeeded,
 } from "../../../../components/engines/postgresql/pod/agent/votes.js";
@@ -25,6 +26,8 @@ const replica = (name: string, more: Partial<Status> = {}): Status => ({
     ...{ patroni: { name: `${name}-0` }, role: "replica", state: "running" },
     ...{ cluster_unlocked: true, timeline: 2, ...more },
 });
+const newVoters: typeof leftBehind = (sync, record, view) =>
+    missingVoters(sync, leftBehind(sync, record, view), view);
 
 describe("after a start of all members", () => {
     test.each<[string, Sync, string[], boolean]>([
@@ -100,7 +103,7 @@ test.each<[string, Sync, Status[], string[]]>([
     ["Patroni has no note", {}, THREE.map((each) => replica(each)), []],
 ])("the replicas that become voters after the loss of a leader: %s", (_, sync, said, voters) => {
     expect(
-        missingVoters(
+        newVoters(
             sync,
             { members: ["a", "b"], planned: ["a", "b"], leaving: ["c"] },
             new View(said),
@@ -111,12 +114,8 @@ test.each<[string, Sync, Status[], string[]]>([
 test("a member that joins may have the last writes, so the others wait for it and it becomes a voter", () => {
     const record = { members: THREE, planned: [...THREE, "d"], leaving: [] };
     const said = [replica("b"), replica("c")];
-    expect(missingVoters(ALONE, record, new View(said))).toEqual([]);
-    expect(missingVoters(ALONE, record, new View([...said, replica("d")]))).toEqual([
-        "b",
-        "c",
-        "d",
-    ]);
+    expect(newVoters(ALONE, record, new View(said))).toEqual([]);
+    expect(newVoters(ALONE, record, new View([...said, replica("d")]))).toEqual(["b", "c", "d"]);
 });
 
 test.each<[string, string[], Sync, number]>([

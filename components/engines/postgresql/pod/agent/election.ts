@@ -1,14 +1,14 @@
 // The election of a leader after all members were down. If Patroni's notes are lost or older than the data, Patroni would let the member
 // lead that starts first. So each member writes into the cluster record how far its data goes, before it starts Patroni. When enough have
-// done that, the member with the newest data (newest.ts) starts alone, and the others follow it.
+// done that, the member with the newest data (../newest.ts) starts alone, and the others follow it.
 
 import { podOf } from "../../../../plan/names";
 import { isConflict } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
 import { failsafeWith, needsReplica, NO_LAST_LEADER, passesFailsafe } from "../dcs";
+import { canPatroniDecide, electedBy } from "../newest";
 import type { Context } from "./context";
-import { canPatroniDecide, electedBy } from "./newest";
 
 /** How long a majority waits for further members after the last answer, in seconds. Members that are starting answer within seconds. */
 const PATIENCE_SECONDS = 15;

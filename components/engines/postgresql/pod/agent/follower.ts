@@ -87,8 +87,8 @@ export class Follower {
         const [sync, lock] = await Promise.all([dcs.read("sync"), dcs.read("leader")]);
         // The members are asked after the notes were read, and a write fails if its note has changed since.
         const view = await members.view(record);
-        const voters = missingVoters(sync, record, view);
         const others = leftBehind(sync, record, view);
+        const voters = missingVoters(sync, others, view);
         const isListShort = !others.every((each) => passesFailsafe(lock, each));
         if (voters.length === 0 && !isListShort) return;
         // Otherwise a leader alone may have acknowledged writes.

@@ -10,6 +10,7 @@
 import { renameSync } from "node:fs";
 import type { Entries } from "../../../../pod/record";
 import { writeShared } from "../../../../pod/shared-files";
+import { UNKNOWN } from "../newest";
 import { type DataDirectory, ifProgramFailed } from "./data-directory";
 
 /**
@@ -20,9 +21,6 @@ const BIRTHS_FILE = "quorum-timelines";
 const KEPT_BIRTHS = 10;
 /** The time limit of reading the WAL since the last checkpoint, in seconds. */
 const WAL_SECONDS = 1800;
-
-/** The birth of a timeline whose first record is gone. */
-export const UNKNOWN = "unknown";
 
 const eightDigits = (number: number): string => number.toString(16).toUpperCase().padStart(8, "0");
 

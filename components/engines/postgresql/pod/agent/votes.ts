@@ -71,10 +71,15 @@ export function leftBehind(sync: Notes<"sync">, record: Membership, view: View):
  * Patroni's note names no voter then, so no replica may lead. But a leader alone acknowledges nothing: each acknowledged write is on one of
  * the other members. So those on the newest timeline become voters, and Patroni promotes the one that is not behind any other. It compares
  * positions, which is right only within one timeline.
+ *
+ * @param others the result of {@link leftBehind}.
  */
-export function missingVoters(sync: Notes<"sync">, record: Membership, view: View): string[] {
+export function missingVoters(
+    sync: Notes<"sync">,
+    others: readonly string[],
+    view: View,
+): string[] {
     if (votersOf(sync).length > 0) return [];
-    const others = leftBehind(sync, record, view);
     const newest = Math.max(...others.map((member) => view.statusOf(member)!.timeline ?? 0));
     return others.filter((member) => (view.statusOf(member)!.timeline ?? newest) === newest);
 }

@@ -1,9 +1,10 @@
 // The membership job and the leader: it waits for one, and moves leadership to the preferred member.
 
-import { allowance, givenUpBy, isAllowed, isMajority } from "../../../../pod/jobs/job";
+import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
 import { union, without } from "../../../../pod/record";
 import { failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
+import { electedBy } from "../newest";
 import { memberOf } from "../view";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
 
@@ -89,11 +90,8 @@ async function giveUp(cluster: Cluster): Promise<true> {
             `${unready} may have the newest data, and its server does not run yet. Wait for it, or scale its StatefulSet to 0 if it is broken`,
         );
     }
-    // Without the notes a member starts only by an election, which then needs all members but one (agent/newest.ts).
-    const { positions, members } = job.record;
-    const waiting = members.filter((member) => positions[member]).length;
-    const canElect = isMajority(waiting, members.length) && waiting >= members.length - 1;
-    if (view.runningReplicas.length === 0 && !canElect) {
+    // Without the notes a member starts only by an election.
+    if (view.runningReplicas.length === 0 && electedBy(job.record, {}) === undefined) {
         throw new Error("no member with data runs. Bring one back");
     }
     // Patroni promotes no member that is far behind the leader's position, or missing in its failsafe list.

@@ -3,10 +3,12 @@
 // With durability quorum only a member with every acknowledged write is promoted. So the newest data is on the newest timeline, and has the
 // last record of that timeline.
 
-import { isMajority } from "../../../../pod/jobs/job";
-import type { ClusterRecord } from "../../../../pod/record";
-import { type Key, lastLeaderOf, type Notes, settingsOf, votersOf } from "../dcs";
-import { UNKNOWN } from "./history";
+import { isMajority } from "../../../pod/jobs/job";
+import type { ClusterRecord } from "../../../pod/record";
+import { type Key, lastLeaderOf, type Notes, settingsOf, votersOf } from "./dcs";
+
+/** The birth of a timeline whose first record is gone (agent/history.ts). */
+export const UNKNOWN = "unknown";
 
 export type AllNotes = { readonly [K in Key]: Notes<K> };
 
@@ -41,7 +43,7 @@ function haveEveryWrite(some: readonly string[], all: readonly string[], sync: N
 const compare = (one: string, other: string): number => Number(one > other) - Number(one < other);
 
 /**
- * Where one timeline number stands for two histories (history.ts), clients wrote to the one that more members have. Among equals the
+ * Where one timeline number stands for two histories (agent/history.ts), clients wrote to the one that more members have. Among equals the
  * preferred leader wins, so that leadership does not have to move again.
  */
 function newestOf(members: readonly string[], { positions, preferred }: Ballot): string {
