@@ -59,6 +59,15 @@ faults(postgresql, ROUNDS, (story) => {
         await signalPod(pod, "patroni|postgres", "KILL");
     }
 
+    async function isRefusedPromotion(member: string) {
+        const since = `--since-time=${new Date().toISOString()}`;
+        await eventually("the promotion to be refused", 120, async () =>
+            (
+                await story.namespace.kubectl("logs", since, `${member}-0`, "--container=agent")
+            ).includes("is not promoted"),
+        );
+    }
+
     /** Starts a stopped member. It must join, and every member must have the acknowledged writes. */
     async function returnsWithoutLoss(member: string, ids: readonly number[]) {
         await scale(member, 1);
@@ -92,12 +101,7 @@ faults(postgresql, ROUNDS, (story) => {
                 namespace.emptyDisk(ahead, aheadsNode);
                 await scale(ahead, 1);
             }
-            const since = `--since-time=${new Date().toISOString()}`;
-            await eventually("the promotion to be refused", 120, async () =>
-                (
-                    await namespace.kubectl("logs", since, `${behind}-0`, "--container=agent")
-                ).includes("is not promoted"),
-            );
+            await isRefusedPromotion(behind);
 
             if (state !== "empty") {
                 await scale(ahead, 1);
@@ -110,6 +114,44 @@ faults(postgresql, ROUNDS, (story) => {
             await returnsWithoutLoss(leader, ids);
         },
     );
+
+    test("a replica that was cut off is not promoted while the others, which have restarted, end their election", async () => {
+        const { namespace } = story;
+        const [leader, ahead, behind] = await roles();
+        const others = [leader, ahead];
+        const podsOfOthers = async () =>
+            [...(await namespace.members())].flatMap(([name, pod]) => (name === behind ? [] : pod));
+        const loseOthers = async () => {
+            for (const pod of await podsOfOthers()) await signalPod(pod, ".*", "STOP");
+            await namespace.takeAway(others);
+            await eventually(
+                "their pods to be gone",
+                60,
+                async () => (await podsOfOthers()).length === 0,
+            );
+        };
+        const hasLastLeader = async () =>
+            "leader" in
+            (await namespace.get<Annotated>("configmap", `${namespace.name}-sync`)).metadata
+                .annotations;
+
+        let ids: readonly number[];
+        await disturbNetwork("cut", [await placeOf(behind)]);
+        try {
+            ({ ids } = await Workload.during(story.client(), story.hosts(), () => sleep(3000), 60));
+            await loseOthers();
+            await namespace.bringBack(others);
+            await eventually("the election to end", 120, async () => !(await hasLastLeader()));
+            // The elected member needs some seconds to start. They last longer here, as after a crash with much WAL.
+            await loseOthers();
+            expect(await hasLastLeader()).toBe(false);
+        } finally {
+            await healNetwork();
+        }
+        await isRefusedPromotion(behind);
+        await namespace.bringBack(others);
+        await returnsWithoutLoss(leader, ids);
+    });
 
     // The shared fault kills only the server, which Patroni starts again in place. It causes no failover.
     test.each([

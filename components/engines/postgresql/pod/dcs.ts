@@ -32,6 +32,20 @@ export const NO_LAST_LEADER = { leader: null, sync_standby: null, quorum: null }
 /** The last leader that Patroni has noted; empty if there is none. With quorum commit only that member is sure to have every write. */
 export const lastLeaderOf = (sync: Notes<"sync">): string => memberOf(sync.leader ?? "");
 
+/**
+ * The note that an election leaves with quorum commit: no last leader, and the elected member as the only voter. Patroni ignores a note
+ * without a leader (patroni/dcs/__init__.py, SyncState), and the next leader replaces it.
+ */
+export const electionNote = (member: string) => ({
+    leader: null,
+    sync_standby: podOf(member),
+    quorum: "0",
+});
+
+/** The member of an {@link electionNote}, which has every acknowledged write; empty for any other note. */
+export const electedOf = (sync: Notes<"sync">): string =>
+    lastLeaderOf(sync) === "" ? (votersOf(sync)[0] ?? "") : "";
+
 export const votersOf = ({ sync_standby = "" }: Notes<"sync">): string[] =>
     [...new Set(sync_standby.split(","))].filter(Boolean).map(memberOf);
 

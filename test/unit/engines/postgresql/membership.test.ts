@@ -476,6 +476,15 @@ describe("a leader that is lost for good", () => {
         ]);
     });
 
+    test("is the elected member after an election, although a replica holds the lock", async () => {
+        const cluster = Object.assign(new Cluster(), { servers: { [A]: { is: "waiting" } } });
+        cluster.note("sync", { sync_standby: `${B}-0`, quorum: "0" });
+        cluster.note("leader", { leader: `${A}-0` });
+        expect((await cluster.run({ timeout: 60 })).output).toContain(`["failover:${B}"]`);
+        await cluster.run({ timeout: 60, givenUp: [B] });
+        expect(cluster.notes("sync")).toEqual({});
+    });
+
     const UNLOCKED = { is: "waiting", says: { role: "primary" } } as const;
     const CALLED = { is: "waiting", says: { failsafe_mode_is_active: true } } as const;
     test.each<[string, Cluster["servers"], string]>([

@@ -1,5 +1,6 @@
 // The agent's answer to Patroni's `pre_promote`. decisions.test.ts has the counting of votes.
 import { expect, test } from "vitest";
+import { electionNote } from "../../../../components/engines/postgresql/pod/dcs.js";
 import { A, B, C } from "../../pod/scene.js";
 import { Agents } from "./agents.js";
 import { FORMED, type Server } from "./imitation.js";
@@ -19,6 +20,22 @@ test("a replica is not promoted while another one is ahead, and says why after 1
     expect(await promote()).toBe(false);
     expect(cluster.scene.clock.now()).toBe(15);
     expect(cluster.scene.output).toContain(`${C} is not promoted: members that are away or ahead`);
+});
+
+test.each<[string, string, Record<string, Partial<Server>>, boolean]>([
+    ["is the elected member", C, { [C]: { lag: 1 } }, true],
+    ["is alone", A, { [C]: {} }, false],
+    ["is behind the other member", A, { [B]: {}, [C]: { lag: 1 } }, false],
+    ["is not behind the other member", A, { [B]: {}, [C]: {} }, true],
+    ["is not behind the elected member", A, { [A]: {}, [C]: {} }, true],
+])("after an election, whether c is promoted that %s", async (_, elected, servers, wins) => {
+    const { cluster, promote } = afterLoss();
+    delete cluster.servers[B];
+    for (const [name, server] of Object.entries(servers)) {
+        cluster.servers[name] = { is: "waiting", ...server };
+    }
+    cluster.note("sync", electionNote(elected));
+    expect(await promote()).toBe(wins);
 });
 
 test("a member that never answers does not delay a promotion", async () => {

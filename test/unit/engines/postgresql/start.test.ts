@@ -95,6 +95,16 @@ describe("the election", () => {
         },
     );
 
+    test("with quorum commit leaves a note that names the elected member, and no leader", async () => {
+        const cluster = new Restart();
+        cluster.note("config", { config: '{"synchronous_mode":"quorum"}' });
+        cluster.note("sync", { leader: `${B}-0`, sync_standby: `${A}-0,${C}-0`, quorum: "1" });
+        for (const name of [A, B]) cluster.start(name, {});
+        await cluster.pass(20);
+        expect(cluster.started).toEqual([A]);
+        expect(cluster.notes("sync")).toEqual({ sync_standby: `${A}-0`, quorum: "0" });
+    });
+
     test.each([
         [[A, B, C], false, true],
         [[A, B], true, false],

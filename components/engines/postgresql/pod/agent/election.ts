@@ -6,7 +6,14 @@ import { podOf } from "../../../../plan/names";
 import { isConflict } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
-import { failsafeWith, needsReplica, NO_LAST_LEADER, passesFailsafe } from "../dcs";
+import {
+    electionNote,
+    failsafeWith,
+    needsReplica,
+    NO_LAST_LEADER,
+    passesFailsafe,
+    settingsOf,
+} from "../dcs";
 import { canPatroniDecide, electedBy } from "../newest";
 import type { Context } from "./context";
 
@@ -147,7 +154,9 @@ class Election {
      * 20 s.
      *
      * Patroni promotes this member only if it is in the failsafe list. It is added, unless a missing leader can acknowledge writes alone.
-     * The list is not removed: it also keeps out a member with older data that has started earlier.
+     *
+     * Patroni may already run on a member with older data, which has not answered. With quorum commit the new note makes that member ask
+     * for votes (votes.ts). Without quorum commit only the failsafe list may keep it out, so the list is not removed.
      */
     private async forgetLastLeader(): Promise<true> {
         const { dcs, member } = this.context;
@@ -159,7 +168,8 @@ class Election {
             ...(isAdded && { failsafe: failsafeWith(lock, member.name) }),
             ...(this.isElectedByAll && { leader: null }),
         });
-        await dcs.change("sync", NO_LAST_LEADER);
+        const isQuorum = settingsOf(config).synchronous_mode === "quorum";
+        await dcs.change("sync", isQuorum ? electionNote(member.name) : NO_LAST_LEADER);
         return true;
     }
 }

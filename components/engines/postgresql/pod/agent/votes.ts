@@ -1,19 +1,22 @@
 // Which replica may replace a lost leader with quorum commit, so that no acknowledged write is lost. Pure.
 
 import { type ClusterRecord, union, without } from "../../../../pod/record";
-import { lastLeaderOf, type Notes, votersOf } from "../dcs";
+import { electedOf, lastLeaderOf, type Notes, votersOf } from "../dcs";
 import { endOfWal, isRunningReplica, isStreaming, type Status, type View } from "../view";
+
+/** The member that is sure to have every acknowledged write; empty if none is known. */
+const completeMemberOf = (sync: Notes<"sync">): string => lastLeaderOf(sync) || electedOf(sync);
 
 /** How many members must have no newer data than the candidate, so that one of them has each acknowledged write. 0: it needs no vote. */
 export function votesNeeded(sync: Notes<"sync">, members: readonly string[], candidate: string) {
-    // There is no note without quorum commit, after an election, and after a person has given the last writes up.
-    if (["", candidate].includes(lastLeaderOf(sync)) || members.length < 2) return 0;
+    // There is no note without quorum commit, and after a person has given the last writes up.
+    if (["", candidate].includes(completeMemberOf(sync)) || members.length < 2) return 0;
     // The replicas that confirm a write (patroni/quorum.py). They are fewer than planned during scaling, and while most are away.
     const confirming = votersOf(sync).length - Number(sync.quorum ?? 0);
     return members.length - Math.min(Math.max(confirming, 1), Math.floor(members.length / 2));
 }
 
-/** Whether enough members, the candidate among them, have no newer data than it. The former leader has every write, so it is enough. */
+/** Whether enough members, the candidate among them, have no newer data than it. A member with every write is enough. */
 export function hasVotes(
     answers: View,
     candidate: string,
@@ -37,7 +40,7 @@ export function hasVotes(
         );
     });
     return (
-        voters.includes(lastLeaderOf(sync)) ||
+        voters.includes(completeMemberOf(sync)) ||
         voters.length >= votesNeeded(sync, members, candidate)
     );
 }

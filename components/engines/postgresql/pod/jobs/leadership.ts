@@ -3,7 +3,7 @@
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
 import { union, without } from "../../../../pod/record";
-import { failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
+import { electedOf, failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
 import { electedBy } from "../newest";
 import { memberOf } from "../view";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
@@ -50,16 +50,19 @@ export async function ensureLeader(cluster: Cluster): Promise<void> {
 
 /**
  * Patroni's notes, and the members that may have led last. Without quorum commit only the lock names the last leader. If it has released
- * the lock, it is one of the members in the failsafe list that neither run nor start.
+ * the lock, it is one of the members in the failsafe list that neither run nor start. After an election the elected member counts too, and
+ * the lock says nothing: a member that is refused its promotion holds it now and then.
  */
 async function readLoss(cluster: Cluster) {
     const { job, dcs } = cluster;
     const [sync, lock] = await Promise.all([dcs.read("sync"), dcs.read("leader")]);
     const view = await cluster.view();
-    const last = lastLeaderOf(sync) || memberOf(lock.leader ?? "");
+    const elected = electedOf(sync);
+    const last = lastLeaderOf(sync) || (elected === "" ? memberOf(lock.leader ?? "") : "");
     const isDown = (member: string) =>
         !/^(running|starting)$/.test(view.statusOf(member)?.state ?? "");
-    const lost = last === "" ? (failsafeListOf(lock) ?? []).filter(isDown).sort() : [last];
+    const known = union(failsafeListOf(lock) ?? [], [elected]);
+    const lost = last === "" ? known.filter(isDown).sort() : [last];
     // Writes can be given up only if a member remains.
     const remaining = without(union(job.record.members, job.plan.members), ...lost);
     return { sync, lock, view, lost: remaining.length > 0 ? lost : [] };
