@@ -180,6 +180,27 @@ describe("leadership", () => {
         ]);
     });
 
+    test.each([
+        [1, 2, `${B} leads, and the others follow it`],
+        [9, 3, `REFUSED: ${B} has lost the leadership 3 times`],
+    ])(
+        "is moved again if another member takes over before the job ends: %i times",
+        async (losses, moves, said) => {
+            const cluster = new Cluster();
+            let requests = 0;
+            cluster.beforeRequest = () => {
+                if (cluster.servers[B]!.is !== "primary" || cluster.events.length > losses) return;
+                // The job first asks each of the three members, and sees that the move has succeeded.
+                if (++requests % 4 !== 0) return;
+                cluster.servers[B]!.is = "streaming";
+                cluster.servers[C]!.is = "primary";
+                cluster.scene.api.setRecord({ address: `address-of-${C}` });
+            };
+            expect((await cluster.run({ primary: B })).output).toContain(said);
+            expect(cluster.events).toHaveLength(moves);
+        },
+    );
+
     test("does not move to a member that has received everything, and whose replay is paused", async () => {
         const cluster = new Cluster();
         cluster.servers[B]!.says = { xlog: { received_location: 2 ** 40, replayed_location: 1 } };

@@ -30,7 +30,7 @@ test.each<[string, string, Record<string, Partial<Server>>, boolean]>([
     ["is not behind the elected member", A, { [A]: {}, [C]: {} }, true],
 ])("after an election, whether c is promoted that %s", async (_, elected, servers, wins) => {
     const { cluster, promote } = afterLoss();
-    delete cluster.servers[B];
+    cluster.servers = { [C]: cluster.servers[C] };
     for (const [name, server] of Object.entries(servers)) {
         cluster.servers[name] = { is: "waiting", ...server };
     }

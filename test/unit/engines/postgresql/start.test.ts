@@ -162,6 +162,22 @@ describe("the election", () => {
     });
 
     test.each([
+        ["a member that was not elected", C, [B]],
+        ["only the elected member", A, []],
+    ])(
+        "after the loss of the elected member, whether another one starts beside %s",
+        async (_, running, started) => {
+            const cluster = new Restart();
+            cluster.servers = { [running]: { is: "waiting", says: { state: "start failed" } } };
+            cluster.note("config", { config: '{"synchronous_mode":"quorum"}' });
+            cluster.note("sync", { sync_standby: `${A}-0`, quorum: "0" });
+            cluster.start(B, {});
+            await cluster.pass(50);
+            expect(cluster.started).toEqual(started);
+        },
+    );
+
+    test.each([
         ["at once if another member runs", { [B]: { is: "waiting" } } as const, 1],
         ["after a wait if too few have answered", {}, 17],
     ])("is left to Patroni while its notes know the timeline: %s", async (_, servers, seconds) => {

@@ -7,6 +7,7 @@ import { isConflict } from "../../../../pod/kubernetes";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
 import {
+    electedOf,
     electionNote,
     failsafeWith,
     needsReplica,
@@ -55,9 +56,7 @@ class Election {
         const record = await member.readRecord();
         // This also holds if the container has restarted since the election.
         if (record.elected === member.name) return this.forgetLastLeader();
-        if (!record.elected && (await this.anotherRuns(record)) && (await this.patroniDecides())) {
-            return true;
-        }
+        if (!record.elected && (await this.mayJoin(record))) return true;
         if (await this.anotherRenewsLock()) return true;
         if (record.elected) return this.awaitElected(record);
         return (await this.hasAnswered(record)) && this.decide(record);
@@ -121,10 +120,21 @@ class Election {
         return false;
     }
 
-    /** Whether Patroni runs on another member: not all members were down. All are asked at the same time, and the first answer counts. */
-    private anotherRuns(record: ClusterRecord): Promise<boolean> {
-        const { member, members } = this.context;
-        const answers = without(record.members, member.name).map(async (other) => {
+    /**
+     * Whether not all members were down, and notes keep a member with older data from leading. A member that runs takes part in no
+     * election. So if the elected member is lost, the others join that member, and the vote decides (votes.ts).
+     */
+    private async mayJoin(record: ClusterRecord): Promise<boolean> {
+        const { member, dcs } = this.context;
+        const elected = electedOf(await dcs.read("sync"));
+        if (!(await this.oneRunsOf(without(record.members, member.name, elected)))) return false;
+        return elected !== "" || this.patroniDecides();
+    }
+
+    /** Whether Patroni runs on one of these members. All are asked at the same time, and the first answer counts. */
+    private oneRunsOf(others: readonly string[]): Promise<boolean> {
+        const { members } = this.context;
+        const answers = others.map(async (other) => {
             if (!(await members.answers(other))) throw new Error(`${other} does not answer`);
             return true;
         });

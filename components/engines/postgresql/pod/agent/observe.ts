@@ -149,7 +149,7 @@ function serverProblems(context: Context, { archive, pending }: ServerState): Pr
 
 const noLeader = (name: string): Problem => ({
     what: `${name} is not promoted, because members that are away may have acknowledged writes that it lacks`,
-    remedy: "Bring a lost member back with its disk. If none can come back, change quorum:membershipTimeout and run pulumi up, which says how to give these writes up",
+    remedy: "Bring a lost member back with its disk. If none can come back, change quorum:membershipTimeout and run pulumi up, which says how to give these writes up. If no member is lost, delete the pod of this member",
 });
 
 function broken(context: Context, state: string): Problem {

@@ -2,6 +2,7 @@
 
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
+import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
 import { electedOf, failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
 import { electedBy } from "../newest";
@@ -12,6 +13,8 @@ import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
  * The time until every member knows the preferred leader, in seconds: it reads the record every 4 s, and Patroni runs its loop every 3 s.
  */
 const PREFERENCE_SECONDS = 20;
+/** How often one job moves leadership. Each move interrupts the clients, so a member that cannot keep it is not tried for long. */
+const MOVES = 3;
 
 /** Waits until a member leads. If the last leader is lost, its last writes are given up only as quorum:allowChanges says. */
 export async function ensureLeader(cluster: Cluster): Promise<void> {
@@ -103,15 +106,28 @@ async function giveUp(cluster: Cluster): Promise<true> {
     return true;
 }
 
+/** @throws Refused if the preferred member loses leadership again and again. */
 export async function moveLeadership(cluster: Cluster): Promise<void> {
-    const { job, pooler } = cluster;
+    const { job } = cluster;
     const { primary } = job.plan;
-    const leader = await cluster.awaitLeader();
-    if (leader === primary) {
-        await awaitWriteAddress(cluster);
-        job.log(`${primary} leads`);
+    for (let round = 0; round < MOVES; round++) {
+        const leader = await cluster.awaitLeader();
+        if (leader !== primary) await moveFrom(cluster, leader);
+        // Another member may have taken over during the waits.
+        if ((await awaitWriteAddress(cluster)) !== primary) continue;
+        job.log(
+            leader === primary ? `${primary} leads` : `${primary} leads, and the others follow it`,
+        );
         return;
     }
+    throw new Refused(
+        `${primary} has lost the leadership ${MOVES} times, and another member leads. Read the log of its container postgresql, or name another member in quorum:primary.`,
+    );
+}
+
+async function moveFrom(cluster: Cluster, leader: string): Promise<void> {
+    const { job, pooler } = cluster;
+    const { primary } = job.plan;
     await job.step(`move leadership from ${leader} to ${primary}`);
     await awaitRoom(job, primary);
     await job.waitUpTo(PREFERENCE_SECONDS, `not every member prefers ${primary} yet`, async () =>
@@ -122,8 +138,6 @@ export async function moveLeadership(cluster: Cluster): Promise<void> {
     );
     await cluster.awaitStreaming(job.plan.members);
     await pooler.resume("reads");
-    await awaitWriteAddress(cluster);
-    job.log(`${primary} leads, and the others follow it`);
 }
 
 /**
@@ -154,12 +168,13 @@ async function switchOver(cluster: Cluster, first: string): Promise<boolean> {
     return next === primary;
 }
 
-/** The primary itself writes its address into the record. */
-async function awaitWriteAddress(cluster: Cluster): Promise<void> {
+/** The primary itself writes its address into the record. Resolves to that member. */
+function awaitWriteAddress(cluster: Cluster): Promise<string> {
     const { job, network } = cluster;
-    await job.await("the write Service does not reach the primary", async () => {
+    return job.await("the write Service does not reach the primary", async () => {
         const { address } = await job.lookAtRecord();
         const leader = await cluster.leader();
-        return leader && (await network.addressesOf(job.pod.hostOf(leader))).includes(address);
+        if (leader === undefined) return undefined;
+        return (await network.addressesOf(job.pod.hostOf(leader))).includes(address) && leader;
     });
 }
