@@ -131,9 +131,10 @@ faults(postgresql, ROUNDS, (story) => {
             );
         };
         const hasLastLeader = async () =>
-            "leader" in
-            (await namespace.get<Annotated>("configmap", `${namespace.name}-sync`)).metadata
-                .annotations;
+            (await namespace.kubectl(
+                ...["get", "configmap", `${namespace.name}-sync`],
+                "--output=jsonpath={.metadata.annotations.leader}",
+            )) !== "";
 
         let ids: readonly number[];
         await disturbNetwork("cut", [await placeOf(behind)]);
