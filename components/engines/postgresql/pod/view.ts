@@ -112,6 +112,18 @@ export class View {
         return this.those(isRunningReplica);
     }
 
+    /** The replicas that Patroni could promote although another one has a newer timeline. It compares only positions in the WAL. */
+    public get aheadOnOlderTimeline(): string[] {
+        const replicas = [...this.statuses.values()].filter(isRunningReplica);
+        const newest = Math.max(...replicas.map(({ timeline }) => timeline ?? 0));
+        const end = Math.max(
+            ...replicas.filter(({ timeline }) => timeline === newest).map(endOfWal),
+        );
+        return replicas
+            .filter((each) => (each.timeline ?? newest) < newest && endOfWal(each) >= end)
+            .map(nameOf);
+    }
+
     /** Whether only this member has the priority of the preferred leader (agent/configuration.ts). */
     public prefers(member: string): boolean {
         return this.those(({ tags }) => (tags?.failover_priority ?? 1) > 1).join() === member;

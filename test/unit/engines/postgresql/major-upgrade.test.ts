@@ -128,6 +128,19 @@ test.each(["stop", "convert", "link"] as const)(
     },
 );
 
+test.each([
+    ["check", true],
+    ["convert", false],
+] as const)("whether a refused promotion is a problem in step %s", async (step, isProblem) => {
+    const cluster = new Agents({ ...FORMED, upgrade: upgradeAt(step) });
+    cluster.servers = { [B]: { is: "waiting" } };
+    cluster.note("sync", { leader: `${A}-0` });
+    cluster.sql = () => [{ isReplica: true, lagBytes: null }];
+    const { hooks, verbs } = cluster.agent(B, {});
+    expect(await hooks["promote"]!([])).toBe(false);
+    expect(JSON.stringify(await verbs.observe()).includes("is not promoted")).toBe(isProblem);
+});
+
 describe("an attempt", () => {
     function attemptIn(upgrade: MajorUpgrade) {
         const cluster = new Agents({ ...FORMED, upgrade });

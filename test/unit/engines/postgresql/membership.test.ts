@@ -516,6 +516,14 @@ describe("a leader that is lost for good", () => {
             { [A]: { is: "waiting" }, [C]: { is: "waiting", says: { state: "starting" } } },
             `${C} may have the newest data`,
         ],
+        [
+            "a member with an older timeline is further in its WAL",
+            {
+                [A]: { is: "waiting", lag: 100, says: { timeline: 2 } },
+                [C]: { is: "waiting", says: { timeline: 1 } },
+            },
+            `${C} could be promoted`,
+        ],
         ["a replica still streams", { [A]: { is: "streaming" } }, "a primary still runs"],
         ["no other member runs", {}, "no member with data runs"],
     ])("is not given up while %s", async (_, servers, said) => {
@@ -549,6 +557,15 @@ describe("a leader that is lost for good", () => {
             says: { role: "uninitialized", state: "stopped" },
         } as const;
         const cluster = lost({ [A]: { is: "waiting" }, [C]: copying });
+        await cluster.run({ timeout: 60, givenUp: [B] });
+        expect(cluster.notes("sync")).toEqual({});
+    });
+
+    test("is given up although a member that lags has an older timeline", async () => {
+        const cluster = lost({
+            [A]: { is: "waiting", says: { timeline: 2 } },
+            [C]: { is: "waiting", lag: 100, says: { timeline: 1 } },
+        });
         await cluster.run({ timeout: 60, givenUp: [B] });
         expect(cluster.notes("sync")).toEqual({});
     });

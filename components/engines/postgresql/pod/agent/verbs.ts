@@ -9,6 +9,7 @@ import { messageOf } from "../../../../pod/log";
 import { within } from "../../../../pod/wait";
 import type { Network } from "../network";
 import type { AgentPart } from "../plans";
+import { stopsWrites } from "../upgrade/steps";
 import { reloadIfChanged } from "./configuration";
 import { type Context, contextOf } from "./context";
 import { Follower } from "./follower";
@@ -59,7 +60,8 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
             bootstrap: () => completeForming(context),
             promote: async () => {
                 const isAllowed = await mayPromote(context);
-                if (!isAllowed) refusedAt = clock.now();
+                // During a major upgrade a refusal is no problem to report.
+                if (!isAllowed && !stopsWrites(member.record)) refusedAt = clock.now();
                 return isAllowed;
             },
             // Patroni's on_start and on_role_change, with the arguments ACTION ROLE SCOPE.

@@ -96,6 +96,12 @@ async function giveUp(cluster: Cluster): Promise<true> {
             `${unready} may have the newest data, and its server does not run yet. Wait for it, or scale its StatefulSet to 0 if it is broken`,
         );
     }
+    const [diverged] = view.aheadOnOlderTimeline;
+    if (diverged !== undefined) {
+        throw new Error(
+            `${diverged} could be promoted, although it lacks the writes since an earlier failover. Stop it until another member leads: scale its StatefulSet to 0`,
+        );
+    }
     // Without the notes a member starts only by an election.
     if (view.runningReplicas.length === 0 && electedBy(job.record, {}) === undefined) {
         throw new Error("no member with data runs. Bring one back");
