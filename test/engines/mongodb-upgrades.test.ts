@@ -14,12 +14,13 @@ import { countingHere, differenceOf } from "../cluster/workload.js";
 
 const test = testUnless(NO_MICROMAMBA);
 const at = (version: string) => ({ version, image: mongodbImage(version) });
+const FIRST = at("7.0.34");
 const { engine, container, config } = mongodb;
 const trial = openTrial({
     cluster: "series",
     images: [engine],
     container,
-    config: { ...config, engine, ...at("7.0.34") },
+    config: { ...config, engine, ...FIRST },
 });
 const { name, namespace } = trial;
 const page = readFileSync(`${programDirectory}/docs/engines/mongodb.md`, "utf8");
@@ -45,7 +46,16 @@ async function underWrites(work: () => Promise<unknown>): Promise<void> {
 
 test("mongod may open more files than its container starts with", async () => {
     await trial.up();
-    expect(await trial.inside(trial.member("a"), "bash", "-c", "ulimit -Sn")).toBe("1024");
+    // A second container prints the limit that it starts with. `kubectl exec` cannot: runc 1.1 gives its process the soft or the hard
+    // limit by chance (https://github.com/opencontainers/runc/issues/4195).
+    const pod = `${trial.member("a")}-0`;
+    await namespace.kubectl(
+        ...["debug", pod, "-c", "limit", "--profile=restricted", `--image=${FIRST.image}`],
+        ...["--", "bash", "-c", "ulimit -Sn"],
+    );
+    const limit = () => namespace.kubectl("logs", pod, "-c", "limit");
+    await eventually("the limit in the container's log", 60, async () => (await limit()) !== "");
+    expect(await limit()).toBe("1024");
     expect(await trial.inside(trial.member("a"), "cat", "/proc/1/limits")).toMatch(
         /Max open files +(\d+) +\1 /,
     );
