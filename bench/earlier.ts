@@ -12,7 +12,6 @@ export const earlier: Section = {
         `This version runs beside commit ${WITH_SCRIPTS}, in which pods ran shell scripts. Both have the same configuration and the same sandbox.`,
         "Forming and the write gaps are measured as in their own sections.",
         "Pulumi's state is the output of `pulumi stack export` after forming, without indentation.",
-        "In the run on commit f9f2c71c, PostgreSQL's ratio for killed processes is not valid. Its rounds killed the same pod again, and both versions took either 6 to 7 s or 21 to 24 s.",
     ],
     run: async (run, atEnd) => {
         const version = await earlierVersion(WITH_SCRIPTS);
