@@ -115,13 +115,18 @@ export class View {
     /** The replicas that Patroni could promote although another one has a newer timeline. It compares only positions in the WAL. */
     public get aheadOnOlderTimeline(): string[] {
         const replicas = [...this.statuses.values()].filter(isRunningReplica);
-        const newest = Math.max(...replicas.map(({ timeline }) => timeline ?? 0));
+        const newest = this.newestTimelineOf(this.runningReplicas);
         const end = Math.max(
             ...replicas.filter(({ timeline }) => timeline === newest).map(endOfWal),
         );
         return replicas
             .filter((each) => (each.timeline ?? newest) < newest && endOfWal(each) >= end)
             .map(nameOf);
+    }
+
+    /** The highest timeline that one of these members reports; 0 if none reports one. */
+    public newestTimelineOf(members: readonly string[]): number {
+        return Math.max(0, ...members.map((member) => this.statusOf(member)?.timeline ?? 0));
     }
 
     /** Whether only this member has the priority of the preferred leader (agent/configuration.ts). */

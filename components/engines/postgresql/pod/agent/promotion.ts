@@ -20,21 +20,22 @@ const QUERY_SECONDS = 5;
 const IS_AT_END = `SELECT pg_last_wal_receive_lsn() IS NOT NULL OR EXISTS (
     SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval') AS "isAtEnd"`;
 
-export async function mayPromote(context: Context): Promise<boolean> {
+/** Resolves to the reason for a refusal, or to `undefined` if this member may be promoted. */
+export async function whyNotPromoted(context: Context): Promise<"upgrade" | "votes" | undefined> {
     const { member, clock } = context;
     let cause = "";
     const outcome = await waitFor({ seconds: VOTE_SECONDS, every: 0.5, clock }, () =>
         winsVote(context).catch((error: unknown) => void (cause = ` (${messageOf(error)})`)),
     );
-    if (outcome === true) return true;
+    if (outcome === true) return undefined;
     if (outcome === "upgrade") {
         member.log(`${member.name} is not promoted: the primary has stopped for a major upgrade`);
-        return false;
+        return "upgrade";
     }
     member.log(
         `${member.name} is not promoted: members that are away or ahead of it may have acknowledged writes that it lacks${cause}`,
     );
-    return false;
+    return "votes";
 }
 
 async function winsVote(context: Context): Promise<boolean | "upgrade"> {

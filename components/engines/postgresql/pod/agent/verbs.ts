@@ -9,14 +9,13 @@ import { messageOf } from "../../../../pod/log";
 import { within } from "../../../../pod/wait";
 import type { Network } from "../network";
 import type { AgentPart } from "../plans";
-import { stopsWrites } from "../upgrade/steps";
 import { reloadIfChanged } from "./configuration";
 import { type Context, contextOf } from "./context";
 import { Follower } from "./follower";
 import { Leader, LEADER_SECONDS } from "./leader";
 import { observe } from "./observe";
 import { obstacles } from "./obstacles";
-import { mayPromote } from "./promotion";
+import { whyNotPromoted } from "./promotion";
 import { completeForming, start } from "./start";
 import { stopVerbs } from "./stop";
 import { Upgrades } from "./upgrade";
@@ -59,10 +58,10 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
         hooks: {
             bootstrap: () => completeForming(context),
             promote: async () => {
-                const isAllowed = await mayPromote(context);
+                const refusal = await whyNotPromoted(context);
                 // During a major upgrade a refusal is no problem to report.
-                if (!isAllowed && !stopsWrites(member.record)) refusedAt = clock.now();
-                return isAllowed;
+                if (refusal === "votes") refusedAt = clock.now();
+                return refusal === undefined;
             },
             // Patroni's on_start and on_role_change, with the arguments ACTION ROLE SCOPE.
             role: ([, role]) => {

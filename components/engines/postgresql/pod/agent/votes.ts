@@ -83,6 +83,6 @@ export function missingVoters(
     view: View,
 ): string[] {
     if (votersOf(sync).length > 0) return [];
-    const newest = Math.max(...others.map((member) => view.statusOf(member)!.timeline ?? 0));
+    const newest = view.newestTimelineOf(others);
     return others.filter((member) => (view.statusOf(member)!.timeline ?? newest) === newest);
 }
