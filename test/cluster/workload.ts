@@ -81,14 +81,19 @@ export function countingHere(client: EngineClient): CountingClient {
     };
 }
 
+/** What has happened to the writes, or to the reads. */
+class Tally {
+    public failed = 0;
+    /** Longest time without a success, in milliseconds. */
+    public gap = 0;
+    public readonly messages = new Set<string>();
+}
+
 /** A running workload. */
 export class Workload {
     private readonly ids: number[] = [];
-    private readonly failures = new Set<string>();
-    private failed = 0;
-    private failedReads = 0;
-    private gap = 0;
-    private readGap = 0;
+    private readonly writes = new Tally();
+    private readonly reads = new Tally();
     private stopping = false;
     private readonly running: Promise<unknown>;
 
@@ -136,7 +141,7 @@ export class Workload {
         const before = this.count();
         if (await waitFor({ seconds, every: INTERVAL / 1000 }, () => this.count() > before)) return;
         throw new Error(
-            `Writes did not continue within ${seconds} s. ${before} were acknowledged, and ${this.failed} failed: ${[...this.failures].join("; ")}`,
+            `Writes did not continue within ${seconds} s. ${before} were acknowledged, and ${this.writes.failed} failed: ${[...this.writes.messages].join("; ")}`,
         );
     }
 
@@ -155,55 +160,53 @@ export class Workload {
     private report(): Report {
         return {
             acknowledged: this.ids.length,
-            failed: this.failed,
-            longestGap: this.gap,
-            longestReadGap: this.readGap,
-            failedReads: this.failedReads,
+            failed: this.writes.failed,
+            longestGap: this.writes.gap,
+            longestReadGap: this.reads.gap,
+            failedReads: this.reads.failed,
             ids: this.ids,
-            failures: [...this.failures],
+            failures: [...this.writes.messages],
         };
     }
 
-    private async writeLoop(): Promise<void> {
-        let session: Session | undefined;
-        let last = performance.now();
-        while (!this.stopping) {
+    private writeLoop(): Promise<void> {
+        return this.repeat(this.hosts.write, INTERVAL, this.writes, async (session) => {
             const id = this.newId();
-            try {
-                session ??= await this.client.connect(this.hosts.write);
-                await session.write(id);
-                this.ids.push(id);
-                this.gap = Math.max(this.gap, performance.now() - last);
-                last = performance.now();
-            } catch (error) {
-                this.failed++;
-                this.failures.add(messageOf(error));
-                await session?.close().catch(() => undefined);
-                session = undefined;
-            }
-            await sleep(INTERVAL);
-        }
-        // If a workload ends in a gap, the gap is at least this long.
-        this.gap = Math.max(this.gap, performance.now() - last);
-        await session?.close().catch(() => undefined);
+            await session.write(id);
+            this.ids.push(id);
+        });
     }
 
-    private async readLoop(): Promise<void> {
+    private readLoop(): Promise<void> {
+        return this.repeat(this.hosts.read, 10 * INTERVAL, this.reads, (session) => session.read());
+    }
+
+    /** Repeats a request until the workload stops. After a failure it connects again. */
+    private async repeat(
+        host: string,
+        pause: number,
+        tally: Tally,
+        request: (session: Session) => Promise<void>,
+    ): Promise<void> {
         let session: Session | undefined;
         let last = performance.now();
+        const noteGap = () => (tally.gap = Math.max(tally.gap, performance.now() - last));
         while (!this.stopping) {
             try {
-                session ??= await this.client.connect(this.hosts.read);
-                await session.read();
-                this.readGap = Math.max(this.readGap, performance.now() - last);
+                session ??= await this.client.connect(host);
+                await request(session);
+                noteGap();
                 last = performance.now();
-            } catch {
-                this.failedReads++;
+            } catch (error) {
+                tally.failed++;
+                tally.messages.add(messageOf(error));
                 await session?.close().catch(() => undefined);
                 session = undefined;
             }
-            await sleep(10 * INTERVAL);
+            await sleep(pause);
         }
+        // If a workload ends in a gap, the gap is at least this long.
+        noteGap();
         await session?.close().catch(() => undefined);
     }
 }

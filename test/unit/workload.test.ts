@@ -22,6 +22,19 @@ test("a gap that lasts longer than the action is measured to its end", async () 
     expect((await afterOutage(2000)).longestGap).toBeGreaterThanOrEqual(2000);
 });
 
+test("a gap of the reads that is still open at the end is measured", async () => {
+    const nothing = () => Promise.resolve();
+    const session = {
+        write: nothing,
+        read: () => Promise.reject(new Error("refused")),
+        ids: () => Promise.resolve([]),
+        close: nothing,
+    };
+    const client: EngineClient = { connect: () => Promise.resolve(session), prepare: nothing };
+    const report = await Workload.during(client, { write: "", read: "" }, nothing);
+    expect(report.longestReadGap).toBeGreaterThanOrEqual(1500);
+});
+
 test("writes before an action do not prove that writes continue after it", async () => {
     await expect(afterOutage(Infinity, 0.1)).rejects.toThrow(
         /^Writes did not continue within 0.1 s. [1-9]\d* were acknowledged, and \d+ failed: read-only$/,
