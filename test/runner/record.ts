@@ -1,6 +1,6 @@
 // The record of the whole lists: the last result of each test file and benchmark. It is committed, and docs/conformance.md is made from it.
 import { execa } from "execa";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { BENCHMARKS, filesOf, LISTS, ROOT } from "../lists.js";
 
@@ -86,17 +86,32 @@ const importsOf = (file: string): string[] =>
         .map(([, name]) => path.join(path.dirname(file), `${name!}.ts`))
         .filter((name) => /^(test|bench)\//.test(name) && existsSync(path.join(ROOT, name)));
 
-/** What a file's result depends on: the product, all that the file imports from test/ and bench/, and the page of a tutorial. */
+/** The pages whose commands a file runs. Their paths end a string in it. */
+const pagesOf = (file: string): string[] =>
+    readFileSync(path.join(ROOT, file), "utf8").match(/docs\/[\w/-]+\.md(?=["`]\s*[,)])/g) ?? [];
+
+/** The files of `make verify` and `make verify-gke`. Their tests start them as programs. */
+const programsOf = (file: string): string[] =>
+    (/\/verify(-gke)?\.test\.ts$/.test(file) ? ["test/verify", "test/verify-gke"] : []).flatMap(
+        (folder) =>
+            readdirSync(path.join(ROOT, folder))
+                .filter((name) => name.endsWith(".ts"))
+                .map((name) => `${folder}/${name}`),
+    );
+
+/** What a file's result depends on: the product, the Makefile, and all in test/, bench/ and docs/ that the file imports, starts or reads. */
 function sourcesOf(file: string): string[] {
     // These read pages, scripts and workflows. The empty text is the start of every path.
     if (READING_LISTS.some((list) => RECORDED[list]!.includes(file))) return [""];
-    const files = new Set([file]);
+    const files = new Set([file, ...programsOf(file)]);
     for (const each of files) for (const name of importsOf(each)) files.add(name);
-    const page = file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md");
     return [
         ...PRODUCT,
+        "Makefile",
         ...files,
-        page,
+        ...[...files].flatMap(pagesOf),
+        file.replace(/^test(\/tutorials\/.*)\.test\.ts$/, "docs$1.md"),
+        ...(file.startsWith("bench/") ? ["bench/main.ts"] : []),
         ...(file.endsWith("/workflow.test.ts") ? [".github/"] : []),
     ];
 }

@@ -2,7 +2,7 @@
 import { execa } from "execa";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ConformanceRecord, Step } from "../cluster/conformance-record.js";
 import { conformancePage } from "../runner/page.js";
@@ -219,10 +219,19 @@ test("a file is proven only by a pass on committed code, until the product or th
         ["test/site/site.test.ts", "docs/tls.md"],
         ["test/unit/readme.test.ts", "site/index.md"],
         ["test/platforms/workflow.test.ts", ".github/workflows/images.yaml"],
+        ["test/faults/alerts.test.ts", "docs/alerts.md"],
+        ["test/faults/habits.test.ts", "docs/import.md"],
+        ["test/engines/mongodb-upgrades.test.ts", "docs/engines/mongodb.md"],
+        ["test/library/options.test.ts", "docs/library.md"],
+        ["test/platforms/workflow.test.ts", "docs/kine.md"],
+        ["test/platforms/verify.test.ts", "test/verify/main.ts"],
+        ["test/platforms/verify-gke.test.ts", "test/cluster/conformance.ts"],
+        ["test/tutorials/mysql.test.ts", "Makefile"],
+        ["bench/kine.ts", "bench/main.ts"],
         ["bench/kine.ts", "scripts/load-typescript.cjs"],
     ] as const) {
         const passed = { [file]: { ...GREEN, commit: await git("rev-parse", "HEAD") } };
-        await add(`docs/conformance/${basename(source)}`);
+        await add(`docs/conformance/${source}`);
         expect(await unprovenFiles(passed, cwd)).not.toContain(file);
         await add(source);
         expect(await unprovenFiles(passed, cwd)).toContain(file);

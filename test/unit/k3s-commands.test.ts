@@ -1,13 +1,7 @@
 // The commands of docs/kine.md that configure K3s. Every program in them is a stub, so this tests only where they stop.
 import { execa } from "execa";
-import { readFileSync } from "node:fs";
-import path from "node:path";
 import { expect, test } from "vitest";
-import { ROOT } from "../lists.js";
-
-const [, commands] = /^## K3s$[^]*?^```sh\n([^]*?)^```/m.exec(
-    readFileSync(path.join(ROOT, "docs/kine.md"), "utf8"),
-)!;
+import { k3sCommands } from "../workflow/k3s.js";
 
 /** `sudo` prints the file that it would write. */
 const STUBS = `
@@ -19,7 +13,7 @@ sudo() { cat >/dev/null; basename "\${@: -1}"; }
 `;
 
 async function runWith(change: string) {
-    const script = [STUBS, change, commands!].join("\n");
+    const script = [STUBS, change, k3sCommands()].join("\n");
     const { failed, stdout } = await execa("bash", ["-c", script], { reject: false, lines: true });
     return { failed, written: stdout };
 }

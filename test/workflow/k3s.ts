@@ -29,13 +29,16 @@ export interface SecondKubernetes {
 
 const FIRST = "kubectl --namespace orders";
 
+/** The commands of docs/kine.md that configure K3s. */
+export const k3sCommands = (): string =>
+    /^## K3s$[^]*?^```sh\n([^]*?)^```/m.exec(
+        readFileSync(path.join(ROOT, "docs/kine.md"), "utf8"),
+    )![1]!;
+
 /** K3s as a service of this machine. */
 export const K3S: SecondKubernetes = {
     start: async (type) => {
-        const [, commands] = /^## K3s$[^]*?^```sh\n([^]*?)^```/m.exec(
-            readFileSync(path.join(ROOT, "docs/kine.md"), "utf8"),
-        )!;
-        await type(`set -e; PATH=$PWD/node_modules/.bin:$PATH\n${commands!}`);
+        await type(`set -e; PATH=$PWD/node_modules/.bin:$PATH\n${k3sCommands()}`);
         // The runner reaches a Service of kind through a node.
         const address = await type(
             `${FIRST} get service orders-kine --output 'jsonpath={.spec.clusterIP}'`,
