@@ -1600,6 +1600,7 @@
 
 - kind: none
   for:
+    - system user
     - the pooler
     - password of …
     - accepts writes

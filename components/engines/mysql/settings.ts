@@ -98,6 +98,10 @@ const BOUND: Readonly<Record<string, readonly [taken: (value: string) => boolean
         isOn,
         "must be ON: it lists the members of the cluster, and without it no member can join",
     ],
+    performance_schema_show_processlist: [
+        (value) => /^(off|false|0)$/i.test(value),
+        "must be OFF: the server would hide who runs an event, and the event of a removed user would go on",
+    ],
     // With PAD_CHAR_TO_FULL_LENGTH the primary of a group does not find its entries in its own tables, and stays read-only (seen on 9.7.4).
     // A number can include this mode, too.
     sql_mode: [

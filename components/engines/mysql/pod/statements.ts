@@ -2,7 +2,6 @@
 
 import type { Pod } from "../../../pod/pod";
 import { type Clock, waitFor } from "../../../pod/wait";
-import { APPLIER_USER } from "./accounts";
 import { literal, runAll, type Sql } from "./connection";
 import { SQL_PORT } from "./plans";
 import { formatTransactions, type Transactions } from "./transactions";
@@ -76,29 +75,6 @@ export async function catchUp(sql: Sql, to: Transactions, seconds: number): Prom
     const wait = `WAIT_FOR_EXECUTED_GTID_SET(${literal(formatTransactions(to))}, ${seconds})`;
     const [row] = await sql<{ isLate: number }>(`SELECT ${wait} AS isLate`, 2 * seconds);
     if (row?.isLate !== 0) throw new Error("is still behind the primary");
-}
-
-/** The condition for the connections of all applications. */
-export const CLIENTS = `user NOT IN ('root', 'quorum', 'replication', 'clone', '${APPLIER_USER}', 'system user', 'event_scheduler') AND user NOT LIKE 'mysql.%'`;
-
-/** The ids of the connections that meet a condition. */
-export async function connections(sql: Sql, condition: string, schema = "performance_schema") {
-    const query = `SELECT id AS id FROM ${schema}.processlist WHERE ${condition}`;
-    return (await sql<{ id: number }>(query)).map(({ id }) => id);
-}
-
-/**
- * Ends the connections and the running events that meet a condition. One may have ended by itself since the query. Only performance_schema
- * knows the user of a connection inside a trigger, and only information_schema knows that of an event [measured: 9.7.4].
- */
-export async function disconnect(sql: Sql, condition: string): Promise<void> {
-    const kill = async (ids: readonly number[]) => {
-        for (const id of ids) await sql(`KILL ${id}`).catch(() => undefined);
-    };
-    await kill(await connections(sql, condition));
-    await kill(
-        await connections(sql, `command = 'Connect' AND ${condition}`, "information_schema"),
-    );
 }
 
 /** Adds the scheduled events that are really disabled to their list (agent/events.ts). It writes nothing if the list has all of them. */

@@ -12,9 +12,14 @@ const TWO = { members: [A, B] };
 describe("a member that leaves", () => {
     test("is retired when it no longer replicates, even if its machine and its pod are gone", async () => {
         const scene = new MysqlScene("async");
-        scene.imitation.set(C, AWAY).on(A, /Binlog Dump/, [{ id: 41 }]);
+        scene.imitation.set(C, AWAY).on(A, /processlist/, [
+            { Id: 40, User: "app", Command: "Query" },
+            { Id: 41, User: "replication", Command: "Binlog Dump GTID" },
+        ]);
         expect((await scene.update(TWO)).hasSucceeded).toBe(true);
-        expect(scene.imitation.changes).toContain(`${A}: KILL 41`);
+        expect(scene.imitation.changes.filter((line) => line.includes("KILL"))).toEqual([
+            `${A}: KILL 41`,
+        ]);
         expect(scene.deleted).toEqual([`pods/${C}-0`]);
         expect(scene.api.record.retired).toEqual([C]);
     });
@@ -68,7 +73,10 @@ describe("a switchover", () => {
         const scene = ledByB();
         let atClosing: unknown;
         scene.imitation
-            .on(B, /processlist WHERE user NOT IN/, [{ id: 7 }])
+            .on(B, /processlist/, [
+                { Id: 6, User: "quorum", Command: "Query" },
+                { Id: 7, User: "app", Command: "Sleep" },
+            ])
             .on(
                 B,
                 /super_read_only=ON/,
@@ -140,7 +148,7 @@ describe("a switchover", () => {
         ],
     ])("is taken back if the primary %s", async (_, prepare, refusal) => {
         const scene = ledByB();
-        scene.imitation.on(B, /innodb_trx/, [
+        scene.imitation.on(B, /open for/, [
             { text: "app@10.1.1.1:5 (connection 77, open for 400 s)" },
         ]);
         prepare(scene);

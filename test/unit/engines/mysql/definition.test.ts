@@ -137,6 +137,7 @@ describe("settings", () => {
         ["lower_case_table_names", "2", "must be 0"],
         ["max_connections", "1", "must be at least 20"],
         ["sql_mode", "ANSI,PAD_CHAR_TO_FULL_LENGTH", "with that mode a group accepts no writes"],
+        ["performance_schema_show_processlist", "ON", "the event of a removed user would go on"],
         ["sql_mode", "2147483648", "with that mode a group accepts no writes"],
         ["disabled_storage_engines", "MyISAM,InnoDB", "must not have InnoDB"],
         ["default_storage_engine", "MyISAM", "must be InnoDB"],

@@ -134,16 +134,40 @@ describe("leadership", () => {
         [AWAY.failure, "it does not say which"],
     ])("stays while transactions may be open: %#", async (answer, named) => {
         const scene = ledByB();
-        scene.imitation.on(B, /innodb_trx/, answer);
+        scene.imitation.on(B, /open for/, answer);
         expect((await scene.update()).output).toMatch(
             new RegExp(`REFUSED: leadership stays with ${B}.*${named}`),
         );
         expect(scene.imitation.whoGot(MOVES)).toEqual([]);
     });
 
+    test.each(KINDS)(
+        "is not taken from the record while the server denies it (%s)",
+        async (kind) => {
+            const { output } = await new MysqlScene(kind).letLead(B).update();
+            expect(output).toContain(`REFUSED: ${A} does not lead within 100 seconds`);
+            expect(output).not.toContain(`${A} leads`);
+        },
+    );
+
+    test.each(KINDS)(
+        "moves back if the record names the real leader only later (%s)",
+        async (kind) => {
+            const scene = new MysqlScene(kind).letLead(B);
+            scene.imitation.on(A, /AS (isOwn|executed)/, () => {
+                if (scene.clock.now() > 3 && !scene.imitation.get(B).isReadOnly)
+                    scene.api.setRecord({ primary: B });
+                return undefined;
+            });
+            const { output, hasSucceeded } = await scene.update();
+            expect(output).toContain(`move leadership from ${B} to ${A}`);
+            expect([hasSucceeded, scene.imitation.get(A).isReadOnly]).toEqual([true, false]);
+        },
+    );
+
     test("stays if a newer update has made another plan meanwhile", async () => {
         const scene = ledByB();
-        scene.imitation.on(B, /innodb_trx/, () => {
+        scene.imitation.on(B, /open for/, () => {
             scene.api.setRecord({ plan: "new" });
             return [];
         });

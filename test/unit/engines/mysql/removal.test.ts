@@ -60,7 +60,7 @@ describe("a member that stops while the whole database is removed", () => {
     test("cuts off clients whose transactions keep the primary open", async () => {
         const scene = new MysqlScene("async", CLOSING);
         scene.imitation
-            .on(B, /performance_schema.processlist/, [{ id: 41 }])
+            .on(B, /performance_schema.processlist/, [{ Id: 41, User: "app", Command: "Query" }])
             .on(B, /super_read_only=ON/, () => {
                 if (scene.imitation.whoGot(/KILL/).length === 0)
                     throw serverError(1205, "Lock wait timeout");

@@ -8,7 +8,8 @@ import { SETTLING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import type { Servers } from "../servers";
 import { leadsGroup } from "../state";
-import { CLIENTS, disconnect, endWrites } from "../statements";
+import { disconnect, isClient } from "../sessions";
+import { endWrites } from "../statements";
 import { isClosed } from "../transactions";
 import type { OwnServer } from "./own-server";
 
@@ -115,7 +116,7 @@ async function closePrimary(
         await servers.change(primary, (sql) => endWrites(sql, member.pod.clock, OPEN_SECONDS));
     } catch (error) {
         say(`clients keep ${primary} from closing, and are disconnected: ${messageOf(error)}`);
-        return servers.ask(primary, (sql) => disconnect(sql, CLIENTS));
+        return servers.ask(primary, (sql) => disconnect(sql, isClient));
     }
     const time = /^[1-9]\d*$/.test(closing) ? Number(closing) : Math.floor(Date.now() / 1000);
     await servers.change(primary, (sql) => markClosed(sql, time));

@@ -5,12 +5,11 @@ import { literal, runAll, type Sql } from "../connection";
 import { markOpened } from "../marks";
 import { ROUTING_SECONDS, SQL_PORT } from "../plans";
 import { placeOf } from "../queries";
+import { disconnect, isClient } from "../sessions";
 import {
     authorityFile,
     catchUp,
-    CLIENTS,
     closeForWrites,
-    disconnect,
     groupSettings,
     makePrimary,
     recoveryAccount,
@@ -104,11 +103,11 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
             return closeForSuccessor(sql, own, step);
         case "disconnect the clients":
             await pod.clock.sleep(ROUTING_SECONDS);
-            await disconnect(sql, CLIENTS);
+            await disconnect(sql, isClient);
             if (own.member.isStopping) return;
             // A slow kube-proxy has sent some of them here again, and this server goes on running.
             await pod.clock.sleep(SLOW_ROUTING_SECONDS);
-            return disconnect(sql, CLIENTS);
+            return disconnect(sql, isClient);
         case "catch up":
             return catchUp(sql, step.to, CATCH_UP_SECONDS);
     }

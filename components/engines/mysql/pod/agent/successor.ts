@@ -6,7 +6,8 @@ import type { Sql } from "../connection";
 import { blockersOf, describeBlocker } from "../locks";
 import { ROUND_SECONDS } from "../plans";
 import { importsOf, serverOf } from "../queries";
-import { catchUp, CLIENTS, disconnect, endWrites, preparedOf } from "../statements";
+import { disconnect, isClient } from "../sessions";
+import { catchUp, endWrites, preparedOf } from "../statements";
 import type { Successor } from "./decide/steps";
 import { tendEvents } from "./events";
 import type { OwnServer } from "./own-server";
@@ -48,7 +49,7 @@ export async function closeForSuccessor(
     await endWrites(sql, pod.clock, CLOSING_SECONDS).catch(async (error: unknown) => {
         if (!next.endsSessions) throw error;
         own.member.log("clients keep the server from closing: they are disconnected");
-        await disconnect(sql, CLIENTS);
+        await disconnect(sql, isClient);
         await endWrites(sql, pod.clock, CLOSING_SECONDS);
     });
     await awaitSuccessor(sql, own, next);

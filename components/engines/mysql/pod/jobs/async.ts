@@ -10,7 +10,8 @@ import { runAll } from "../connection";
 import { blockersOf, endSessions } from "../locks";
 import { CAUGHT_UP_SECONDS, SETTLING_SECONDS } from "../plans";
 import { serverOf } from "../queries";
-import { CLIENTS, catchUp, disconnect, endWrites } from "../statements";
+import { disconnect, isClient, openTransactionsOf, type Process } from "../sessions";
+import { catchUp, endWrites } from "../statements";
 import { includes } from "../transactions";
 import {
     awaitNoLocks,
@@ -19,7 +20,7 @@ import {
     type Context,
     hasEntered,
     isGivenUp,
-    openTransactionsOf,
+    leadsAlready,
     progressOf,
     refuseIfImporting,
     type Replication,
@@ -46,7 +47,7 @@ export function asyncReplication(context: Context): Replication {
         // replicas are disconnected. Those that run connect again within seconds.
         async shutOut(member) {
             if (!(await servers.isReachable(member))) {
-                await tryToDisconnect(context, job.record.primary, "command LIKE 'Binlog Dump%'");
+                await tryToDisconnect(context, job.record.primary, isReplica);
             }
             await restartPod(job, member);
         },
@@ -66,8 +67,13 @@ export function asyncReplication(context: Context): Replication {
     };
 }
 
-const tryToDisconnect = ({ servers }: Context, member: string, condition: string): Promise<void> =>
-    servers.ask(member, (sql) => disconnect(sql, condition)).catch(() => undefined);
+const isReplica = ({ Command }: Process): boolean => Command.startsWith("Binlog Dump");
+
+const tryToDisconnect = (
+    { servers }: Context,
+    member: string,
+    meets: (process: Process) => boolean,
+): Promise<void> => servers.ask(member, (sql) => disconnect(sql, meets)).catch(() => undefined);
 
 const holdsData = async (context: Context, member: string): Promise<boolean> =>
     (await hasEntered(context, member)) &&
@@ -126,11 +132,10 @@ async function lead(context: Context): Promise<void> {
     const { job, servers } = context;
     const { primary } = job.plan;
     // No agent hands back to a member that an earlier update preferred (../agent/decide/handover.ts).
-    const { primary: old, switchover } = await job.changeRecord({ preferred: "" });
-    if (old === primary && switchover === "") {
-        job.log(`${primary} leads`);
-        return;
-    }
+    await job.changeRecord({ preferred: "" });
+    const isOpen = async (member: string) => !(await servers.stateOf(member)).isReadOnly;
+    if (job.record.switchover === "" && (await leadsAlready(context, isOpen))) return;
+    const { primary: old, switchover } = job.record;
     await job.step(`move leadership from ${old} to ${primary}`);
     await awaitState(context, primary);
     const state = await job.waitUpTo(RESTART_SECONDS, `${old} does not answer`, () =>
@@ -177,7 +182,7 @@ async function switchOver(context: Context, old: string): Promise<void> {
         await servers.change(old, (sql) => endWrites(sql, job.pod.clock), SWITCHOVER_SECONDS);
     } catch {
         await takeBack();
-        const open = await openTransactionsOf(context, old).catch(() => []);
+        const open = await servers.ask(old, openTransactionsOf).catch(() => []);
         throw new Refused(
             `leadership stays with ${old}, which cannot be closed for writes while clients have transactions open` +
                 `${open.length > 0 ? `: ${open.join(", ")}` : ""}. End them (KILL on ${old}; XA RECOVER lists prepared ones), and run pulumi up again.`,
@@ -195,7 +200,7 @@ async function switchOver(context: Context, old: string): Promise<void> {
     await openForWrites(context, primary);
     await job.changeRecord({ switchover: "", ...(await servers.ledBy(primary)) });
     // Clients that stay connected to the old primary would get read-only errors for ever.
-    await tryToDisconnect(context, old, CLIENTS);
+    await tryToDisconnect(context, old, isClient);
     job.log(`${primary} leads, with every transaction of ${old}`);
 }
 

@@ -9,6 +9,7 @@ import { errorNumber } from "../connection";
 import { MAX_LAG_SECONDS } from "../plans";
 import { placeOf, serverOf, textsOf } from "../queries";
 import { isDenied } from "../servers";
+import { openTransactionsOf } from "../sessions";
 import { isOnline, leadsGroup } from "../state";
 import { makePrimary, startGroup } from "../statements";
 import {
@@ -16,7 +17,7 @@ import {
     awaitState,
     type Context,
     hasEntered,
-    openTransactionsOf,
+    leadsAlready,
     refuseIfImporting,
     type Replication,
     type Running,
@@ -158,12 +159,13 @@ async function giveUp(
 async function lead(context: Context): Promise<void> {
     const { job, servers } = context;
     const { primary, timeout } = job.plan;
-    const { primary: old } = await job.readRecord();
-    if (old === primary) {
-        job.log(`${primary} leads`);
+    if (
+        await leadsAlready(context, async (member) =>
+            leadsGroup(await servers.ask(member, placeOf)),
+        )
+    )
         return;
-    }
-    await job.step(`move leadership from ${old} to ${primary}`);
+    await job.step(`move leadership from ${job.record.primary} to ${primary}`);
     await job.await(`${primary} is not online in the group`, () => isInGroup(context, primary));
     await awaitRoom(job, primary);
     await awaitNoLocks(context);
@@ -182,13 +184,12 @@ async function lead(context: Context): Promise<void> {
     job.log(`${primary} leads`);
 }
 
-async function awaitNoOpenTransactions(context: Context): Promise<void> {
-    const { job } = context;
+async function awaitNoOpenTransactions({ job, servers }: Context): Promise<void> {
     let open = ["it does not say which"];
     const isQuiet = await job.waitUpTo(
         OPEN_SECONDS,
         () => `clients have transactions open on ${job.record.primary}`,
-        async () => (open = await openTransactionsOf(context, job.record.primary)).length === 0,
+        async () => (open = await servers.ask(job.record.primary, openTransactionsOf)).length === 0,
     );
     if (isQuiet) return;
     const { primary } = job.record;

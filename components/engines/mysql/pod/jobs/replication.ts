@@ -62,14 +62,23 @@ FROM performance_schema.clone_progress WHERE stage = 'FILE COPY' AND state = 'In
 export const progressOf = ({ servers }: Context, member: string): Promise<string | undefined> =>
     servers.ask(member, async (sql) => (await textsOf(sql, COPIED))[0]);
 
-const OPEN_TRANSACTIONS = `SELECT CONCAT(p.user, '@', p.host,
-    ' (connection ', p.id, ', open for ', TIMESTAMPDIFF(SECOND, t.trx_started, NOW()), ' s)') AS text
-FROM information_schema.innodb_trx t JOIN performance_schema.processlist p ON p.id = t.trx_mysql_thread_id
-WHERE t.trx_started < NOW() - INTERVAL 5 SECOND AND p.user NOT IN ('system user', 'event_scheduler')`;
-
-/** The clients that have had a transaction open for more than 5 s. */
-export const openTransactionsOf = ({ servers }: Context, member: string): Promise<string[]> =>
-    servers.ask(member, (sql) => textsOf(sql, OPEN_TRANSACTIONS));
+/**
+ * Whether the preferred member leads already. The record may still name a member that has just lost the leadership. So this waits until
+ * that member's server confirms it, or the record names another one.
+ */
+export async function leadsAlready(
+    { job }: Context,
+    confirms: (member: string) => Promise<boolean>,
+): Promise<boolean> {
+    const { primary } = job.plan;
+    await job.await(
+        `${primary} does not lead`,
+        async () => (await job.lookAtRecord()).primary !== primary || confirms(primary),
+    );
+    if (job.record.primary !== primary) return false;
+    job.log(`${primary} leads`);
+    return true;
+}
 
 /** How long the job waits for the end of locks on the next primary, in seconds. */
 const LOCKED_SECONDS = 60;

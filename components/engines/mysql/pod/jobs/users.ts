@@ -8,7 +8,7 @@ import type { UsersVerbs } from "../../../../pod/jobs/verbs";
 import { exactly } from "../accounts";
 import { literal, type Sql } from "../connection";
 import { type Servers, WRITE_SERVICE } from "../servers";
-import { connections, disconnect } from "../statements";
+import { disconnect, idsOf, type Process } from "../sessions";
 import { accepts, accountOf, NOTES, setPassword } from "./logins";
 
 /** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
@@ -39,11 +39,12 @@ const ACCOUNTS = `SELECT u.user AS name, CASE WHEN note IS NULL THEN '' WHEN db 
 
 /** A login that began before its account was locked succeeds afterwards, and lacks its name until then. Other logins get a second to end. */
 async function endSlowLogins(sql: Sql): Promise<void> {
-    const isLogin = "(user = 'unauthenticated user' OR command = 'Change user')";
-    const begun = await connections(sql, isLogin);
+    const isLogin = ({ User, Command }: Process) =>
+        User === "unauthenticated user" || Command === "Change user";
+    const begun = await idsOf(sql, isLogin);
     if (begun.length === 0) return;
     await sql("DO SLEEP(1)");
-    await disconnect(sql, `${isLogin} AND id IN (${begun.join()})`);
+    await disconnect(sql, (process) => isLogin(process) && begun.includes(process.Id));
 }
 
 export function usersVerbs(servers: Servers): UsersVerbs {
@@ -89,7 +90,7 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         disconnect: (user, member) =>
             servers.ask(member, async (sql) => {
                 await endSlowLogins(sql);
-                await disconnect(sql, `user = ${literal(user)}`);
+                await disconnect(sql, ({ User }) => User === user);
             }),
         hasDatabase: async (name) => {
             const query = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${literal(name)}`;

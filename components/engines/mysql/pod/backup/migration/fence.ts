@@ -11,6 +11,8 @@ import { within } from "./snapshot";
 const READ_ONLY = 3989;
 /** The server has super_read_only, or read_only. */
 const SERVER_READ_ONLY = 1290;
+/** A client runs a statement with binary data or an emoji (../../sessions.ts). */
+const CANNOT_CONVERT = 3854;
 /** The session has ended, or the user lacks the privilege. The closing then names the remedy. */
 const CANNOT_KILL = [1094, 1095, 1227];
 
@@ -26,15 +28,40 @@ export const isClosed = async (session: Session): Promise<boolean> =>
             WHERE schema_name = ${quoted(session.database)}`)
     ).includes("READ ONLY=1");
 
-/** Ends the sessions of clients that hold locks in the database. Without performance_schema, those with a transaction in it. */
+/** The ids of the sessions that hold locks in the database. */
+const lockHolders = (session: Session): Promise<string[]> =>
+    session.list(`SELECT processlist_id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
+        WHERE object_schema = ${quoted(session.database)} AND lock_status = 'GRANTED'`);
+
+/** The ids of the sessions that use the database and have a transaction. All that use it, if the server cannot list its transactions. */
+async function mayHoldLocks(session: Session): Promise<string[]> {
+    const open = await session
+        .list("SELECT trx_mysql_thread_id FROM information_schema.innodb_trx")
+        .catch(tolerating(CANNOT_CONVERT));
+    return (await clientsOf(session))
+        .filter(({ id, database }) => database === session.database && (!open || open.includes(id)))
+        .map(({ id }) => id);
+}
+
+/** All other sessions, except those of replication and the one that closes the database. */
+async function clientsOf(session: Session) {
+    const own = await session.value("SELECT CONNECTION_ID()");
+    return (await session.rows("SHOW PROCESSLIST")).flatMap(
+        ([id = "", user = "", , database, , , , statement = ""]) =>
+            id === own ||
+            ["system user", APPLIER_USER].includes(user) ||
+            statement.startsWith("ALTER SCHEMA ")
+                ? []
+                : { id, database },
+    );
+}
+
+/** Ends the sessions of clients that keep the database from closing. */
 export async function endBlockers(session: Session): Promise<void> {
-    const database = quoted(session.database);
-    const ids = await session.list(`SELECT id FROM information_schema.processlist
-        WHERE user NOT IN ('system user', '${APPLIER_USER}') AND id <> CONNECTION_ID() AND IFNULL(info, '') NOT LIKE 'ALTER SCHEMA %' AND IF(@@performance_schema,
-            id IN (SELECT processlist_id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
-                WHERE object_schema = ${database} AND lock_status = 'GRANTED'),
-            db = ${database} AND id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))`);
-    for (const id of ids) {
+    const hasSchema = (await session.value("SELECT @@performance_schema")) === "1";
+    const blockers = await (hasSchema ? lockHolders : mayHoldLocks)(session);
+    for (const { id } of await clientsOf(session)) {
+        if (!blockers.includes(id)) continue;
         await session.run(`KILL ${Number(id)}`).catch(tolerating(...CANNOT_KILL));
     }
 }
