@@ -62,16 +62,23 @@ const COMPACTION = { KINE_COMPACT_TIMEOUT: "60s" };
  */
 const POLLING = { KINE_POLL_BATCH_SIZE: "100" };
 
-/** Kine's count of its queries for new rows. It makes one each second, and counts those that fail too. */
-const POLLS = `$(wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics | grep '^kine_sql_total.*AfterAll')`;
+const METRICS = `wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics`;
+/** Kine's count of its queries for new rows. It makes one each second, while it has a connection. */
+const POLLS = `$(${METRICS} | grep '^kine_sql_total.*AfterAll')`;
+/** Succeeds while the database refuses connections. A restart would not help then. */
+const IS_UNCONNECTED = `${METRICS} | grep -q '^go_sql_in_use_connections.* 0$'`;
 
 /**
- * Fails while that count stands still. The query has no time limit. If the primary's machine is lost, all watches would be silent until TCP
- * gives up, which takes 15 minutes. An image without this metric passes.
+ * Fails while a query keeps that count from rising. The query has no time limit. If the primary's machine is lost, all watches would be
+ * silent until TCP gives up, which takes 15 minutes. An image without this metric passes.
  */
 const IS_POLLING: k8s.types.input.core.v1.Probe = {
     exec: {
-        command: ["sh", "-c", `old=${POLLS}; sleep 8; [ -z "$old" ] || [ "$old" != "${POLLS}" ]`],
+        command: [
+            "sh",
+            "-c",
+            `old=${POLLS}; sleep 8; [ -z "$old" ] || [ "$old" != "${POLLS}" ] || ${IS_UNCONNECTED}`,
+        ],
     },
     periodSeconds: 10,
     timeoutSeconds: 20,
@@ -92,7 +99,7 @@ export interface KineOutput {
     /** For `kube-apiserver --etcd-servers`. */
     endpoint: pulumi.Output<string>;
     /**
-     * Lines for K3s' file /etc/rancher/k3s/config.yaml. They name {@link endpoint}, and the files of {@link certificates} in the folder
+     * Lines for K3s' file /etc/rancher/k3s/config.yaml.d/datastore.yaml. They name {@link endpoint}, and the files of {@link certificates} in the folder
      * /etc/rancher/k3s/datastore.
      */
     k3sConfig: pulumi.Output<string>;

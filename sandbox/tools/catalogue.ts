@@ -13,7 +13,9 @@ import type { Source } from "./source.js";
 const KUBERNETES_VERSION = "1.34.3";
 /** The nearest release to that of `npx pulumi` whose Go module can be had. */
 const PULUMI_VERSION = "3.260.0";
-const KINE_VERSION = "0.16.4";
+const KINE_VERSION = "0.16.10";
+/** Kine needs Go 1.26.10 or newer. */
+const KINE_TOOLCHAIN = "go1.27.3";
 /** That of Debian 13. */
 const ETCD_VERSION = "3.5.16";
 const COREDNS_VERSION = "1.13.2";
@@ -282,8 +284,9 @@ export const TOOLS: readonly Tool[] = [
             ]),
             compiled({
                 seconds: 120,
-                binaries: { kine: "github.com/k3s-io/kine" },
-                install: true,
+                binaries: { kine: "." },
+                changed: { module: `github.com/k3s-io/kine@v${KINE_VERSION}` },
+                toolchain: KINE_TOOLCHAIN,
                 tags: "nats",
                 variables: { "github.com/k3s-io/kine/pkg/version.Version": `v${KINE_VERSION}` },
             }),
@@ -297,6 +300,7 @@ export const TOOLS: readonly Tool[] = [
                 seconds: 30,
                 binaries: { "kine-yugabytedb": "." },
                 folder: KINE_YUGABYTEDB,
+                toolchain: KINE_TOOLCHAIN,
             }),
         ],
     },

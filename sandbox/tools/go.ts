@@ -16,7 +16,7 @@ interface ChangedModule {
     /** Dependency -> the version whose source is compiled in its place. All other dependencies keep their versions. */
     readonly replaced?: Readonly<Record<string, string>>;
     /** Changes the files in a copy of the module, and in the copies of the replaced dependencies. */
-    readonly prepare: (folder: string, dependencies: Readonly<Record<string, string>>) => void;
+    readonly prepare?: (folder: string, dependencies: Readonly<Record<string, string>>) => void;
 }
 
 interface Build {
@@ -27,6 +27,8 @@ interface Build {
     readonly requires?: readonly string[];
     readonly replaces?: readonly string[];
     readonly tags?: string;
+    /** A release of Go, such as `go1.27.3`, for a module that needs more than LEAST_GO. Go downloads it like a module. */
+    readonly toolchain?: string;
     /** Package variable -> value, set by the linker. */
     readonly variables?: Readonly<Record<string, string>>;
     /** Source of a main package of our own. Among the binaries, its name is ".". */
@@ -35,7 +37,7 @@ interface Build {
     readonly install?: boolean;
     /** Folder of a module in this repository, which has its own go.mod. */
     readonly folder?: string;
-    /** A module that is changed before it is built. */
+    /** A module that is built in a copy: it is changed first, or it has `replace` directives, which `go install` refuses. */
     readonly changed?: ChangedModule;
 }
 
@@ -84,7 +86,7 @@ async function compile(build: Build, { name, version, work, output }: Order): Pr
             reject: false,
             all: true,
             env: {
-                GOTOOLCHAIN: "local",
+                GOTOOLCHAIN: build.toolchain ?? "local",
                 GOFLAGS: "-mod=mod",
                 GOWORK: "off",
                 CGO_ENABLED: "0",
@@ -141,7 +143,7 @@ async function compile(build: Build, { name, version, work, output }: Order): Pr
             await go(["mod", "edit", `-replace=${name}=${copy}`, join(source, "go.mod")]);
             copies[name] = copy;
         }
-        prepare(source, copies);
+        prepare?.(source, copies);
         for (const [file, name] of Object.entries(build.binaries)) {
             await go(["build", "-C", source, ...flags, "-o", join(output, file), name]);
         }

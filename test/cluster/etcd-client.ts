@@ -80,6 +80,10 @@ export class EtcdClient {
         return kvs.map(({ key }) => key.toString());
     }
 
+    public async has(key: string): Promise<boolean> {
+        return (await this.ask("Range", { key: Buffer.from(key) })).kvs.length > 0;
+    }
+
     public compact(revision: number): Promise<unknown> {
         return this.ask("Compact", { revision, physical: true });
     }

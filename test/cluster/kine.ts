@@ -291,6 +291,16 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
             await namespace.ready(3);
         });
 
+        // The job asks the primary for its open transactions and ends its sessions, while Kine's statements have binary data.
+        test("nothing is lost, and the shop works, while the leadership moves", async () => {
+            const leader = await subject.leader(namespace);
+            const primary = ["b", "c"]
+                .map((zone) => trial.member(zone))
+                .find((each) => each !== leader)!;
+            await underLoad("a switchover", () => trial.up({ primary }));
+            expect(await subject.leader(namespace)).toBe(primary);
+        });
+
         test("nothing is lost, and the shop works, while Kine gets a new password", async () => {
             const password = () => namespace.secret(`${trial.name}-kine-database`, "password");
             const instances = async () =>

@@ -93,16 +93,16 @@ async function compact(instance: KineInstance, revision: number): Promise<void> 
     }
 }
 
-test("plain Kine reports 'already exists' for objects that do not exist", async () => {
+test("plain Kine refuses writes as duplicates, although no other client has their keys", async ({
+    onTestFinished,
+}) => {
     const { instances } = await startInstances("kine", "postgres");
-    let refused = 0;
-    let round = 0;
-    while (refused === 0 && round < MOST_ROUNDS) {
-        refused = (await refusals(instances, `/load-${++round}/`)).create;
-    }
-    await Promise.all(instances.map((instance) => instance.stop()));
-    console.log(`of ${round * INSTANCES * WRITERS * KEYS} keys with plain Kine: ${refused}`);
-    expect(refused).toBeGreaterThan(0);
+    for (const { stop } of instances) onTestFinished(stop);
+    const load = async () => {
+        for (let round = 1; round <= MOST_ROUNDS; round++)
+            await refusals(instances, `/load-${round}/`);
+    };
+    await expect(load()).rejects.toThrow("duplicate key");
 });
 
 describe("Kine for YugabyteDB", () => {

@@ -255,7 +255,7 @@ const kine: KinePart = {
     endpoint: ({ service }, password) =>
         `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0`,
     plainRefusal:
-        "is plain Kine, which on YugabyteDB reports new objects as existing: " +
+        "is plain Kine, which on YugabyteDB refuses some writes as duplicates: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",
     schema: path.join(__dirname, "kine/schema.sql"),
     database: () => ({ own: {}, tools: TOOLS }),

@@ -2,6 +2,7 @@
 
 import { readImage } from "../../specification/image";
 import { at } from "../../specification/input";
+import { KINE_IMAGE } from "../../specification/keys/kine";
 import type { Problem } from "../../specification/problems";
 import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
 import { engineOf } from "../../engines";
@@ -29,17 +30,17 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     return [{ path: `addons.${spec.addons.indexOf("kine")}`, value: "kine", reason }];
 }
 
-/** The tags of the series that the schema and the options are for. */
-const KNOWN_SERIES = /^v?0\.16\./;
+/** `0.16.10` for the tag `v0.16.10-arm64`. */
+const releaseOf = (tag: string): string => tag.replaceAll(/^v|-.*/g, "");
+const TESTED = releaseOf(readImage(KINE_IMAGE)!.tag!);
 
 /** Checks an image by its name, because its content is unknown here. */
 function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Problem[] {
     const value = kine!.image;
     const { repository = "", tag = "" } = readImage(value) ?? {};
-    const isKnown = KNOWN_SERIES.test(tag) || (tag === "" && value.includes("@"));
-    const ofSeries =
-        "must be of Kine 0.16, because 0.17.6 loses objects (docs/kine.md). To take another release at your own risk, name it only by its digest";
-    const reason = plainRefusal ?? (isKnown ? undefined : ofSeries);
+    const isKnown = releaseOf(tag) === TESTED || (tag === "" && value.includes("@"));
+    const ofRelease = `must be Kine ${TESTED}, because some other releases lose objects (docs/kine.md). To take another one at your own risk, name it only by its digest`;
+    const reason = plainRefusal ?? (isKnown ? undefined : ofRelease);
     // Mirrors have names such as `mirrored-kine`.
     return /(^|[-_])kine$/.test(repository) && reason
         ? [{ path: "kine.image", value, reason }]

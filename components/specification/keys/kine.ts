@@ -3,8 +3,8 @@
 import { z } from "zod";
 import { bytes, imageReference } from "../schema";
 
-/** Default of `kine.image`. Do not use 0.17.6, which loses objects (docs/kine.md). */
-const KINE_IMAGE = "rancher/kine:v0.16.4";
+/** Default of `kine.image`, and the only release that is tested. Others lose objects, or acknowledge deletions that have not happened (docs/kine.md). */
+export const KINE_IMAGE = "rancher/kine:v0.16.10";
 /** Largest number of instances. More do not help, because all of them share the connections to the database. */
 const MAX_KINE_REPLICAS = 4;
 

@@ -2,9 +2,9 @@
 // yugabytedb://USER:PASSWORD@HOST:5433/DATABASE. The driver consists of Kine's parts, as the one for PostgreSQL does
 // (pkg/drivers/pgsql: compare the two when Kine is upgraded). The differences:
 //   - Kine fills gaps between ids, and an insert may lose its id to that. Such an insert is repeated. Kine recognises the case by
-//     the constraint's name, an error field that YugabyteDB leaves empty (yugabyte-db#27765). Without this driver it would report that
-//     the object exists.
-//   - Compaction reads only revisions since the last one, does not lock what it reads, and has a longer time limit.
+//     the constraint's name, an error field that YugabyteDB leaves empty (yugabyte-db#27765). Without this driver it would refuse the
+//     write as a duplicate key.
+//   - Compaction does not lock what it reads, and has a longer time limit.
 //   - Keys are ranges, an index covers the newest revision of a name (schema.sql), and joins run in batches.
 package main
 
@@ -52,7 +52,13 @@ func open(ctx context.Context, wg *sync.WaitGroup, cfg *drivers.Config) (bool, s
 	}
 	config.DialFunc = dialer.CachingDialer.DialContext
 	config.RuntimeParams["yb_bnl_batch_size"] = "1024"
-	db, err := generic.OpenDB(ctx, wg, "pgx", stdlib.GetConnector(*config), cfg.ConnectionPoolConfig, "$", true, cfg.MetricsRegisterer)
+	options := query.Options{
+		ParamCharacter: "$",
+		Numbered:       true,
+		IntegerType:    "INTEGER",
+		ConflictPost:   "ON CONFLICT (name, prev_revision) DO NOTHING",
+	}
+	db, err := generic.OpenDB(ctx, wg, "pgx", stdlib.GetConnector(*config), cfg.ConnectionPoolConfig, options, cfg.MetricsRegisterer)
 	if err != nil {
 		return false, nil, err
 	}
@@ -72,20 +78,21 @@ func open(ctx context.Context, wg *sync.WaitGroup, cfg *drivers.Config) (bool, s
 	db.ErrCode = codeOf
 	// The age at which Kine fills a gap: as long as an insert takes (3 to 10 ms: yugabyte-db#10995), which may still be running.
 	db.FillRetryDuration = 10 * time.Millisecond
-	db.GetSizeSQL = query.New("SELECT pg_total_relation_size('kine')", "$", true, "GetSize")
+	db.GetSizeSQL = query.New("SELECT pg_total_relation_size('kine')", options, "GetSize")
 	db.CompactSQL = query.New(`
 		DELETE FROM kine WHERE id IN (
-			SELECT prev_revision FROM kine WHERE name != 'compact_rev_key' AND id > (`+generic.CompactRevSQL+`) AND id <= ?
+			SELECT prev_revision FROM kine WHERE name != 'compact_rev_key' AND prev_revision != 0 AND id > ? AND id <= ?
 			UNION ALL
-			SELECT id FROM kine WHERE deleted != 0 AND id > (`+generic.CompactRevSQL+`) AND id <= ?)`, "$", true, "Compact")
+			SELECT id FROM kine WHERE deleted != 0 AND id > ? AND id <= ?)`, options, "Compact")
 	// The key from which a list continues ends with a zero byte, which text cannot contain.
 	db.TranslateStartKeyFunc = func(key string) string { return strings.ReplaceAll(key, "\x00", "\x1a") }
 	// Kine deletes a thousand revisions at once by default. A thousand rows take 0.3 s in one table (yugabyte-db#3906), and each of the six
 	// indexes is another table.
-	timeout := max(cfg.CompactTimeout, 30*time.Second)
-	log := sqllog.New(dialect{db}, cfg.CompactInterval, cfg.CompactIntervalJitter, timeout,
-		cfg.CompactMinRetain, cfg.CompactBatchSize, cfg.PollBatchSize)
-	return true, logstructured.New(log), nil
+	cfg.CompactTimeout = max(cfg.CompactTimeout, 30*time.Second)
+	// With Kine's SERIALIZABLE, YugabyteDB locks everything that is read, the place of the next revision included. REPEATABLE READ is enough:
+	// both of two simultaneous compactions write how far they came, so one of them fails.
+	cfg.CompactIsolation = sql.LevelRepeatableRead
+	return true, logstructured.New(sqllog.New(db, wg, cfg)), nil
 }
 
 // parse returns the connection of an endpoint, with the files of Kine's options --ca-file, --cert-file and --key-file.
@@ -117,12 +124,4 @@ func codeOf(err error) string {
 
 func lostID(err error) bool {
 	return codeOf(err) == pgerrcode.UniqueViolation && strings.Contains(err.Error(), `"kine_pkey"`)
-}
-
-type dialect struct{ *generic.Generic }
-
-// BeginTx is for compaction. Kine asks for SERIALIZABLE, where YugabyteDB locks everything that is read, the place of the next
-// revision included. REPEATABLE READ is enough: both of two simultaneous compactions write how far they came, so one of them fails.
-func (d dialect) BeginTx(ctx context.Context, _ *sql.TxOptions) (server.Transaction, error) {
-	return d.Generic.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead})
 }
