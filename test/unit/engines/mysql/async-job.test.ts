@@ -66,6 +66,12 @@ describe("a member that leaves", () => {
     });
 });
 
+test("a primary that stays closed because its disk is full does not hold up the job", async () => {
+    const scene = new MysqlScene("async", { ...FORMED, full: [A] });
+    scene.imitation.set(A, { isReadOnly: true });
+    expect([(await scene.update()).hasSucceeded, scene.clock.now()]).toEqual([true, 0]);
+});
+
 describe("a switchover", () => {
     const ledByB = (record = {}) => new MysqlScene("async", { ...FORMED, primary: B, ...record });
 

@@ -133,8 +133,10 @@ async function lead(context: Context): Promise<void> {
     const { primary } = job.plan;
     // No agent hands back to a member that an earlier update preferred (../agent/decide/handover.ts).
     await job.changeRecord({ preferred: "" });
-    const isOpen = async (member: string) => !(await servers.stateOf(member)).isReadOnly;
-    if (job.record.switchover === "" && (await leadsAlready(context, isOpen))) return;
+    // A primary that has restarted with a full disk stays closed until it has room.
+    const isPrimary = async (member: string) =>
+        !(await servers.stateOf(member)).isReadOnly || job.record.full.includes(member);
+    if (job.record.switchover === "" && (await leadsAlready(context, isPrimary))) return;
     const { primary: old, switchover } = job.record;
     await job.step(`move leadership from ${old} to ${primary}`);
     await awaitState(context, primary);
