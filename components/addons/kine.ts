@@ -69,10 +69,11 @@ const POLLS = `$(${METRICS} | grep '^kine_sql_total.*AfterAll')`;
 const IS_UNCONNECTED = `${METRICS} | grep -q '^go_sql_in_use_connections.* 0$'`;
 
 /**
- * Fails while a query keeps that count from rising. The query has no time limit. If the primary's machine is lost, all watches would be
- * silent until TCP gives up, which takes 15 minutes. An image without this metric passes.
+ * Fails while that count stands still although connections are in use. An image without this metric passes. It has two causes:
+ * - The primary's machine is lost. Without a time limit, all watches would be silent until TCP gives up, which takes 15 minutes.
+ * - Kine keeps a connection for ever if it cannot prepare that query, until it has none left (pkg/drivers/generic, prepare).
  */
-const IS_POLLING: k8s.types.input.core.v1.Probe = {
+const isPolling = ({ hasReadTimeout }: KinePart): k8s.types.input.core.v1.Probe => ({
     exec: {
         command: [
             "sh",
@@ -82,10 +83,10 @@ const IS_POLLING: k8s.types.input.core.v1.Probe = {
     },
     periodSeconds: 10,
     timeoutSeconds: 20,
-    failureThreshold: 2,
+    failureThreshold: hasReadTimeout ? 6 : 2,
     // Kine would wait for that query.
     terminationGracePeriodSeconds: 1,
-};
+});
 
 /** Time in which an instance must listen. Kine first waits up to 300 s for the database (pkg/drivers/generic, OpenDB), except for MySQL. */
 const STARTUP_SECONDS = 330;
@@ -306,7 +307,7 @@ function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
         // leave the Service while the database is away, and clients would be refused instead of waiting.
         startupProbe: reachable(PORT, 2, STARTUP_SECONDS / 2),
         readinessProbe: reachable(PORT, 5, 3),
-        livenessProbe: kine.part.hasReadTimeout ? reachable(PORT, 10, 6) : IS_POLLING,
+        livenessProbe: isPolling(kine.part),
         volumeMounts: [
             { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
             ...authority.mounts,

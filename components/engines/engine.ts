@@ -194,7 +194,7 @@ export interface KinePart {
      * Kine's `--endpoint`: the driver and the write Service, with the user {@link KINE_USER}. Kine gets the certificate of the members' CA.
      */
     readonly endpoint: (facts: PodFacts, password: string) => string;
-    /** True if {@link endpoint} limits the wait for an answer. Otherwise a probe restarts an instance whose query hangs. */
+    /** True if {@link endpoint} limits the wait for an answer. The probe then waits longer before it restarts an instance whose query hangs. */
     readonly hasReadTimeout?: true;
     /** The end of Kine's password, for servers that require more than letters and digits. A change replaces Kine's instances. */
     readonly passwordEnd?: string;
@@ -218,6 +218,11 @@ export interface KinePart {
 /** Kine's database and its user. The user has rights on this database only. */
 export const KINE_DATABASE = "kine";
 export const KINE_USER = "kine";
+/**
+ * How long a server waits for Kine inside a transaction, in seconds. Kine sends each insert and its commit separately. If its machine is lost
+ * in between, the watches of all other instances wait for that transaction. Their probe would restart them after 18 s.
+ */
+export const KINE_IDLE_SECONDS = 8;
 
 /** How an engine is backed up and restored: the add-on backup, and `origin`. */
 interface BackupPart {

@@ -347,6 +347,46 @@ export function carriesKine(subject: FaultSubject, from: { image: string }, to: 
         test("nothing is lost, and the shop works, while the database is upgraded", () =>
             underLoad("the upgrade", () => trial.up(to)));
 
+        test.runIf(engine === "mysql")(
+            "an instance that has lost all its connections is restarted",
+            async () => {
+                const execute = async (statements: string) => {
+                    const { all, stdout, exitCode } = await sqlAsAdmin(trial.name, [
+                        "-NB",
+                        "--execute",
+                        statements,
+                    ]);
+                    expect(exitCode, all).toBe(0);
+                    return stdout;
+                };
+                const restarts = async () =>
+                    (await kineInstances(namespace)).map((pod) => restartsOf(pod)["kine"]!);
+                const before = await restarts();
+                await execute("SET GLOBAL max_prepared_stmt_count = 0");
+                const sessions = await execute(
+                    "SELECT id FROM performance_schema.processlist WHERE user = 'kine'",
+                );
+                // A session may have ended since the query.
+                await sqlAsAdmin(trial.name, [
+                    "--force",
+                    "--execute",
+                    sessions.replaceAll(/\d+/g, "KILL $&;"),
+                ]);
+                // Each of two instances has 20 connections, and loses one each second.
+                await sleep(30_000);
+                await execute("SET GLOBAL max_prepared_stmt_count = DEFAULT");
+                await eventually("the restart of both instances", 90, async () =>
+                    (await restarts()).every((count, at) => count > before[at]!),
+                );
+                await twoInstances();
+                await eventually("a write", 60, () =>
+                    withKine((client) =>
+                        client.put(`/after-restart/${Date.now()}`, 0).then(() => true),
+                    ),
+                );
+            },
+        );
+
         test("the alert's condition follows the compaction of the table", async ({
             onTestFinished,
         }) => {

@@ -6,9 +6,17 @@ import { EtcdClient } from "../cluster/etcd-client.js";
 
 const START_SECONDS = 60;
 
-export type KineInstance = EtcdClient & { readonly stop: () => Promise<void> };
+export type KineInstance = EtcdClient & {
+    readonly stop: () => Promise<void>;
+    /** Silences the instance, and leaves its connections open, as the loss of its machine does. */
+    readonly freeze: () => void;
+};
 
-export async function startKine(program: string, endpoint: string): Promise<KineInstance> {
+export async function startKine(
+    program: string,
+    endpoint: string,
+    variables: Readonly<Record<string, string>> = {},
+): Promise<KineInstance> {
     const address = `127.0.0.1:${await freePort()}`;
     const options = [
         `--listen-address=${address}`,
@@ -16,7 +24,10 @@ export async function startKine(program: string, endpoint: string): Promise<Kine
         // By default, a compaction retains the last 1000 revisions.
         "--compact-min-retain=0",
     ];
-    const kine = execa(program, options, { env: { KINE_ENDPOINT: endpoint }, all: true });
+    const kine = execa(program, options, {
+        env: { ...variables, KINE_ENDPOINT: endpoint },
+        all: true,
+    });
     const client = new EtcdClient(address);
     const stop = async () => {
         client.close();
@@ -29,5 +40,5 @@ export async function startKine(program: string, endpoint: string): Promise<Kine
         await stop();
         throw error;
     }
-    return Object.assign(client, { stop });
+    return Object.assign(client, { stop, freeze: () => void kine.kill("SIGSTOP") });
 }

@@ -5,19 +5,22 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { Engine } from "../../components/engines/engine.js";
 import { mysql } from "../../components/engines/mysql/mysql.js";
+import { postgresql } from "../../components/engines/postgresql/postgresql.js";
 import { LATE_ROWS } from "../../sandbox/simulators/yugabytedb-sql.js";
 import { binary, ensureTools } from "../../sandbox/tools.js";
 import { Bench } from "../servers/pods.js";
 import { Server } from "../servers/servers.js";
+import { given } from "../unit/given.js";
 import { startKine } from "./kine-instance.js";
 
 const bench = new Bench();
 beforeAll(() => ensureTools(["kine"], (line) => console.log(line)));
 afterAll(() => bench.close());
 
-async function kineOn(endpoint: string) {
-    const kine = await startKine(binary("kine"), endpoint);
+async function kineOn(endpoint: string, variables?: Readonly<Record<string, string>>) {
+    const kine = await startKine(binary("kine"), endpoint, variables);
     onTestFinished(kine.stop);
     return kine;
 }
@@ -39,6 +42,31 @@ async function breakingProxy(host: string, bytes: number): Promise<string> {
     onTestFinished(() => void proxy.close());
     return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
 }
+
+/** Starts an instance with the parameters and options that the add-on gives it. */
+function asAddOn(engine: Engine, { address }: Server, more = "") {
+    const { spec, facts } = given(engine);
+    const { endpoint, options } = engine.kine!;
+    return kineOn(endpoint({ ...facts(spec()), service: () => address }, "secret") + more, options);
+}
+
+/** A trigger of the table delays the insert of `/lost/stuck` by 2 s, so that its instance is lost before the commit. */
+async function watchOutlivesInstance(
+    start: () => ReturnType<typeof kineOn>,
+    isInserting: () => Promise<string>,
+) {
+    const [lost, other] = [await start(), await start()];
+    const seen: string[] = [];
+    const endWatch = await other.watch("/lost/", (key) => seen.push(key));
+    void lost.put("/lost/stuck", 0).catch(() => undefined);
+    await expect.poll(isInserting, { timeout: 10_000 }).toBe("1");
+    lost.freeze();
+    await other.put("/lost/later", 0);
+    await expect.poll(() => seen, { timeout: 18_000 }).toEqual(["/lost/later"]);
+    endWatch();
+}
+
+const OUTLIVES = "a watch goes on when another instance is lost between its insert and its commit";
 
 describe("on MySQL", () => {
     let server: Server;
@@ -67,25 +95,61 @@ describe("on MySQL", () => {
         expect((await kine.put(keyOf(1024), 0)).succeeded).toBe(true);
         expect(await kine.keys("/long/")).toEqual([keyOf(1024)]);
     });
+
+    test(OUTLIVES, async () => {
+        await server.run(
+            "CREATE TRIGGER slow AFTER INSERT ON kine FOR EACH ROW DO SLEEP(2 * (NEW.name = '/lost/stuck'))",
+            "kine",
+        );
+        await watchOutlivesInstance(
+            () => asAddOn(mysql, server),
+            () =>
+                server.run(
+                    "SELECT COUNT(*) FROM performance_schema.threads WHERE processlist_state = 'User sleep'",
+                ),
+        );
+    });
 });
 
-// Fails with 0.16.7.
-test("on PostgreSQL, an insert that loses its id to the filling of gaps is stored", async () => {
-    const server = await Server.old(bench, "postgresql");
-    await server.run("CREATE ROLE kine LOGIN PASSWORD 'secret'; CREATE DATABASE kine OWNER kine");
-    const endpoint = `postgres://kine:secret@${server.address}/kine?sslmode=disable`;
-    const instances = [await kineOn(endpoint), await kineOn(endpoint)];
-    await server.run(LATE_ROWS, "kine");
-    const keys = Array.from({ length: 32 }, (_, writer) =>
-        Array.from({ length: 50 }, (_, number) => `/late/${writer}-${number}`),
-    );
-    const writers = keys.map(async (own, writer) => {
-        for (const key of own)
-            expect((await instances[writer % 2]!.put(key, 0)).succeeded).toBe(true);
+describe("on PostgreSQL", () => {
+    let server: Server;
+    const start = () => asAddOn(postgresql, server, "&sslmode=require");
+    beforeAll(async () => {
+        server = await Server.old(bench, "postgresql");
+        await server.run(
+            "CREATE ROLE kine LOGIN PASSWORD 'secret'; CREATE DATABASE kine OWNER kine",
+        );
+        await server.run(`SET ROLE kine; ${readFileSync(postgresql.kine!.schema, "utf8")}`, "kine");
     });
-    await Promise.all(writers);
-    const count = async (names: string) =>
-        Number(await server.run(`SELECT count(*) FROM kine WHERE name LIKE '${names}'`, "kine"));
-    expect(await count("gap-%"), "ids that were lost").toBeGreaterThan(0);
-    expect(await count("/late/%")).toBe(keys.flat().length);
+
+    test(OUTLIVES, async () => {
+        await server.run(
+            `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(2); RETURN NULL; END';
+            CREATE TRIGGER slow AFTER INSERT ON kine FOR EACH ROW WHEN (NEW.name = '/lost/stuck') EXECUTE FUNCTION slow()`,
+            "kine",
+        );
+        await watchOutlivesInstance(start, () =>
+            server.run("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"),
+        );
+    });
+
+    // Fails with 0.16.7.
+    test("an insert that loses its id to the filling of gaps is stored", async () => {
+        const count = async (names: string) =>
+            Number(
+                await server.run(`SELECT count(*) FROM kine WHERE name LIKE '${names}'`, "kine"),
+            );
+        const [instances, gaps] = [[await start(), await start()], await count("gap-%")];
+        await server.run(LATE_ROWS, "kine");
+        const keys = Array.from({ length: 32 }, (_, writer) =>
+            Array.from({ length: 50 }, (_, number) => `/late/${writer}-${number}`),
+        );
+        const writers = keys.map(async (own, writer) => {
+            for (const key of own)
+                expect((await instances[writer % 2]!.put(key, 0)).succeeded).toBe(true);
+        });
+        await Promise.all(writers);
+        expect(await count("gap-%"), "ids that were lost").toBeGreaterThan(gaps);
+        expect(await count("/late/%")).toBe(keys.flat().length);
+    });
 });

@@ -30,11 +30,11 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=30s&writeTimeout=30s&innodb_lock_wait_timeout=30&max_execution_time=0&sql_select_limit=18446744073709551615" +
+        "&timeout=5s&readTimeout=30s&writeTimeout=30s&innodb_lock_wait_timeout=30&wait_timeout=8&max_execution_time=0&sql_select_limit=18446744073709551615" +
         "&autocommit=1&completion_type=0&sql_big_selects=1&sql_safe_updates=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
-        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on",
+        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on&idle_in_transaction_session_timeout=8s",
 };
 
 /** The settings that the add-on brings. A change of them restarts the members. */
@@ -298,7 +298,7 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     expect(inputOf(result, "Deployment database-kine", container)).toBe(image);
     const secret = inputOf(result, "Secret database-kine-database", "stringData") as PropertyMap;
     expect(secret["endpoint"]).toBe(
-        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0`,
+        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0&idle_in_transaction_session_timeout=8s`,
     );
     const job = inputOf(
         result,

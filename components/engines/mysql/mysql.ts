@@ -14,6 +14,7 @@ import {
     type Engine,
     type JobPart,
     KINE_DATABASE,
+    KINE_IDLE_SECONDS,
     KINE_USER,
     type KinePart,
     type MemberPlan,
@@ -332,6 +333,7 @@ const KINE_READ_SECONDS = 30;
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
  * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
  * - `innodb_lock_wait_timeout`: Kine waits by a lock for a write that commits late. If that wait fails, its watches never get that write.
+ * - `wait_timeout`: MySQL has no limit that applies only inside a transaction.
  * - `max_execution_time`, `sql_select_limit`: Kine returns a list that the server has cut off as if it were whole.
  * - `autocommit`, `completion_type`: Kine acknowledges an insert without a commit. `quorum:settings.init_connect` may change both.
  * - `sql_big_selects`, `sql_safe_updates`: limits for people must not refuse Kine's lists and compactions.
@@ -343,6 +345,7 @@ const KINE_PARAMETERS = [
     `readTimeout=${KINE_READ_SECONDS}s`,
     "writeTimeout=30s",
     `innodb_lock_wait_timeout=${KINE_READ_SECONDS}`,
+    `wait_timeout=${KINE_IDLE_SECONDS}`,
     "max_execution_time=0",
     "sql_select_limit=18446744073709551615",
     "autocommit=1",
@@ -370,6 +373,8 @@ const kine: KinePart = {
     options: {
         // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
         KINE_COMPACT_BATCH_SIZE: "100",
+        // Kine closes an idle connection before `wait_timeout` does.
+        KINE_DATASTORE_CONNECTION_MAX_IDLE_TIME: `${KINE_IDLE_SECONDS / 2}s`,
         // Kine exits if `readTimeout` ends a step.
         KINE_COMPACT_TIMEOUT: `${KINE_READ_SECONDS - 5}s`,
     },

@@ -21,6 +21,7 @@ import {
     type Engine,
     type JobPart,
     KINE_DATABASE,
+    KINE_IDLE_SECONDS,
     KINE_USER,
     type KinePart,
     type MemberPlan,
@@ -554,7 +555,8 @@ const kine: KinePart = {
     // A default of a role or a database may turn `synchronous_commit` off, and a failover would then lose revisions.
     endpoint: ({ service }, password) =>
         `postgres://${KINE_USER}:${password}@${service("")}:${SQL.port}/${KINE_DATABASE}?` +
-        "channel_binding=require&target_session_attrs=read-write&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on",
+        "channel_binding=require&target_session_attrs=read-write&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on" +
+        `&idle_in_transaction_session_timeout=${KINE_IDLE_SECONDS}s`,
     schema: path.join(__dirname, "kine/schema.sql"),
     database: () => ({ own: {} }),
 };

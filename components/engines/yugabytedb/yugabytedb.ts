@@ -14,6 +14,7 @@ import {
     type Engine,
     type JobPart,
     KINE_DATABASE,
+    KINE_IDLE_SECONDS,
     KINE_USER,
     type KinePart,
     type MemberPlan,
@@ -251,9 +252,10 @@ function upgradeRefusal(from: string, to: string): string | undefined {
 
 const kine: KinePart = {
     validate: () => [],
-    // Any tserver accepts writes. The driver is Quorum's own (kine/main.go). The time limits are off for the same reasons as on PostgreSQL.
+    // Any tserver accepts writes. The driver is Quorum's own (kine/main.go). The time limits have the same reasons as on PostgreSQL.
     endpoint: ({ service }, password) =>
-        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0`,
+        `yugabytedb://${KINE_USER}:${password}@${service("")}:${YSQL.port}/${KINE_DATABASE}?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0` +
+        `&idle_in_transaction_session_timeout=${KINE_IDLE_SECONDS}s`,
     plainRefusal:
         "is plain Kine, which on YugabyteDB refuses some writes as duplicates: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",
