@@ -120,6 +120,22 @@ test("a new member runs with its settings", async () => {
     expect((await scripts.upgradeCheck()).output).toContain("done: the members may be restarted");
 });
 
+// Each session keeps 1 MiB of the memory for temporary tables, and 16 sessions use it up.
+test("queries with WITH work in 60 sessions at once", async ({ onTestFinished }) => {
+    const login = {
+        socketPath: sockets.get(cluster)!,
+        user: "app",
+        password: cluster.password("app"),
+    };
+    const query =
+        "WITH RECURSIVE t (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t WHERE n < 3) SELECT MAX(n) AS most FROM t";
+    for (let count = 0; count < 60; count++) {
+        const session = await createConnection(login);
+        onTestFinished(() => session.end());
+        expect((await session.query(query))[0]).toEqual([{ most: 3 }]);
+    }
+});
+
 test("the client stores text as the application reads it", async () => {
     const statement = "CREATE TABLE names AS SELECT 'Müller 東京' AS name";
     expect(

@@ -153,7 +153,10 @@ replica_pending_jobs_size_max = ${memory.transaction}
 innodb_log_buffer_size = ${16 * MIB}
 innodb_ddl_buffer_size = ${8 * MIB}
 temptable_max_ram = ${16 * MIB}
-temptable_max_mmap = 0
+# Each session keeps 1 MiB of that. The rest is in mapped files: when those run out too, a query with WITH fails with error 1146 (MySQL's
+# bug 112704). 8.4 needs a switch for them, which 9.7 does not know.
+temptable_max_mmap = ${65_536 * MIB}
+loose_temptable_use_mmap = ON
 tmp_table_size = ${16 * MIB}
 key_buffer_size = ${MIB}
 table_open_cache = 1000
