@@ -1,7 +1,7 @@
 // Change rules: what an update may do to a running cluster. They are a pure function: old and new specification -> findings.
 
 import { isDeepStrictEqual } from "util";
-import { allowance, type Override } from "../specification/allowances";
+import { allowedBy, allowance, type Override } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries, majorOf } from "../specification/series";
@@ -388,17 +388,20 @@ const isUpgrade = (old: Compared, wanted: Compared): boolean =>
 
 const primaryRule: Rule = (old, wanted) => {
     const [before, after] = [old.plan.primary, wanted.plan.primary];
-    return before.name === after.name || engineOf(wanted.engine).leaderless
-        ? []
-        : [
-              {
-                  severity: "announced",
-                  path: "primary",
-                  old: before.name,
-                  new: after.name,
-                  reason: "leadership moves: writes are refused for about a second, none is lost.",
-              },
-          ];
+    if (before.name === after.name || engineOf(wanted.engine).leaderless) return [];
+    return [
+        {
+            severity: "announced",
+            path: "primary",
+            old: before.name,
+            new: after.name,
+            reason:
+                allowedBy("failover", wanted.allowChanges).length === 0
+                    ? "leadership moves: writes are refused for about a second, none is lost."
+                    : "leadership moves, and allowChanges gives up members that do not answer: WRITES THAT ONLY THEY HAVE ARE LOST. " +
+                      "Make sure that their servers are off, so that no client goes on writing to them.",
+        },
+    ];
 };
 
 /**

@@ -151,6 +151,11 @@ describe("an update with consequences is announced", () => {
         expect(announced({}, { primary: "orders-c-0" })).toEqual([
             "announced: leadership moves: writes are refused for about a second, none is lost.",
         ]));
+    test.each(["failover:orders-a-0", "failover:*"])("a change of the primary with %s", (entry) =>
+        expect(announced({}, { primary: "orders-c-0", allowChanges: [entry] })).toEqual([
+            expect.stringContaining("WRITES THAT ONLY THEY HAVE ARE LOST"),
+        ]),
+    );
 });
 
 /** Findings between two specifications of any engine. `beside` is what the component stores beside each of them. */
