@@ -100,6 +100,8 @@ describe("a specification", () => {
                 "must be Kine 0.16.10",
             );
         expect(refusal(withImage("rancher/mirrored-kine:v0.17.6")).join()).toContain("Kine 0.16");
+        expect(refusal(withImage("example/kine-yugabytedb:0.16.4")).join()).toContain("Kine 0.16");
+        expect(acceptSpec(withImage("example/kine-yugabytedb:2.1")).spec.kine).toBeDefined();
         const digest = `rancher/kine@sha256:${"a".repeat(64)}`;
         expect(acceptSpec(withImage(digest)).spec.kine?.image).toBe(digest);
     });

@@ -38,13 +38,16 @@ const TESTED = releaseOf(readImage(KINE_IMAGE)!.tag!);
 function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Problem[] {
     const value = kine!.image;
     const { repository = "", tag = "" } = readImage(value) ?? {};
-    const isKnown = releaseOf(tag) === TESTED || (tag === "" && value.includes("@"));
-    const ofRelease = `must be Kine ${TESTED}, because some other releases lose objects (docs/kine.md). To take another one at your own risk, name it only by its digest`;
-    const reason = plainRefusal ?? (isKnown ? undefined : ofRelease);
     // Mirrors have names such as `mirrored-kine`.
-    return /(^|[-_])kine$/.test(repository) && reason
-        ? [{ path: "kine.image", value, reason }]
-        : [];
+    const isPlain = /(^|[-_])kine$/.test(repository);
+    // A build of one's own, such as `kine-yugabytedb`, may have any tag.
+    const namesRelease = isPlain
+        ? tag !== "" || !value.includes("@")
+        : repository.includes("kine") && /^v?0\.\d+\.\d/.test(tag);
+    const ofRelease = `must be Kine ${TESTED}, because some other releases lose objects (docs/kine.md). To take another one at your own risk, give its digest and no tag: rancher/kine@sha256:DIGEST`;
+    const isOther = namesRelease && releaseOf(tag) !== TESTED;
+    const reason = (isPlain ? plainRefusal : undefined) ?? (isOther ? ofRelease : undefined);
+    return reason ? [{ path: "kine.image", value, reason }] : [];
 }
 
 const restarting = (key: "kine.image" | "kine.memoryLimit") =>

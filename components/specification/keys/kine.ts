@@ -9,7 +9,7 @@ export const KINE_IMAGE = "rancher/kine:v0.16.10";
 const MAX_KINE_REPLICAS = 4;
 
 export const kineSchema = z.strictObject({
-    /** Image of Kine. */
+    /** Image of Kine, for example from a mirror. Preview refuses another release than the default's, because some lose objects (docs/kine.md). */
     image: imageReference.default(KINE_IMAGE),
     /**
      * Memory limit of each instance, as a Kubernetes quantity. An API server that starts lists all objects of each kind, and Kine needs three
