@@ -203,7 +203,9 @@ function roleChanges(role: Role, old: Side, wanted: Side): Finding[] {
             ...change,
             severity: "announced",
             reason:
-                `${name} leaves: its data is on ${names(after)}; ` +
+                (givesUp(wanted)
+                    ? `${name} leaves; `
+                    : `${name} leaves: its data is on ${names(after)}; `) +
                 `${old.disks.afterLeaving?.(old, name) ?? "its disk is deleted after that"}.`,
         });
     }
@@ -383,6 +385,10 @@ const finalizeRule: Rule = (old, wanted, { completed }) => {
         : [];
 };
 
+/** Whether the update may lose writes. Preview then promises nothing else. */
+const givesUp = ({ allowChanges }: Compared): boolean =>
+    allowedBy("failover", allowChanges).length > 0;
+
 const isUpgrade = (old: Compared, wanted: Compared): boolean =>
     old.version !== wanted.version || old.image !== wanted.image;
 
@@ -395,11 +401,9 @@ const primaryRule: Rule = (old, wanted) => {
             path: "primary",
             old: before.name,
             new: after.name,
-            reason:
-                allowedBy("failover", wanted.allowChanges).length === 0
-                    ? "leadership moves: writes are refused for about a second, none is lost."
-                    : "leadership moves, and allowChanges gives up members that do not answer: WRITES THAT ONLY THEY HAVE ARE LOST. " +
-                      "Make sure that their servers are off, so that no client goes on writing to them.",
+            reason: givesUp(wanted)
+                ? "leadership moves to that member."
+                : "leadership moves: writes are refused for about a second, none is lost.",
         },
     ];
 };
@@ -594,7 +598,20 @@ const allowChangesRule: Rule = (old, wanted, { completed }) => {
             old.allowChanges.includes(entry) &&
             ONE_SHOT.some((rule) => entry.startsWith(`${rule}:`)),
     );
+    // An entry that is left from a completed update gives up nothing (pod/jobs/procedure.ts).
+    const givenUp = wanted.allowChanges.filter(
+        (entry) => entry.startsWith("failover:") && !(completed && left.includes(entry)),
+    );
     return found(
+        givenUp.length > 0 && {
+            severity: "announced",
+            path: "allowChanges",
+            old: old.allowChanges,
+            new: wanted.allowChanges,
+            reason:
+                `${givenUp.join(" and ")} allows the update to give up members: WRITES THAT ONLY THEY HAVE ARE LOST. ` +
+                "Make sure that their servers are off, so that no client goes on writing to them.",
+        },
         completed &&
             left.length > 0 &&
             !isSame(old, wanted) && {

@@ -151,10 +151,16 @@ describe("an update with consequences is announced", () => {
         expect(announced({}, { primary: "orders-c-0" })).toEqual([
             "announced: leadership moves: writes are refused for about a second, none is lost.",
         ]));
-    test.each(["failover:orders-a-0", "failover:*"])("a change of the primary with %s", (entry) =>
-        expect(announced({}, { primary: "orders-c-0", allowChanges: [entry] })).toEqual([
-            expect.stringContaining("WRITES THAT ONLY THEY HAVE ARE LOST"),
-        ]),
+    test.each([{}, { primary: "orders-c-0" }, { replicas: 2, zones: ["a", "b"] }])(
+        "a member that is given up, with %j",
+        (more) => {
+            const lines = announced(
+                { replication: "async" },
+                { replication: "async", ...more, allowChanges: ["failover:orders-c-0"] },
+            ).join("\n");
+            expect(lines).toContain("WRITES THAT ONLY THEY HAVE ARE LOST");
+            expect(lines).not.toMatch(/none is lost|its data is on/);
+        },
     );
 });
 
