@@ -75,8 +75,11 @@ export async function shopDuring(
  */
 export async function askDeletedPod(api: ApiServer, seconds: number): Promise<void> {
     const selection = "labelSelector=app%3Dstorefront&fieldSelector=status.phase%3DRunning";
+    // On Kine, a list can wait 3 s for the API server's cache (docs/kine.md).
     const names = async () =>
-        (await api.get<PodList>(`${PODS}?${selection}`)).items.map(({ metadata }) => metadata.name);
+        (await api.get<PodList>(`${PODS}?${selection}`, 10_000)).items.map(
+            ({ metadata }) => metadata.name,
+        );
     const pod = (await names())[0]!;
     await api.ask("DELETE", `${PODS}/${pod}`);
     const end = Date.now() + seconds * 1000;
