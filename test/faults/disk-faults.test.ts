@@ -44,12 +44,13 @@ describe.each(SUBJECTS)("$title", (subject) => {
         ]);
     /**
      * Fills a disk until `left` bytes are free. For 0 it writes until the file system refuses, because a new file itself takes some space.
+     * Each file takes half of the rest: on Linux 7.3, XFS refuses one allocation of nearly all free space.
      */
     const fill = (member: string, left: number) =>
         shell(
             member,
-            `cd ${disk} && free=$(df --block-size=1 --output=avail . | tail -n 1) && ` +
-                `fallocate --length $((free - ${left || 2 ** 24})) filler` +
+            `cd ${disk}; while more=$(($(df --block-size=1 --output=avail . | tail -n 1) - ${left || 2 ** 24})); ((more > 2**20)); ` +
+                "do fallocate --length $((more / 2)) filler-$((++count)) || exit; done" +
                 (left === 0 ? " && ! cat /dev/zero >filler-end 2>/dev/null" : ""),
         );
     const hang = async (member: string, times: number, seconds: number) => {
