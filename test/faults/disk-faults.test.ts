@@ -116,8 +116,9 @@ describe.each(SUBJECTS)("$title", (subject) => {
                 ...["-n", namespace.name, "delete", "pod", `${old}-0`],
                 ...["--force", "--grace-period=0"],
             ]);
-            await eventually("another leader", 60, async () => (await leading()) !== old);
-            await hanging;
+            const moved = eventually("another leader", 60, async () => (await leading()) !== old);
+            // The sandbox cannot stop while a disk hangs.
+            await moved.finally(() => hanging);
         });
         console.log(`${subject.title}, a pod deleted by force: ${told(report)}`);
         expect(report.lost).toEqual([]);
