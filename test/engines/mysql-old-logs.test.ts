@@ -19,7 +19,11 @@ test("a former primary that lost its disk gets the rows that it wrote itself", a
     await sql(former, "INSERT INTO app.own VALUES (1)");
     await trial.up({ primary: first });
     await sql(first, "INSERT INTO app.own VALUES (2)");
+    const uuid = () => sql(former, "SELECT @@server_uuid");
+    const lost = await uuid();
     await namespace.loseDisk(former);
+    // The old server still answers for a moment, from its memory.
+    await eventually("a new server", 120, async () => (await uuid()) !== lost);
     const rows = () => sql(former, "SELECT GROUP_CONCAT(id ORDER BY id) FROM app.own");
     await eventually("the last row", 240, async () => (await rows()).includes("2"));
     expect((await rows()).trim()).toBe("1,2");
