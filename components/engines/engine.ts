@@ -415,6 +415,8 @@ export interface Engine {
     readonly leaderless?: boolean;
     /** Whether only the membership job adds members again after the loss of a majority. An unchanged update then runs the job. */
     readonly rejoinsByJob?: true;
+    /** Whether its membership job gives up the members that `failover:` entries name. Preview then announces the loss of writes. */
+    readonly forcesFailover?: true;
     readonly credentials: readonly Credential[];
     /** Databases and accounts of the engine and of Quorum, and words that the engine does not accept as a name. */
     readonly reservedNames: readonly ReservedNames[];

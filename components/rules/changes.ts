@@ -13,6 +13,7 @@ import { ACCESS_RULES } from "./access";
 import { ADDONS } from "./addons";
 import { recentBaseRule } from "./addons/backup";
 import { DISK_RULES, newDisksRule } from "./disks";
+import { failoverRule, liveFailovers } from "./failover";
 import { addressesRule, GKE_RULES } from "./gke/changes";
 import { homeRule } from "./layouts";
 import { originRule } from "./origin";
@@ -61,6 +62,7 @@ export function findChanges(
     const rules = new Set([
         ...ofAll,
         ...ofKeys,
+        failoverRule,
         newDisksRule,
         combinationRule,
         recentBaseRule,
@@ -392,18 +394,21 @@ const givesUp = ({ allowChanges }: Compared): boolean =>
 const isUpgrade = (old: Compared, wanted: Compared): boolean =>
     old.version !== wanted.version || old.image !== wanted.image;
 
-const primaryRule: Rule = (old, wanted) => {
+const primaryRule: Rule = (old, wanted, { running }) => {
     const [before, after] = [old.plan.primary, wanted.plan.primary];
     if (before.name === after.name || engineOf(wanted.engine).leaderless) return [];
+    // A member that is down may be the primary. Then there is no switchover.
+    const isAway = running?.members.some(({ isReady }) => !isReady) === true;
     return [
         {
             severity: "announced",
             path: "primary",
             old: before.name,
             new: after.name,
-            reason: givesUp(wanted)
-                ? "leadership moves to that member."
-                : "leadership moves: writes are refused for about a second, none is lost.",
+            reason:
+                isAway || givesUp(wanted)
+                    ? "leadership moves to that member."
+                    : "leadership moves: writes are refused for about a second, none is lost.",
         },
     ];
 };
@@ -592,26 +597,16 @@ const isSame = (old: Side, wanted: Side): boolean =>
         .filter((key) => key !== "allowChanges")
         .every((key) => isDeepStrictEqual(old[key as keyof Side], wanted[key as keyof Side]));
 
-const allowChangesRule: Rule = (old, wanted, { completed }) => {
+const allowChangesRule: Rule = (old, wanted, circumstances) => {
+    const { completed } = circumstances;
+    const live = liveFailovers(old, wanted, circumstances);
     const left = wanted.allowChanges.filter(
         (entry) =>
             old.allowChanges.includes(entry) &&
+            !live.includes(entry) &&
             ONE_SHOT.some((rule) => entry.startsWith(`${rule}:`)),
     );
-    // An entry that is left from a completed update gives up nothing (pod/jobs/procedure.ts).
-    const givenUp = wanted.allowChanges.filter(
-        (entry) => entry.startsWith("failover:") && !(completed && left.includes(entry)),
-    );
     return found(
-        givenUp.length > 0 && {
-            severity: "announced",
-            path: "allowChanges",
-            old: old.allowChanges,
-            new: wanted.allowChanges,
-            reason:
-                `${givenUp.join(" and ")} allows the update to give up members: WRITES THAT ONLY THEY HAVE ARE LOST. ` +
-                "Make sure that their servers are off, so that no client goes on writing to them.",
-        },
         completed &&
             left.length > 0 &&
             !isSame(old, wanted) && {

@@ -18,6 +18,7 @@ import { openings } from "./access";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
+import { failoverRule } from "./failover";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { readersOf } from "./addons/monitoring";
@@ -99,13 +100,15 @@ function overridden(
     );
     const standing = standingEntries(wanted);
     const isOver = (entry: string) => completed && old.allowChanges.includes(entry);
+    const { forcesFailover } = engineOf(wanted.engine);
+    const elsewhere = READ_ELSEWHERE.filter((rule) => rule !== "failover" || forcesFailover);
     const idle = allowed.filter(
         (entry) =>
             !standing.includes(entry) &&
             // Only the state shows whether this one is needed (objects/program-namespace.ts).
             !entry.startsWith("namespace:") &&
             !used.some(({ override }) => override === entry) &&
-            (isOver(entry) || !READ_ELSEWHERE.some((rule) => entry.startsWith(`${rule}:`))) &&
+            (isOver(entry) || !elsewhere.some((rule) => entry.startsWith(`${rule}:`))) &&
             // A job reads this entry too, when an update that failed is continued.
             (completed || !entry.startsWith("version:")),
     );
@@ -164,25 +167,32 @@ export function remarksOn(
     const said = remarksAbout(wanted, wording);
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
     if (attempted === undefined) {
-        const reads = readFindings(undefined, wanted, running ? { running } : {});
+        const state = { completed: false, ...(running && { running }) };
+        const reads = readFindings(undefined, wanted, state);
+        const losses = wanted.adopt ? failoverRule(wanted, wanted, state) : [];
         const refused = [
             ...refusedBeginning(wanted, isSet, running, stack),
-            ...refusals(reads, []),
+            ...refusals([...reads, ...losses], []),
         ];
-        return refused.length > 0
-            ? refused.map((finding) => said("error", describe(finding), finding))
-            : // For a new cluster, preview announces the chosen zones, the access from outside, users, the origin, dumps, and the Secrets that pods read.
-              [
-                  ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
-                  ...experimentsOf(wanted),
-                  ...openings(wanted),
-                  ...firstUsers(wanted),
-                  ...beginningOf(wanted),
-                  ...growthOf(wanted),
-                  ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
-                  ...readersOf(wanted),
-                  ...reads.map(({ reason }) => reason),
-              ].map((text) => said("info", text));
+        if (refused.length > 0) {
+            return refused.map((finding) => said("error", describe(finding), finding));
+        }
+        // For a new cluster, preview announces the chosen zones, the access from outside, users, the origin, dumps, and the Secrets that pods read.
+        const texts = [
+            ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
+            ...experimentsOf(wanted),
+            ...openings(wanted),
+            ...firstUsers(wanted),
+            ...beginningOf(wanted),
+            ...growthOf(wanted),
+            ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
+            ...readersOf(wanted),
+            ...reads.map(({ reason }) => reason),
+        ];
+        return [
+            ...texts.map((text) => said("info", text)),
+            ...losses.map((finding) => said("info", finding.reason, finding)),
+        ];
     }
     // Pulumi's engine drops the outputs of a component when its update begins. They only exist if the update has completed.
     const outputs = change.oldOutputs as Record<string, unknown> | undefined;

@@ -271,6 +271,73 @@ test("an override of a completed update must be removed before the next change",
     }
 });
 
+describe.each(["mysql", "postgresql"] as const)("a forced failover of %s", (engine) => {
+    const LOSS = "WRITES THAT ONLY THEY HAVE ARE LOST";
+    const plain: ClusterSpecInput = { name: "orders", engine, zones: ["a", "b", "c"] };
+    const forced = { ...plain, allowChanges: ["failover:orders-a-0"] };
+    const { image } = acceptSpec(plain).spec;
+    /** The cluster after a completed update. Without `usedUp`, its record is gone. */
+    const after = (asked: ClusterSpecInput, usedUp?: string[]): Running => ({
+        ...(without(healthy, [["record"]]) as Running),
+        ...(usedUp && { record: { ...RECORD, usedUp } }),
+        members: NAMES.map((name) => member(name, { image })),
+        ...reachedBy(asked),
+    });
+    const adopting = (kept: Running) =>
+        said({
+            to: { ...forced, adopt: true },
+            running: { ...kept, members: [], hasPasswords: true },
+        }).join();
+    const repeating = (running: Running) => said({ from: forced, to: forced, running }).join();
+
+    test("is announced in an adoption", () => {
+        expect(adopting(after(plain))).toContain(LOSS);
+        expect(adopting(after(plain, []))).toContain(LOSS);
+    });
+    test.each([
+        ["an update", repeating],
+        ["an adoption", adopting],
+    ])("is announced in %s until the record lists it as used up", (_, run) => {
+        expect(run(after(forced, []))).toContain(LOSS);
+        expect(run(after(forced, ["orders-a-0"]))).not.toMatch(/LOST|error/);
+    });
+    test.each([
+        ["an update", repeating],
+        ["an adoption", adopting],
+    ])("of an earlier update is refused in %s if the record is gone", (_, run) =>
+        expect(run(after(forced))).toMatch(/^error: .*was for an earlier update/),
+    );
+    test("is refused with another change only if it is used up", () => {
+        const change = { from: forced, to: { ...forced, membershipTimeout: 900 } };
+        expect(said({ ...change, running: after(forced, []) }).join()).not.toContain("error");
+        expect(said({ ...change, running: after(forced, ["orders-a-0"]) }).join()).toContain(
+            "was for the last update",
+        );
+    });
+    test("is possible while a member is down, so preview promises no switchover", () => {
+        const change = { from: plain, to: { ...plain, primary: "orders-b-0" } };
+        const running = after(plain, []);
+        const members = NAMES.map((name) => member(name, { image, isReady: name !== NAMES[0] }));
+        expect(said({ ...change, running }).join()).toContain("none is lost");
+        expect(said({ ...change, running: { ...running, members } }).join()).toContain(
+            "leadership moves to that member.",
+        );
+    });
+});
+
+test("an engine that forces no failover does not need the entry", () => {
+    const from: ClusterSpecInput = { name: "orders", engine: "mongodb", zones: ["a", "b", "c"] };
+    const to = { ...from, allowChanges: ["failover:orders-a-0"] };
+    const change = {
+        oldInputs: specOf(from),
+        newInputs: specOf(to),
+        oldOutputs: { endpoints: {} },
+    };
+    expect(texts(remarksOn(change, { input: to }))).toEqual([
+        expect.stringContaining("failover:orders-a-0, which nothing in this update needs"),
+    ]);
+});
+
 test("an update is refused while the origin job of an interrupted one runs", () => {
     const begin = (job: string) => {
         checkOriginJob({ members: [], claims: [], jobs: [job] }, acceptSpec(base).spec);

@@ -448,6 +448,7 @@ export const mysql: Engine = {
     ],
     versionForm: /^\d+\.\d+(\.\d+)?$/,
     minimumReplicas: 1,
+    forcesFailover: true,
     maximumReplicas: (spec) => (isGroup(spec) ? LARGEST_GROUP : undefined),
     votes: isGroup,
     validate,

@@ -609,6 +609,7 @@ export const postgresql: Engine = {
     // A version is a major version, because the image decides the minor one.
     versionForm: /^\d+$/,
     minimumReplicas: 1,
+    forcesFailover: true,
     // A lock in Kubernetes decides who is primary, not a vote of the members: a failover works with two members, too.
     votes: () => false,
     choices: {

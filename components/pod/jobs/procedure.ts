@@ -201,7 +201,7 @@ async function retire(job: MembershipJob, verbs: MembershipVerbs, member: string
     await awaitStayers(job, verbs);
     if (job.plan.deletesClaims) await deleteClaim(job, member);
     await job.changeRecord(retired(member));
-    job.log(`${member} is retired: all that it had is on ${job.plan.members.join(" ")}`);
+    job.log(`${member} is retired: the data is on ${job.plan.members.join(" ")}`);
 }
 
 /** Deletes a member's pod. Its StatefulSet creates the next one. */
