@@ -132,6 +132,10 @@ describe("Kine for YugabyteDB", () => {
     });
 
     test("keeps only the existing keys in a compaction, while others write", async () => {
+        // A step of a compaction ends with a deletion.
+        const created = await instances[0]!.put("/gone", 0);
+        const removed = await instances[0]!.remove("/gone", created.header.revision);
+        await compact(instances[0]!, removed.header.revision);
         for (const round of ["/one/", "/two/"]) {
             const { header } = await instances[0]!.put(`/mark${round}`, 0);
             const there = await instances[0]!.keys("/");

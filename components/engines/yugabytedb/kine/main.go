@@ -79,11 +79,12 @@ func open(ctx context.Context, wg *sync.WaitGroup, cfg *drivers.Config) (bool, s
 	// The age at which Kine fills a gap: as long as an insert takes (3 to 10 ms: yugabyte-db#10995), which may still be running.
 	db.FillRetryDuration = 10 * time.Millisecond
 	db.GetSizeSQL = query.New("SELECT pg_total_relation_size('kine')", options, "GetSize")
+	// Kine keeps a deletion at the last revision of a step. With >= the next step removes it. Kine's own drivers keep it for good.
 	db.CompactSQL = query.New(`
 		DELETE FROM kine WHERE id IN (
 			SELECT prev_revision FROM kine WHERE name != 'compact_rev_key' AND prev_revision != 0 AND id > ? AND id <= ?
 			UNION ALL
-			SELECT id FROM kine WHERE deleted != 0 AND id > ? AND id <= ?)`, options, "Compact")
+			SELECT id FROM kine WHERE deleted != 0 AND id >= ? AND id <= ?)`, options, "Compact")
 	// The key from which a list continues ends with a zero byte, which text cannot contain.
 	db.TranslateStartKeyFunc = func(key string) string { return strings.ReplaceAll(key, "\x00", "\x1a") }
 	// Kine deletes a thousand revisions at once by default. A thousand rows take 0.3 s in one table (yugabyte-db#3906), and each of the six
