@@ -4,7 +4,6 @@
 
 import type * as k8s from "@pulumi/kubernetes";
 import { allowedBy } from "../specification/allowances";
-import type { CompleteSpec } from "../specification/spec";
 import { objectNames } from "../plan/names";
 import type { UpgradeCheckPlan } from "../pod/plans";
 import { jobContainers } from "../engines/containers";
@@ -16,16 +15,13 @@ import { ofUpdate, registerJob } from "./job";
 /** Time limit of the check, in seconds. The check waits for an election, but not until data is copied. */
 const SECONDS = 300;
 
-/** The members that may be away; `*` is all. If a version is taken back, that version may be the reason why members are away. */
-const mayBeAway = ({ allowChanges }: CompleteSpec): readonly string[] =>
-    allowedBy("version", allowChanges).length > 0 ? ["*"] : allowedBy("membersAway", allowChanges);
-
 /** Registers the job, which members wait for. It runs again when their pods or its plan change. */
 export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
     const { engine, facts, files, spec } = cluster;
     const name = `${objectNames(spec).membership}-upgrade`;
     const component = "upgrade-check";
-    const plan: Omit<UpgradeCheckPlan, "own"> = { timeout: SECONDS, mayBeAway: mayBeAway(spec) };
+    const mayBeAway = allowedBy("membersAway", spec.allowChanges);
+    const plan: Omit<UpgradeCheckPlan, "own"> = { timeout: SECONDS, mayBeAway };
     // The reports say whether the disks have room for a major upgrade.
     const reports = { apiGroup: "", resource: "configmaps", names: [objectNames(spec).reports] };
     const access = [

@@ -17,7 +17,7 @@ import { failoverRule, liveFailovers } from "./failover";
 import { addressesRule, GKE_RULES } from "./gke/changes";
 import { homeRule } from "./layouts";
 import { originRule } from "./origin";
-import { awayRule } from "./reality";
+import { awayRule, isDown } from "./reality";
 import { rehearsalRule } from "./rehearsal";
 import { roomRule } from "./room";
 import {
@@ -156,13 +156,15 @@ export function otherKubernetes(old: string, wanted: string, zone = ""): Finding
 }
 
 /** Members that join or leave. If the cluster's name changes, all members have other names; {@link identity} refuses that. */
-const membersRule: Rule = (old, wanted) =>
+const membersRule: Rule = (old, wanted, circumstances) =>
     old.name === wanted.name
-        ? engineOf(wanted.engine).roles.flatMap((role) => roleChanges(role, old, wanted))
+        ? engineOf(wanted.engine).roles.flatMap((role) =>
+              roleChanges(role, old, wanted, circumstances),
+          )
         : [];
 
 /** Checks one role, because each role has a quorum of its own. */
-function roleChanges(role: Role, old: Side, wanted: Side): Finding[] {
+function roleChanges(role: Role, old: Side, wanted: Side, { running }: Circumstances): Finding[] {
     const before = old.plan.ofRole(role.name);
     const after = wanted.plan.ofRole(role.name);
     const leaving = before.filter(({ name }) => !after.some((member) => member.name === name));
@@ -205,7 +207,7 @@ function roleChanges(role: Role, old: Side, wanted: Side): Finding[] {
             ...change,
             severity: "announced",
             reason:
-                (givesUp(wanted)
+                (givesUp(wanted) || isDown(name, running)
                     ? `${name} leaves; `
                     : `${name} leaves: its data is on ${names(after)}; `) +
                 `${old.disks.afterLeaving?.(old, name) ?? "its disk is deleted after that"}.`,
@@ -398,7 +400,7 @@ const primaryRule: Rule = (old, wanted, { running }) => {
     const [before, after] = [old.plan.primary, wanted.plan.primary];
     if (before.name === after.name || engineOf(wanted.engine).leaderless) return [];
     // A member that is down may be the primary. Then there is no switchover.
-    const isAway = running?.members.some(({ isReady }) => !isReady) === true;
+    const isAway = old.plan.members.some(({ name }) => isDown(name, running));
     return [
         {
             severity: "announced",
@@ -585,7 +587,7 @@ const adoptRule: Rule = (old, wanted) =>
         : [];
 
 /**
- * Overrides that jobs read too. They must be removed after the update, or they would also allow the same change in a later one.
+ * Overrides that can cost data. They must be removed after the update, or they would also allow the same change in a later one.
  */
 const ONE_SHOT: readonly Override[] = ["failover", "majorityLeaves", "membersAway", "version"];
 
@@ -597,7 +599,7 @@ const isSame = (old: Side, wanted: Side): boolean =>
         .filter((key) => key !== "allowChanges")
         .every((key) => isDeepStrictEqual(old[key as keyof Side], wanted[key as keyof Side]));
 
-const allowChangesRule: Rule = (old, wanted, circumstances) => {
+export const allowChangesRule: Rule = (old, wanted, circumstances) => {
     const { completed } = circumstances;
     const live = liveFailovers(old, wanted, circumstances);
     const left = wanted.allowChanges.filter(

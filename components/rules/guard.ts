@@ -15,10 +15,10 @@ import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
-import { findChanges, planned, refusals } from "./changes";
+import { allowChangesRule, findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
-import { failoverRule } from "./failover";
+import { failoverRule, liveFailovers } from "./failover";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { readersOf } from "./addons/monitoring";
@@ -83,36 +83,29 @@ function standingEntries(wanted: Compared): string[] {
     ];
 }
 
-/**
- * The refusals that `allowChanges` overrides, and its entries that are not needed. Both are reported, so that users remove old
- * entries.
- */
-function overridden(
+/** The entries of `allowChanges` that are not needed. They are reported, so that users remove old entries. */
+function idleEntries(
     findings: readonly Finding[],
     old: Compared,
     wanted: Compared,
-    { completed }: Circumstances,
+    circumstances: Circumstances,
 ) {
-    const allowed = wanted.allowChanges;
-    const used = findings.filter(
-        ({ severity, override }) =>
-            severity === "refused" && override !== undefined && allowed.includes(override),
-    );
     const standing = standingEntries(wanted);
-    const isOver = (entry: string) => completed && old.allowChanges.includes(entry);
+    const live = liveFailovers(old, wanted, circumstances);
+    const isOver = (entry: string) =>
+        circumstances.completed && old.allowChanges.includes(entry) && !live.includes(entry);
     const { forcesFailover } = engineOf(wanted.engine);
     const elsewhere = READ_ELSEWHERE.filter((rule) => rule !== "failover" || forcesFailover);
-    const idle = allowed.filter(
+    return wanted.allowChanges.filter(
         (entry) =>
             !standing.includes(entry) &&
             // Only the state shows whether this one is needed (objects/program-namespace.ts).
             !entry.startsWith("namespace:") &&
-            !used.some(({ override }) => override === entry) &&
-            (isOver(entry) || !elsewhere.some((rule) => entry.startsWith(`${rule}:`))) &&
-            // A job reads this entry too, when an update that failed is continued.
-            (completed || !entry.startsWith("version:")),
+            !findings.some(
+                ({ severity, override }) => severity === "refused" && override === entry,
+            ) &&
+            (isOver(entry) || !elsewhere.some((rule) => entry.startsWith(`${rule}:`))),
     );
-    return { used, idle };
 }
 
 /** The specification in a stack's state, with everything else that is compared. */
@@ -167,13 +160,9 @@ export function remarksOn(
     const said = remarksAbout(wanted, wording);
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
     if (attempted === undefined) {
-        const state = { completed: false, ...(running && { running }) };
-        const reads = readFindings(undefined, wanted, state);
-        const losses = wanted.adopt ? failoverRule(wanted, wanted, state) : [];
-        const refused = [
-            ...refusedBeginning(wanted, isSet, running, stack),
-            ...refusals([...reads, ...losses], []),
-        ];
+        const reads = readFindings(undefined, wanted, running ? { running } : {});
+        const adopted = adoptionFindings(wanted, isSet, running);
+        const refused = refusedBeginning(wanted, [...adopted, ...reads], running, stack);
         if (refused.length > 0) {
             return refused.map((finding) => said("error", describe(finding), finding));
         }
@@ -189,10 +178,7 @@ export function remarksOn(
             ...readersOf(wanted),
             ...reads.map(({ reason }) => reason),
         ];
-        return [
-            ...texts.map((text) => said("info", text)),
-            ...losses.map((finding) => said("info", finding.reason, finding)),
-        ];
+        return [...texts.map((text) => said("info", text)), ...acceptedRemarks(adopted, said)];
     }
     // Pulumi's engine drops the outputs of a component when its update begins. They only exist if the update has completed.
     const outputs = change.oldOutputs as Record<string, unknown> | undefined;
@@ -207,20 +193,30 @@ export function remarksOn(
     if (refused.length > 0) {
         return refused.map((finding) => said("error", describe(finding), finding));
     }
-    const { used, idle } = overridden(findings, attempted, wanted, circumstances);
+    const idle = idleEntries(findings, attempted, wanted, circumstances);
     const cost = PLATFORMS[wanted.platform].costChange?.(
         asGrown(old, running),
         asGrown(wanted, running),
     );
     return [
-        ...used.map((finding) =>
+        ...idle.map((entry) => said("warning", notNeeded(entry))),
+        ...acceptedRemarks(findings, said),
+        ...(cost === undefined ? [] : [said("info", cost)]),
+    ];
+}
+
+/** The remarks on a change that is accepted. Each refusal among its findings is overridden. */
+function acceptedRemarks(
+    findings: readonly Finding[],
+    said: ReturnType<typeof remarksAbout>,
+): Remark[] {
+    const that = (severity: Finding["severity"]) =>
+        findings.filter((finding) => finding.severity === severity);
+    return [
+        ...that("refused").map((finding) =>
             said("warning", `allowed by quorum:allowChanges: ${describe(finding)}`, finding),
         ),
-        ...idle.map((entry) => said("warning", notNeeded(entry))),
-        ...findings
-            .filter(({ severity }) => severity === "announced")
-            .map((finding) => said("info", finding.reason, finding)),
-        ...(cost === undefined ? [] : [said("info", cost)]),
+        ...that("announced").map((finding) => said("info", finding.reason, finding)),
     ];
 }
 
@@ -254,13 +250,40 @@ const remarksAbout =
         ...(finding && { finding }),
     });
 
-/**
- * Why a new database cluster cannot be created here: another one is in its place, Kubernetes has no room, or the change rules
- * refuse the new specification for data that an earlier stack kept.
- */
-function refusedBeginning(
+/** What a new stack does to the data that an earlier stack kept. */
+function adoptionFindings(
     wanted: Compared,
     isSet: Circumstances["isSet"],
+    running: Running | undefined,
+): Finding[] {
+    const circumstances = { isSet, completed: false, isReached: true, isFormed: true };
+    const losses = wanted.adopt
+        ? failoverRule(wanted, wanted, { ...circumstances, ...(running && { running }) }).filter(
+              ({ severity }) => severity === "announced",
+          )
+        : [];
+    if (!running?.reached) return losses;
+    const kept = compared(running.reached.specification);
+    // No member runs yet, so most announcements do not apply. But another release may change the data for good.
+    const matters = ({ severity, path }: Finding) =>
+        severity === "refused" || ["version", "image", "finalizeUpgrade"].includes(path);
+    const changes = [
+        ...findChanges(kept, wanted, circumstances).filter(matters),
+        ...allowChangesRule(planned(kept), planned(wanted), { ...circumstances, completed: true }),
+    ];
+    return [
+        ...changes.map((finding) => ({
+            ...finding,
+            reason: `an earlier stack kept the data: ${finding.reason}`,
+        })),
+        ...losses,
+    ];
+}
+
+/** Why a new database cluster cannot be created here: another one is in its place, Kubernetes has no room, or `findings` refuse it. */
+function refusedBeginning(
+    wanted: Compared,
+    findings: readonly Finding[],
     running: Running | undefined,
     stack: string | undefined,
 ): Finding[] {
@@ -271,7 +294,6 @@ function refusedBeginning(
         return [{ severity: "refused", path: "", old: undefined, new: undefined, reason }];
     }
     const left = kept ? unadoptedMembers(planned(kept), planned(wanted), running) : [];
-    const circumstances = { isSet, completed: false, isReached: true, isFormed: true };
     return [
         ...(kept && left.length > 0
             ? [
@@ -287,14 +309,7 @@ function refusedBeginning(
               ]
             : []),
         ...(running ? refusals(shortages(running, planned(wanted)), wanted.allowChanges) : []),
-        ...(kept
-            ? refusals(findChanges(kept, wanted, circumstances), wanted.allowChanges).map(
-                  (finding) => ({
-                      ...finding,
-                      reason: `an earlier stack kept the data: ${finding.reason}`,
-                  }),
-              )
-            : []),
+        ...refusals(findings, wanted.allowChanges),
     ];
 }
 

@@ -1,7 +1,7 @@
 // Comparison with the running state: where an update starts, what was changed by hand, and whether another cluster is in the
 // same place.
 
-import { allowance, allowedBy } from "../specification/allowances";
+import { allowance } from "../specification/allowances";
 import { parseQuantity } from "../specification/quantity";
 import { majorOf } from "../specification/series";
 import { Refusal } from "../specification/refusal";
@@ -120,12 +120,8 @@ export const awayRule = (
     { running }: Pick<Circumstances, "running">,
 ): Finding[] => {
     const { chain } = wanted.plan;
-    // The members may be down because of the version that this update takes back.
-    if (!running?.record?.clusterId || allowedBy("version", wanted.allowChanges).length > 0) {
-        return [];
-    }
     // Until the cluster is formed, a member that is down is no loss.
-    if (running.record.forming) return [];
+    if (!running?.record?.clusterId || running.record.forming) return [];
     const told = [...running.record.leaving, ...running.record.retired];
     const found = new Map(running.members.map((member) => [member.name, member]));
     const members = chain.filter(({ name }) => found.has(name));
@@ -158,6 +154,10 @@ export const awayRule = (
 };
 
 const serves = ({ isReady, replicas }: Running["members"][number]) => isReady && replicas > 0;
+
+/** Whether a member is known to be down. That includes one whose StatefulSet is gone. */
+export const isDown = (member: string, running: Running | undefined): boolean =>
+    running?.members.some((each) => each.name === member && serves(each)) === false;
 
 /** What is wrong with the claim of a planned member. */
 function claimDrift(

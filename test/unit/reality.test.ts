@@ -294,19 +294,16 @@ describe.each(["mysql", "postgresql"] as const)("a forced failover of %s", (engi
         expect(adopting(after(plain))).toContain(LOSS);
         expect(adopting(after(plain, []))).toContain(LOSS);
     });
-    test.each([
-        ["an update", repeating],
-        ["an adoption", adopting],
-    ])("is announced in %s until the record lists it as used up", (_, run) => {
-        expect(run(after(forced, []))).toContain(LOSS);
-        expect(run(after(forced, ["orders-a-0"]))).not.toMatch(/LOST|error/);
+    test("is announced until the record lists it as used up", () => {
+        expect(repeating(after(forced, []))).toContain(LOSS);
+        expect(repeating(after(forced, []))).not.toContain("nothing in this update needs");
+        expect(repeating(after(forced, ["orders-a-0"]))).not.toMatch(/LOST|error/);
     });
-    test.each([
-        ["an update", repeating],
-        ["an adoption", adopting],
-    ])("of an earlier update is refused in %s if the record is gone", (_, run) =>
-        expect(run(after(forced))).toMatch(/^error: .*was for an earlier update/),
-    );
+    test("of an earlier update is refused if the record is gone, and in an adoption", () => {
+        expect(repeating(after(forced))).toMatch(/^error: .*was for an earlier update/);
+        for (const kept of [after(forced), after(forced, [])])
+            expect(adopting(kept)).toMatch(/^error: .*was for the last update/);
+    });
     test("is refused with another change only if it is used up", () => {
         const change = { from: forced, to: { ...forced, membershipTimeout: 900 } };
         expect(said({ ...change, running: after(forced, []) }).join()).not.toContain("error");
@@ -314,15 +311,47 @@ describe.each(["mysql", "postgresql"] as const)("a forced failover of %s", (engi
             "was for the last update",
         );
     });
-    test("is possible while a member is down, so preview promises no switchover", () => {
-        const change = { from: plain, to: { ...plain, primary: "orders-b-0" } };
-        const running = after(plain, []);
-        const members = NAMES.map((name) => member(name, { image, isReady: name !== NAMES[0] }));
-        expect(said({ ...change, running }).join()).toContain("none is lost");
-        expect(said({ ...change, running: { ...running, members } }).join()).toContain(
-            "leadership moves to that member.",
-        );
+    test("may have happened while a member is down, so preview promises nothing", () => {
+        const up = after(plain, []);
+        const others = up.members.slice(1);
+        const down = [[member("orders-a-0", { image, isReady: false }), ...others], others];
+        const promises: [Partial<ClusterSpecInput>, RegExp][] = [
+            [{ primary: "orders-b-0" }, /leadership moves.*none is lost/],
+            [{ zones: ["d", "b", "c"] }, /orders-a-0 leaves: its data is on/],
+        ];
+        for (const [change, promise] of promises) {
+            const told = (running: Running) =>
+                said({ from: plain, to: { ...plain, ...change }, running }).join();
+            expect(told(up)).toMatch(promise);
+            for (const members of down) {
+                expect(told({ ...up, members })).toMatch(/leadership moves to|orders-a-0 leaves;/);
+                expect(told({ ...up, members })).not.toMatch(promise);
+            }
+        }
     });
+});
+
+describe("an adoption with another release", () => {
+    const adopting = (kept: ClusterSpecInput, to: ClusterSpecInput) =>
+        said({
+            to: { ...to, adopt: true },
+            running: { ...healthy, members: [], hasPasswords: true, ...reachedBy(kept) },
+        }).join();
+    const older = { ...base, version: "8.4.6" };
+
+    test("says that there is no way back", () =>
+        expect(adopting(older, base)).toContain("There is no way back to 8.4.6"));
+    test("says which refusal is overridden", () =>
+        expect(adopting(base, { ...older, allowChanges: ["version:9.7.4->8.4.6"] })).toMatch(
+            /^warning: orders: allowed by quorum:allowChanges: quorum:version/,
+        ));
+});
+
+test("an entry for a version allows no restart while another member is down", () => {
+    const to = { ...base, resources: { memory: "2Gi" }, allowChanges: ["version:9.7.7->9.7.4"] };
+    const pods = Object.fromEntries(NAMES.map((name) => [name, "new"]));
+    const running = withMember("orders-a-0", { isReady: false });
+    expect(said({ from: base, to, pods, running }).join()).toMatch(/^error: .*orders-a-0 is down/);
 });
 
 test("an engine that forces no failover does not need the entry", () => {

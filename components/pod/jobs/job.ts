@@ -79,7 +79,7 @@ export class Job<Plan extends { readonly timeout: number } = { readonly timeout:
         const result = await this.repeat(wait, attempt);
         if (result !== undefined) return result;
         throw new Refused(
-            `${textOf(what)} within ${timeout} seconds. No disk was deleted; run pulumi up again when that is fixed.`,
+            `${textOf(what)} within ${timeout} seconds. Run pulumi up again when that is fixed.`,
         );
     }
 

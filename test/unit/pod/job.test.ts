@@ -25,7 +25,7 @@ describe("a wait", () => {
             ...Array<string>(2).fill(`still waiting: ${what}`),
             ...Array<string>(3).fill(`still waiting: ${what} (the API server does not answer)`),
             `gave up: ${what} (the API server does not answer)`,
-            `REFUSED: ${what} within 60 seconds. No disk was deleted; run pulumi up again when that is fixed.`,
+            `REFUSED: ${what} within 60 seconds. Run pulumi up again when that is fixed.`,
         ]);
     });
 

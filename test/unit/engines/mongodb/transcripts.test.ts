@@ -29,7 +29,7 @@ async function after(command: string, error: Error) {
     return { ...(await scene.membership()), votes: scene.set.votes };
 }
 
-const refusal = ({ message }: Error) => `: ${message.replace(/\.$/, "")}. No disk was deleted.`;
+const refusal = ({ message }: Error) => `: ${message.replace(/\.$/, "")}.`;
 
 test.each([
     "client--no-answer",

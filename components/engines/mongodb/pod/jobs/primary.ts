@@ -33,9 +33,7 @@ export class Primary {
             const cause = hasCode(error, CODES.AuthenticationFailed)
                 ? `${primary} does not take this stack's password`
                 : messageOf(error);
-            throw new Refused(
-                `${typeof what === "string" ? what : what()}: ${cause}. No disk was deleted.`,
-            );
+            throw new Refused(`${typeof what === "string" ? what : what()}: ${cause}.`);
         });
     }
 
