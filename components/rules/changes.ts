@@ -1,7 +1,7 @@
 // Change rules: what an update may do to a running cluster. They are a pure function: old and new specification -> findings.
 
 import { isDeepStrictEqual } from "util";
-import { allowedBy, allowance, type Override } from "../specification/allowances";
+import { allowedBy, allowance, allowanceFor, type Override } from "../specification/allowances";
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries, majorOf } from "../specification/series";
@@ -164,7 +164,7 @@ const membersRule: Rule = (old, wanted, circumstances) =>
         : [];
 
 /** Checks one role, because each role has a quorum of its own. */
-function roleChanges(role: Role, old: Side, wanted: Side, { running }: Circumstances): Finding[] {
+function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circumstances): Finding[] {
     const before = old.plan.ofRole(role.name);
     const after = wanted.plan.ofRole(role.name);
     const leaving = before.filter(({ name }) => !after.some((member) => member.name === name));
@@ -199,7 +199,11 @@ function roleChanges(role: Role, old: Side, wanted: Side, { running }: Circumsta
             reason:
                 `${leaving.length} of ${before.length} members would leave at once (${names(leaving)}): fewer than a majority would ` +
                 `stay.${way}`,
-            override: allowance("majorityLeaves", names(leaving)),
+            override: allowanceFor(
+                "majorityLeaves",
+                leaving.map(({ name }) => name),
+                wanted.allowChanges,
+            ),
         });
     }
     for (const { name } of leaving) {
@@ -207,7 +211,7 @@ function roleChanges(role: Role, old: Side, wanted: Side, { running }: Circumsta
             ...change,
             severity: "announced",
             reason:
-                (givesUp(wanted) || isDown(name, running)
+                (mayLose(old, wanted, circumstances)
                     ? `${name} leaves; `
                     : `${name} leaves: its data is on ${names(after)}; `) +
                 `${old.disks.afterLeaving?.(old, name) ?? "its disk is deleted after that"}.`,
@@ -309,7 +313,8 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
             override: allowance("image", `${vendor!}->${otherVendor!}`),
         },
     );
-    if (refused.length > 0 || (from === to && image.old === image.new)) {
+    // The refusal of another vendor can be overridden, so the upgrade is announced beside it.
+    if (refusal !== undefined || (from === to && image.old === image.new)) {
         return refused;
     }
     // If the engine forbids the downgrade, the upgrade is final. An upgrade in two steps can be taken back until the second
@@ -329,9 +334,10 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         const restarts = image.old !== image.new;
         const first = restarts ? `for the new image, ${restartText(wanted)}. Then ` : "";
         const reason = `${first}${engine.majorUpgrade(to)}${oneWay}${unchecked}`;
-        return [{ ...version, severity: "announced", reason, restarts }];
+        return [...refused, { ...version, severity: "announced", reason, restarts }];
     }
     return [
+        ...refused,
         {
             ...(from === to ? image : version),
             severity: "announced",
@@ -389,28 +395,26 @@ const finalizeRule: Rule = (old, wanted, { completed }) => {
         : [];
 };
 
-/** Whether the update may lose writes. Preview then promises nothing else. */
-const givesUp = ({ allowChanges }: Compared): boolean =>
-    allowedBy("failover", allowChanges).length > 0;
+/** Whether writes may be lost: the update gives a member up, or one that is down may have been the primary. Preview then promises nothing. */
+const mayLose = (old: Side, { allowChanges }: Side, { running }: Circumstances): boolean =>
+    allowedBy("failover", allowChanges).length > 0 ||
+    old.plan.members.some(({ name }) => isDown(name, running));
 
 const isUpgrade = (old: Compared, wanted: Compared): boolean =>
     old.version !== wanted.version || old.image !== wanted.image;
 
-const primaryRule: Rule = (old, wanted, { running }) => {
+const primaryRule: Rule = (old, wanted, circumstances) => {
     const [before, after] = [old.plan.primary, wanted.plan.primary];
     if (before.name === after.name || engineOf(wanted.engine).leaderless) return [];
-    // A member that is down may be the primary. Then there is no switchover.
-    const isAway = old.plan.members.some(({ name }) => isDown(name, running));
     return [
         {
             severity: "announced",
             path: "primary",
             old: before.name,
             new: after.name,
-            reason:
-                isAway || givesUp(wanted)
-                    ? "leadership moves to that member."
-                    : "leadership moves: writes are refused for about a second, none is lost.",
+            reason: mayLose(old, wanted, circumstances)
+                ? "leadership moves to that member."
+                : "leadership moves: writes are refused for about a second, none is lost.",
         },
     ];
 };

@@ -250,6 +250,9 @@ const remarksAbout =
         ...(finding && { finding }),
     });
 
+/** The keys whose change an adoption announces: they change the data for good, or its safety. Others concern members that run. */
+const KEYS_OF_DATA = ["version", "image", "finalizeUpgrade", "durability", "storage.onDelete"];
+
 /** What a new stack does to the data that an earlier stack kept. */
 function adoptionFindings(
     wanted: Compared,
@@ -264,9 +267,8 @@ function adoptionFindings(
         : [];
     if (!running?.reached) return losses;
     const kept = compared(running.reached.specification);
-    // No member runs yet, so most announcements do not apply. But another release may change the data for good.
     const matters = ({ severity, path }: Finding) =>
-        severity === "refused" || ["version", "image", "finalizeUpgrade"].includes(path);
+        severity === "refused" || KEYS_OF_DATA.includes(path);
     const changes = [
         ...findChanges(kept, wanted, circumstances).filter(matters),
         ...allowChangesRule(planned(kept), planned(wanted), { ...circumstances, completed: true }),

@@ -1,7 +1,7 @@
 // Comparison with the running state: where an update starts, what was changed by hand, and whether another cluster is in the
 // same place.
 
-import { allowance } from "../specification/allowances";
+import { allowance, allowanceFor } from "../specification/allowances";
 import { parseQuantity } from "../specification/quantity";
 import { majorOf } from "../specification/series";
 import { Refusal } from "../specification/refusal";
@@ -144,7 +144,7 @@ export const awayRule = (
             const reason =
                 `${list(away)} ${away.size === 1 ? "is" : "are"} down, and the restart of ${name} would leave ${left} of ` +
                 `${chain.length} members. ${way}`;
-            const override = allowance("membersAway", [...away].join(","));
+            const override = allowanceFor("membersAway", [...away], wanted.allowChanges);
             return [
                 { severity: "refused", path: "", old: undefined, new: undefined, reason, override },
             ];

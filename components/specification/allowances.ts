@@ -56,6 +56,18 @@ export const allowedBy = (rule: Override, allowed: readonly string[]): readonly 
         .filter((entry) => entry.startsWith(`${rule}:`))
         .flatMap((entry) => entry.slice(rule.length + 1).split(","));
 
+/** The entry that allows a change for some members. Like the jobs, it takes entries that name them in another order, one by one, or with others. */
+export function allowanceFor(
+    rule: Override,
+    members: readonly string[],
+    allowed: readonly string[],
+): Allowance {
+    const naming = members.map((member) =>
+        allowed.find((entry) => allowedBy(rule, [entry]).includes(member)),
+    );
+    return naming.includes(undefined) ? allowance(rule, members.join()) : (naming[0] as Allowance);
+}
+
 /** Why a server setting that Quorum does not know is refused; `undefined` if an entry allows it. `near` is a known one with a similar name. */
 export function unknownSetting(name: string, near: string | undefined, allowed: readonly string[]) {
     const entry = allowance("setting", name);

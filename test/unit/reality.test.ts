@@ -341,17 +341,37 @@ describe("an adoption with another release", () => {
 
     test("says that there is no way back", () =>
         expect(adopting(older, base)).toContain("There is no way back to 8.4.6"));
+    test("says so also if another vendor's image is allowed, as an update does", () => {
+        const image = "registry.example/my-database:9.7.4";
+        const [, entry] = /allowChanges \["(.*?)"/.exec(adopting(older, { ...base, image }))!;
+        const to = { ...base, image, allowChanges: [entry!] };
+        const running = { ...healthy, members: [], ...reachedBy(older) };
+        expect(adopting(older, to)).toContain("There is no way back to 8.4.6");
+        expect(said({ from: older, to, running }).join()).toContain("no way back to 8.4.6");
+    });
+    test("says that destroy now deletes the data", () =>
+        expect(adopting(base, { ...base, storage: { onDelete: "delete" } })).toContain(
+            "DELETES ALL DATA",
+        ));
     test("says which refusal is overridden", () =>
         expect(adopting(base, { ...older, allowChanges: ["version:9.7.4->8.4.6"] })).toMatch(
             /^warning: orders: allowed by quorum:allowChanges: quorum:version/,
         ));
 });
 
-test("an entry for a version allows no restart while another member is down", () => {
-    const to = { ...base, resources: { memory: "2Gi" }, allowChanges: ["version:9.7.7->9.7.4"] };
+test.each([
+    ["version:9.7.7->9.7.4", false],
+    ["membersAway:orders-a-0", false],
+    ["membersAway:orders-a-0,orders-c-0", true],
+    ["membersAway:orders-b-0,orders-c-0,orders-a-0", true],
+    ["membersAway:orders-a-0 membersAway:orders-c-0", true],
+])("%s allows a restart while two other members are down: %s", (entries, isAllowed) => {
+    const to = { ...base, resources: { memory: "2Gi" }, allowChanges: entries.split(" ") };
     const pods = Object.fromEntries(NAMES.map((name) => [name, "new"]));
-    const running = withMember("orders-a-0", { isReady: false });
-    expect(said({ from: base, to, pods, running }).join()).toMatch(/^error: .*orders-a-0 is down/);
+    const members = NAMES.map((name) => member(name, { isReady: name === "orders-b-0" }));
+    expect(said({ from: base, to, pods, running: { ...healthy, members } })[0]).toMatch(
+        isAllowed ? /^warning: .*allowed by .* are down/ : /^error: .* are down/,
+    );
 });
 
 test("an engine that forces no failover does not need the entry", () => {
