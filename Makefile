@@ -1,5 +1,5 @@
 # Commands for trying Quorum on one machine. The logic is in sandbox/; this file only names it.
-# Prerequisites: Debian 12 or newer, root, Node 20 or newer, Go 1.25 or newer, make.
+# Prerequisites: Debian 12 or newer, root, Node 26 or newer, Go 1.27 or newer, make.
 # QUORUM_CACHE and QUORUM_STATE set the folders for built tools and for state.
 
 SHELL := /bin/bash

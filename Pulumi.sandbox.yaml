@@ -3,7 +3,7 @@
 config:
   name: orders
   image: localhost/mysql:9.7
-  agentImage: localhost/node:sid
+  agentImage: localhost/node:26
   rcloneImage: localhost/rclone:sid
   version: 9.7.4
   replicas: 3

@@ -27,11 +27,10 @@ exports.bundle = async () => {
         plugins: [WITHOUT_GENERATED_CLIENT],
         absWorkingDir: ROOT,
         entryPoints: ["cli/main.ts"],
-        // node-fetch needs this package only where Node.js has no URL.
-        alias: { "whatwg-url": "url" },
+        alias: { undici: "./scripts/no-undici.cjs" },
         bundle: true,
         platform: "node",
-        target: "node20",
+        target: "node26",
         minifyWhitespace: true,
         metafile: true,
         write: false,

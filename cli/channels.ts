@@ -45,7 +45,7 @@ export async function openChannels(
         return true;
     };
     const connecting = new WebSocketHandler(kubernetes.config).connect(path, null, onMessage);
-    socket = (await connecting.catch(refused)) as Socket;
+    socket = await connecting.catch(refused);
     return channelsOf(socket);
 }
 

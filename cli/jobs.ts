@@ -18,7 +18,7 @@ export async function startJob(
 ): Promise<Job | undefined> {
     const cronJob = await kubernetes.find("cronjobs", { namespace, name });
     if (!cronJob) return undefined;
-    const { metadata, spec } = cronJob.spec!.jobTemplate;
+    const { metadata, spec } = cronJob.spec.jobTemplate;
     for (const container of env.length > 0 ? spec!.template.spec!.containers : []) {
         Object.assign(container, { env: [...(container.env ?? []), ...env] });
     }

@@ -109,7 +109,7 @@ async function makeProgramLayer(root: ProgramRoot, layer: string): Promise<void>
         bundle: true,
         platform: "node",
         format: "esm",
-        target: "node20",
+        target: "node26",
         // CommonJS libraries load Node.js' own modules by `require`.
         banner: {
             js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',

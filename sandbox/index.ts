@@ -34,7 +34,6 @@ export {
     THREE_ON_CLOUD,
     ZONES,
     type Sandbox,
-    type SandboxNode,
 } from "./cluster/plan.js";
 export { disturbNetwork, healNetwork, type NetworkFault } from "./cluster/network-faults.js";
 export {
@@ -69,7 +68,7 @@ export const DNS_ADDRESS = FIRST.hub.address;
 export async function ensureSandbox(
     images: readonly string[] = [],
     report: (line: string) => void = () => undefined,
-    form: Form = THREE_ZONES,
+    form = THREE_ZONES,
 ): Promise<void> {
     await ensureSandboxes([form], images, report);
 }
@@ -107,7 +106,7 @@ export function setNames(
     for (const sandbox of sandboxes) writeZones(sandbox, zones);
 }
 
-export function kubeconfigPath(sandbox: Sandbox = FIRST): string {
+export function kubeconfigPath(sandbox = FIRST): string {
     return kubeconfigOf(sandbox);
 }
 
@@ -115,7 +114,7 @@ export function kubeconfigPath(sandbox: Sandbox = FIRST): string {
 export const nodeNames: readonly string[] = NODES.map((node) => node.name);
 
 /** Runs kubectl as a sandbox's administrator and returns its standard output. Throws kubectl's error message. */
-export async function kubectl(args: readonly string[], sandbox: Sandbox = FIRST): Promise<string> {
+export async function kubectl(args: readonly string[], sandbox = FIRST): Promise<string> {
     return kubectlOf(sandbox, ...args);
 }
 

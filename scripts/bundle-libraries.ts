@@ -85,13 +85,12 @@ function writeBundle(
     const { metafile, outputFiles } = buildSync({
         stdin: { contents, resolveDir: __dirname },
         write: false,
-        // node-fetch needs this package only where Node.js has no URL.
-        alias: { "whatwg-url": "url" },
+        alias: { undici: join(__dirname, "no-undici.cjs") },
         bundle: true,
         metafile: true,
         platform: "node",
         format: "cjs",
-        target: "es2022",
+        target: "node26",
         logLevel: "error",
     });
     const banner = `// Parts of ${library} and its dependencies, bundled. See dist/${NOTICES}.`;

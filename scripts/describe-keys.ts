@@ -146,7 +146,7 @@ function readSource(): Source {
         strict: true,
         skipLibCheck: true,
         module: ts.ModuleKind.NodeNext,
-        target: ts.ScriptTarget.ES2022,
+        target: ts.ScriptTarget.ES2025,
         types: ["node"],
     });
     const file = program.getSourceFile(path)!;

@@ -39,7 +39,7 @@ function transpile(file) {
         const { code } = require("esbuild").transformSync(source, {
             loader: "ts",
             format: "cjs",
-            target: "es2022",
+            target: "node26",
             sourcefile: file,
             sourcemap: "inline",
         });
@@ -70,11 +70,12 @@ exports.importClient = async () => {
         const { outputFiles } = require("esbuild").buildSync({
             stdin: { contents: `export * from "${CLIENT}"`, resolveDir: __dirname },
             bundle: true,
+            alias: { undici: path.join(__dirname, "no-undici.cjs") },
             minifyWhitespace: true,
             write: false,
             platform: "node",
             format: "cjs",
-            target: "es2022",
+            target: "node26",
             logLevel: "error",
         });
         keep(kept, outputFiles[0].text);

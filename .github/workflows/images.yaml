@@ -30,7 +30,7 @@ jobs:
         with: { persist-credentials: false }
       - &node
         uses: actions/setup-node@v5
-        with: { node-version: 20, cache: npm }
+        with: { node-version: 26, cache: npm }
       - &kind
         uses: helm/kind-action@v1
         with: { install_only: true }

@@ -24,7 +24,7 @@ jobs:
       # No cache, because other workflows can write to it.
       - &node
         uses: actions/setup-node@v5
-        with: { node-version: 20, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
       - id: release
         run: npm run release -- "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY"
@@ -64,9 +64,8 @@ jobs:
         uses: actions/download-artifact@v5
         with:
           artifact-ids: ${{ needs.build.outputs.files }}
-      # Trusted publishing needs npm 11.5.1 or newer, which comes with Node.js 24.
       - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - name: Attest the provenance
         uses: actions/attest@v4
         with: { subject-path: "*.tgz" }

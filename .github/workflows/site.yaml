@@ -26,7 +26,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json

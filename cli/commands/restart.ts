@@ -1,7 +1,7 @@
 // `quorum restart`: replaces the members' pods one by one, the primary last. Each member hands over by itself before it stops.
 
 import { podOf } from "../../components/plan/names";
-import { type Clock, SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
+import { SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import type { Kubernetes } from "../kubernetes";
@@ -26,7 +26,7 @@ export async function restart(
     cluster: Cluster,
     { member, timeout }: Restart,
     { print }: Terminal,
-    clock: Clock = SYSTEM_CLOCK,
+    clock = SYSTEM_CLOCK,
 ): Promise<void> {
     const read = () => readSituation(kubernetes, cluster, { withSecrets: true });
     let situation = await read();

@@ -95,7 +95,7 @@ export function build(source: string): Built {
               }),
         bundle: true,
         platform: "node",
-        target: "node20",
+        target: "node26",
         minify: true,
         metafile: true,
         write: false,

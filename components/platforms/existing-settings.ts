@@ -1,11 +1,10 @@
 // The keys `kubeconfig`, `context` and `clusters` of a stack's configuration, which name existing Kubernetes clusters. They belong to the
 // program and not to a specification.
 
-import { load } from "js-yaml";
 import { z } from "zod";
 import { at, zonesIn } from "../specification/input";
 import { type Problem, toProblems } from "../specification/problems";
-import { type ClientSettings, sourcesOf, textOf } from "../running/client";
+import { type ClientSettings, sourcesOf, contentOf } from "../running/client";
 
 /** The values as Pulumi provides them: text. */
 export interface ExistingSettings {
@@ -122,7 +121,7 @@ const kubeconfigSchema = z.object({
 const readKubeconfigs = (settings: ClientSettings) =>
     sourcesOf(settings).flatMap((source) => {
         try {
-            return [kubeconfigSchema.parse(load(textOf(source)))];
+            return [kubeconfigSchema.parse(contentOf(source))];
         } catch {
             // The error would quote the content, which may contain a secret.
             return [];

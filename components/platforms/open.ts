@@ -68,7 +68,7 @@ function loadGke(): typeof gke {
     } catch (error) {
         throw (error as NodeJS.ErrnoException).code === "MODULE_NOT_FOUND"
             ? new Refusal(
-                  "Platform gke needs Pulumi's package of Google Cloud: npm install @pulumi/gcp@9. Nothing was changed.",
+                  "Platform gke needs Pulumi's package of Google Cloud: npm install @pulumi/gcp@10. Nothing was changed.",
               )
             : error;
     }

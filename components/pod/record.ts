@@ -233,7 +233,7 @@ export function recordOf({
 }
 
 /** A record in which nothing was written yet. */
-export const EMPTY_RECORD: ClusterRecord = recordOf({ metadata: {} });
+export const EMPTY_RECORD = recordOf({ metadata: {} });
 
 const stored = (name: FieldName, value: unknown): string =>
     (FIELDS[name] as Field<unknown>).write(value);

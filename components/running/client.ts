@@ -1,13 +1,15 @@
 // The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts. The command `quorum` reads its
 // kubeconfig here, too, so this file does not import Pulumi.
 
-import type { KubeConfig } from "@kubernetes/client-node";
+import type { KubeConfig, PromiseHttpLibrary } from "@kubernetes/client-node";
 import { existsSync, readFileSync } from "fs";
-import { Agent } from "https";
+import { Agent, type RequestOptions } from "https";
+import { CORE_SCHEMA, loadAll, mergeTag } from "js-yaml";
 import { homedir } from "os";
 import * as path from "path";
 import { createSecureContext } from "tls";
-import { addToOptions, addToRequest, impersonationOf } from "./impersonation";
+import { addToOptions, impersonationOf } from "./impersonation";
+import { send } from "./transport";
 
 /** Settings of a connection, as Pulumi's provider takes them. */
 export interface ClientSettings {
@@ -22,10 +24,11 @@ export interface ClientSettings {
 }
 
 /**
- * Timeout of a request, in milliseconds. It includes the time that a busy machine needs to read the answer. The login before it has no timeout, because
- * users may need time for it.
+ * A kubeconfig after its login. `makeApiClient` gives the client's methods, and `send` sends any other request.
+ *
+ * @internal
  */
-const TIMEOUT = 30_000;
+export type LoggedIn = KubeConfig & PromiseHttpLibrary;
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
@@ -40,9 +43,15 @@ export const sourcesOf = ({
               .split(path.delimiter)
               .filter(existsSync);
 
-/** The content of one of {@link sourcesOf}. */
-export const textOf = (source: string): string =>
-    existsSync(source) ? readFileSync(source, "utf8") : source;
+/**
+ * The content of one of {@link sourcesOf}. Like kubectl, it knows YAML's merge key `<<`, and accepts an empty file.
+ *
+ * @throws Error if it is not YAML. The message quotes the content.
+ */
+export function contentOf(source: string): unknown {
+    const text = existsSync(source) ? readFileSync(source, "utf8") : source;
+    return loadAll(text, { schema: CORE_SCHEMA.withTags(mergeTag) })[0] ?? {};
+}
 
 /** Whether there is any kubeconfig. Without one, the client is not loaded, which would take a second. */
 export const hasKubeconfig = (settings: ClientSettings): boolean =>
@@ -54,19 +63,19 @@ export const hasKubeconfig = (settings: ClientSettings): boolean =>
  * @throws Error if the kubeconfig cannot be read or does not have the context.
  * @internal
  */
-export const readKubeconfig = async (settings: ClientSettings): Promise<KubeConfig> =>
-    (await read(settings)).config;
-
-async function read(settings: ClientSettings) {
+export async function readKubeconfig(settings: ClientSettings): Promise<KubeConfig> {
     const { KubeConfig } = await import("@kubernetes/client-node");
     const config = new KubeConfig();
     // Like kubectl, ignores incomplete entries that are not needed, for example a context that only has a namespace.
     const options = { onInvalidEntry: "filter" } as const;
-    const files = sourcesOf(settings).map((source) => ({ source, text: textOf(source) }));
-    const parts = files.map(({ source, text }) => {
+    const files = sourcesOf(settings).map((source) => ({ source, content: contentOf(source) }));
+    const parts = files.map(({ source, content }) => {
         const part = new KubeConfig();
         // The client knows kubectl's key `tokenFile` only by another name.
-        part.loadFromString(text.replaceAll(/\btokenFile(?="?\s*:)/g, "token-file"), options);
+        part.loadFromString(
+            JSON.stringify(content).replaceAll('"tokenFile":', '"token-file":'),
+            options,
+        );
         if (existsSync(source)) part.makePathsAbsolute(path.dirname(source));
         return part;
     });
@@ -93,10 +102,9 @@ async function read(settings: ClientSettings) {
         throw new Error(`the kubeconfig has no ${name ? `context "${name}"` : "current context"}`);
     }
     tellPlugin(config);
-    const texts = files.map(({ text }) => text);
-    const impersonation = impersonationOf(config, texts);
-    addToOptions(config, impersonation);
-    return { config, impersonation };
+    const contents = files.map(({ content }) => content);
+    addToOptions(config, impersonationOf(config, contents));
+    return config;
 }
 
 /**
@@ -106,25 +114,22 @@ async function read(settings: ClientSettings) {
  * @throws Error if the kubeconfig cannot be read or does not have the context, or if the login fails.
  * @internal The client's types would add 950 files to the type-check of every program that uses the package.
  */
-export async function connect(settings: ClientSettings): Promise<KubeConfig> {
-    const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
-    const { config, impersonation } = await read(settings);
-    const login = new RequestContext(config.getCurrentCluster()!.server, HttpMethod.GET);
-    await config.applySecurityAuthentication(login);
-    const agent = login.getAgent()!;
+export async function connect(settings: ClientSettings): Promise<LoggedIn> {
+    const { createConfiguration, ServerConfiguration, wrapHttpLibrary } =
+        await import("@kubernetes/client-node");
+    const config = await readKubeconfig(settings);
+    const login: RequestOptions = {};
+    await config.applyToHTTPSOptions(login);
+    const { agent } = login;
     // Otherwise Node.js reads the certificates again for each request.
     if (agent instanceof Agent) agent.options.secureContext = createSecureContext(agent.options);
-    // Every request passes through this function.
-    config.applySecurityAuthentication = (request) => {
-        for (const [name, value] of Object.entries(login.getHeaders())) {
-            request.setHeaderParam(name, value);
-        }
-        addToRequest(request, impersonation);
-        request.setAgent(agent);
-        request.setSignal(AbortSignal.timeout(TIMEOUT));
-        return Promise.resolve();
-    };
-    return config;
+    const transport: PromiseHttpLibrary = { send: (request) => send(login, request) };
+    const configuration = createConfiguration({
+        baseServer: new ServerConfiguration(config.getCurrentCluster()!.server, {}),
+        httpApi: wrapHttpLibrary(transport),
+    });
+    config.makeApiClient = (Api) => new Api(configuration);
+    return Object.assign(config, transport);
 }
 
 /**
@@ -174,9 +179,6 @@ export async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefine
 /** A short reason for an error of the client, whose message contains the whole answer with all headers. */
 export function reasonOf(error: unknown): string {
     const { name, message } = error as Error;
-    if (name === "AbortError") {
-        return "no answer";
-    }
     const text = message.split("\n").slice(0, 2).join(" ").trim();
     // The client throws an Error without a message if a login program fails and prints nothing.
     return text || (name === "Error" ? "the login failed without a message" : name);

@@ -1,13 +1,12 @@
 // The connection over which a program reads from Kubernetes while an update runs.
 
-import type { KubeConfig } from "@kubernetes/client-node";
 import type * as pulumi from "@pulumi/pulumi";
-import { type ClientSettings, connect, unlessRefused } from "./client";
+import { type ClientSettings, connect, type LoggedIn, unlessRefused } from "./client";
 import { usableSettings } from "./provider";
 
 /** One login for several readers. */
 export class Connection {
-    private login: Promise<KubeConfig | undefined> | undefined;
+    private login: Promise<LoggedIn | undefined> | undefined;
 
     public constructor(private readonly settings: pulumi.Output<ClientSettings>) {}
 
@@ -16,7 +15,7 @@ export class Connection {
      *
      * @internal
      */
-    public ask<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+    public ask<T>(request: (config: LoggedIn) => Promise<T>): Promise<T | undefined> {
         return this.send(request).catch(() => undefined);
     }
 
@@ -25,11 +24,11 @@ export class Connection {
      *
      * @internal
      */
-    public demand<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+    public demand<T>(request: (config: LoggedIn) => Promise<T>): Promise<T | undefined> {
         return this.send(request).catch(() => this.send(request));
     }
 
-    private async send<T>(request: (config: KubeConfig) => Promise<T>): Promise<T | undefined> {
+    private async send<T>(request: (config: LoggedIn) => Promise<T>): Promise<T | undefined> {
         const login = (this.login ??= this.open());
         try {
             const config = await login;
@@ -41,7 +40,7 @@ export class Connection {
         }
     }
 
-    private async open(): Promise<KubeConfig | undefined> {
+    private async open(): Promise<LoggedIn | undefined> {
         const settings = await usableSettings(this.settings);
         return settings && connect(settings);
     }

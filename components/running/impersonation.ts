@@ -1,8 +1,7 @@
 // The impersonation of a kubeconfig's user. The official client knows only the key `as`.
 // https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation
 
-import type { KubeConfig, RequestContext } from "@kubernetes/client-node";
-import { load } from "js-yaml";
+import type { KubeConfig } from "@kubernetes/client-node";
 import type { OutgoingHttpHeaders, RequestOptions } from "node:http";
 
 interface User {
@@ -11,15 +10,15 @@ interface User {
     readonly "as-user-extra"?: Record<string, string[]> | null;
 }
 
-type File = { readonly users?: { name: string; user?: User | null }[] | null } | null | undefined;
+type File = { readonly users?: { name: string; user?: User | null }[] | null };
 
 /** Each value gets a header line of its own. The API server would take `a,b` for one group. */
 type Impersonation = Readonly<Record<string, string[]>>;
 
-/** The headers for `as-uid`, `as-groups` and `as-user-extra` of the current user. `texts` are the kubeconfigs that `config` was read from. */
-export function impersonationOf(config: KubeConfig, texts: readonly string[]): Impersonation {
-    const user = texts
-        .flatMap((text) => (load(text) as File)?.users ?? [])
+/** The headers for `as-uid`, `as-groups` and `as-user-extra` of the current user. `contents` are the kubeconfigs that `config` was read from. */
+export function impersonationOf(config: KubeConfig, contents: readonly unknown[]): Impersonation {
+    const user = contents
+        .flatMap((content) => (content as File).users ?? [])
         .find(({ name }) => name === config.getCurrentUser()?.name)?.user;
     const extras = Object.entries(user?.["as-user-extra"] ?? {}).map(
         ([key, values]) => [`Impersonate-Extra-${encodeURIComponent(key)}`, values] as const,
@@ -31,21 +30,11 @@ export function impersonationOf(config: KubeConfig, texts: readonly string[]): I
     };
 }
 
-/** Adds the headers to all plain requests and WebSockets of this configuration. */
+/** Adds the headers to all requests and WebSockets of this configuration. */
 export function addToOptions(config: KubeConfig, headers: Impersonation): void {
     const apply = config.applyToHTTPSOptions.bind(config);
     config.applyToHTTPSOptions = async (options: RequestOptions) => {
         await apply(options);
         options.headers = { ...(options.headers as OutgoingHttpHeaders), ...headers };
     };
-}
-
-/** Adds the headers to a request of the client's generated methods. These pass `getHeaders()` to fetch, which also takes a list of pairs. */
-export function addToRequest(request: RequestContext, headers: Impersonation): void {
-    const lines = Object.entries(headers).flatMap(([name, values]) =>
-        values.map((value) => [name, value]),
-    );
-    if (lines.length === 0) return;
-    const own = request.getHeaders();
-    Object.assign(request, { getHeaders: () => [...Object.entries(own), ...lines] });
 }

@@ -1,6 +1,6 @@
 // Reads single objects of any kind.
 
-import type { KubeConfig } from "@kubernetes/client-node";
+import type { LoggedIn } from "./client";
 
 export interface ObjectName {
     readonly apiVersion: string;
@@ -15,10 +15,8 @@ interface Metadata {
 }
 
 /** @internal */
-export const readUid = async (
-    config: KubeConfig,
-    object: ObjectName,
-): Promise<string | undefined> => (await readMetadata(config, object))?.uid;
+export const readUid = async (config: LoggedIn, object: ObjectName): Promise<string | undefined> =>
+    (await readMetadata(config, object))?.uid;
 
 /**
  * The metadata of an object; `undefined` if it does not exist, or is being deleted.
@@ -27,19 +25,15 @@ export const readUid = async (
  * @internal
  */
 export async function readMetadata(
-    config: KubeConfig,
+    config: LoggedIn,
     object: ObjectName,
 ): Promise<Metadata | undefined> {
-    const { HttpMethod, IsomorphicFetchHttpLibrary, RequestContext } =
-        await import("@kubernetes/client-node");
+    const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
     const request = new RequestContext(
         config.getCurrentCluster()!.server + pathOf(object),
         HttpMethod.GET,
     );
-    await config.applySecurityAuthentication(request);
-    const { httpStatusCode, body } = await new IsomorphicFetchHttpLibrary()
-        .send(request)
-        .toPromise();
+    const { httpStatusCode, body } = await config.send(request);
     const text = await body.text();
     if (httpStatusCode === 404) return undefined;
     if (httpStatusCode !== 200)

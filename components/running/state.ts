@@ -1,8 +1,10 @@
 // The stack's state, as Pulumi's engine shows it to a program.
 
 import * as pulumi from "@pulumi/pulumi";
-import type { InvokeResponse } from "@pulumi/pulumi/proto/provider_pb";
-import { ResourceInvokeRequest } from "@pulumi/pulumi/proto/resource_pb";
+import {
+    ResourceInvokeRequest,
+    type ResourceInvokeResponse,
+} from "@pulumi/pulumi/proto/resource_pb";
 import type * as protobuf from "google-protobuf/google/protobuf/struct_pb";
 import { createRequire } from "module";
 import { setTimeout } from "timers/promises";
@@ -40,9 +42,11 @@ export async function storedResources(): Promise<StoredResource[]> {
     const fullName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
     const requireOfSdk = createRequire(require.resolve("@pulumi/pulumi"));
     const { Struct } = requireOfSdk("google-protobuf/google/protobuf/struct_pb") as typeof protobuf;
-    const invoke = promisify<ResourceInvokeRequest, InvokeResponse>(monitor.invoke.bind(monitor));
+    const invoke = promisify<ResourceInvokeRequest, ResourceInvokeResponse>(
+        monitor.invoke.bind(monitor),
+    );
     // The SDK's `invoke` would construct every resource that an output refers to, and fail for those that are not registered yet.
-    const read = (stackName: string, tries = TRIES): Promise<InvokeResponse> =>
+    const read = (stackName: string, tries = TRIES): Promise<ResourceInvokeResponse> =>
         invoke(
             new ResourceInvokeRequest()
                 .setTok("pulumi:pulumi:readStackResourceOutputs")

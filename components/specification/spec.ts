@@ -87,7 +87,7 @@ const BOUNDS = {
 } as const;
 
 /** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
-const AGENT_IMAGE = "node:24.22.2-bookworm-slim";
+const AGENT_IMAGE = "node:26.15.1-bookworm-slim";
 
 /** Longest name of a zone. The longest zones of today's clouds (`northamerica-northeast1-a`) have 25 characters. */
 const MAX_ZONE_LENGTH = 26;
@@ -242,7 +242,7 @@ export const specSchema = z.strictObject({
      */
     image: imageReference.optional(),
     /**
-     * Image in which Quorum's own programs run: the agent beside each member, the jobs, and backups. It must have `node`, release 20.19 or
+     * Image in which Quorum's own programs run: the agent beside each member, the jobs, and backups. It must have `node`, release 26 or
      * newer, and `tar` on its PATH. The default is one of Docker's official images.
      */
     agentImage: imageReference.default(AGENT_IMAGE),

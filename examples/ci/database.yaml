@@ -29,7 +29,7 @@ jobs:
         uses: actions/checkout@v5
       - &node
         uses: actions/setup-node@v5
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - &login
         uses: google-github-actions/auth@v3
         with:

@@ -20,7 +20,7 @@ patches:
             terminationGracePeriodSeconds: 120
             containers:
               - name: service
-                image: node:24.22.2-bookworm-slim
+                image: node:26.15.1-bookworm-slim
                 command: [node, /program/shop.mjs]
                 volumeMounts: [{ name: program, mountPath: /program }]
                 securityContext: { runAsUser: 65534, allowPrivilegeEscalation: false }

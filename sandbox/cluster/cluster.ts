@@ -188,7 +188,7 @@ function otherForm(runs: Form): SandboxError {
 export async function startSandbox(
     recipes: readonly ImageRecipe[],
     step: Step = () => undefined,
-    form: Form = THREE_ZONES,
+    form = THREE_ZONES,
 ): Promise<void> {
     const sandbox = sandboxNumbered(form.number);
     const wanted = [...new Set([...IN_EVERY_SANDBOX, ...recipes])];
@@ -288,7 +288,7 @@ async function partsOf(sandbox: Sandbox): Promise<PartStatus[]> {
 }
 
 /** True if the API server answers. On a busy machine that takes long, and /readyz can fail meanwhile. */
-export async function sandboxAnswers(sandbox: Sandbox = FIRST): Promise<boolean> {
+export async function sandboxAnswers(sandbox = FIRST): Promise<boolean> {
     const { hub } = sandbox;
     if (!isStarted(sandbox) || !isRunning(hub) || !(await hubNetworkStands(sandbox))) return false;
     return succeeds(binary("kubernetes", "kubectl"), [

@@ -42,7 +42,7 @@ function readMark(sandbox: Sandbox): Mark | undefined {
 }
 
 /** The form of a started sandbox. Undefined if it is not started. */
-export function runningForm(sandbox: Sandbox = FIRST): Form | undefined {
+export function runningForm(sandbox = FIRST): Form | undefined {
     return readMark(sandbox)?.form;
 }
 

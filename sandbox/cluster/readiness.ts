@@ -47,7 +47,7 @@ async function readiness(sandbox: Sandbox): Promise<Readiness[]> {
 }
 
 /** Names of the nodes that are Ready. */
-export async function readyNodes(sandbox: Sandbox = FIRST): Promise<string[]> {
+export async function readyNodes(sandbox = FIRST): Promise<string[]> {
     return (await readiness(sandbox)).filter(({ isReady }) => isReady).map(({ name }) => name);
 }
 

@@ -4,7 +4,7 @@ import type { ImageRecipe } from "./recipe.js";
 import { NODE_ROOT } from "./simulator.js";
 import { asEnv, vendorFacts } from "./vendor.js";
 
-export const NODE_IMAGE = "localhost/node:sid";
+export const NODE_IMAGE = "localhost/node:26";
 
 export const node: ImageRecipe = {
     name: "node",

@@ -21,13 +21,19 @@ const USERS = [999, 1000, 10001].map(
         `echo simulator${id}:x:${id}:${id}::/tmp:/bin/bash >> "$1"/etc/passwd`,
 );
 
-/** Node.js, and otherwise only what every vendor's image has: bash and coreutils, but no curl, openssl, Python or jq. */
+/**
+ * Node.js, and otherwise only what every vendor's image has: bash and coreutils, but no curl, openssl, Python or jq. Debian has no Node.js
+ * 26, so it is the program of this machine. That must be a build from nodejs.org, as in the official image.
+ */
 export const NODE_ROOT: DebianRoot = {
     kind: "debian",
     suite: "sid",
-    packages: ["nodejs", "openssl"],
+    packages: ["libatomic1", "libstdc++6", "openssl"],
     before: USERS,
     after: [
+        `cp "${process.execPath}" "$1"/usr/local/bin/node`,
+        // With the version in the recipe, another Node.js builds the image again.
+        `test "$(chroot "$1" /usr/local/bin/node --version)" = ${process.version}`,
         'rm -rf "$1"/usr/share/{doc,man,info,locale,lintian,bug,i18n,zoneinfo,perl}',
         'rm -rf "$1"/var/lib/apt "$1"/var/cache/* "$1"/var/log/*',
         'rm -rf "$1"/var/lib/dpkg/info',

@@ -6,8 +6,6 @@ import type { Change } from "./differences.js";
 import type { Operation, Registration, RunResult } from "./registration.js";
 import { ROOT_STACK_TYPE } from "./urn.js";
 
-export type { Operation } from "./registration.js";
-
 export interface PlannedStep {
     urn: string;
     type: string;

@@ -2,7 +2,6 @@
 
 import engineService from "@pulumi/pulumi/proto/engine_grpc_pb.js";
 import engineProto from "@pulumi/pulumi/proto/engine_pb.js";
-import providerProto from "@pulumi/pulumi/proto/provider_pb.js";
 import resourceService from "@pulumi/pulumi/proto/resource_grpc_pb.js";
 import resourceProto from "@pulumi/pulumi/proto/resource_pb.js";
 import emptyProto from "google-protobuf/google/protobuf/empty_pb.js";
@@ -110,7 +109,7 @@ export function monitorOf(deployment: Deployment): MonitorCalls {
         invoke: answering((request) => {
             const args = propertiesOf(request.getArgs());
             const result = deployment.invoke(request.getTok(), args, request.getProvider());
-            const response = new providerProto.InvokeResponse();
+            const response = new resourceProto.ResourceInvokeResponse();
             response.setReturn(structOf(result));
             return response;
         }),

@@ -1,6 +1,6 @@
 // What is removed from Pulumi's CLI before the sandbox compiles it: the SDKs of three clouds, which are a third of its code, and an OpenAPI
 // parser, which takes a quarter of the remaining time. This CLI keeps no state in a bucket, uses no cloud's key service, and has neither
-// `pulumi logs` nor `pulumi api`. Its engine is unchanged.
+// `pulumi env setup` nor `pulumi api`. Its engine is unchanged.
 
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const REMOVED: Readonly<Record<string, readonly RegExp[]>> = {
     "go.mod": [/^replace .*\/sdk\/.*\n/m, /^replace .*\/clipboard .*\n/m],
     "cmd/pulumi/pulumi.go": [...importsOf("cmd/pulumi/cloud"), /^\t+cloud\.NewAPICmd\(\),\n/m],
     "cmd/pulumi/cloud/envelope.go": [/^.*\[\]ParamSpec.*\n/m],
-    "operations/resources.go": [/\tcase "cloud":.*?(?=\tdefault:)/s],
+    "cmd/esc/cli/env.go": [/^.*newEnvSetupCmd.*\n/m],
     "backend/diy/backend.go": [
         ...importsOf("azureblob", "gcsblob", "s3blob", "authhelpers"),
         /\tif p\.Scheme == gcsblob\.Scheme \{.*?\n\t\}\n/s,
@@ -44,8 +44,8 @@ const API = { folder: "cmd/pulumi/cloud", shared: ["envelope.go", "resolve.go"] 
 
 /** Changes a copy of the module's source in place. */
 export function removeClouds(folder: string): void {
-    for (const cloud of ["aws", "cloud_aws", "gcp"])
-        rmSync(join(folder, `operations/operations_${cloud}.go`));
+    for (const file of ["setup", "setup_aws", "setup_azure", "setup_gcp"])
+        rmSync(join(folder, `cmd/esc/cli/${file}.go`));
     for (const name of readdirSync(join(folder, API.folder))) {
         if (!API.shared.includes(name)) rmSync(join(folder, API.folder, name), { recursive: true });
     }

@@ -8,7 +8,7 @@ export class PluginError extends Error {
 
     constructor(
         message: string,
-        readonly code: grpc.status = grpc.status.UNKNOWN,
+        readonly code = grpc.status.UNKNOWN,
         /** A serialized google.rpc.Status, for errors with more than a message. */
         readonly statusDetails?: Uint8Array,
     ) {

@@ -42,7 +42,7 @@ export interface Introduction {
 /** The methods that introduce a stand-in to the engine, and those that no stand-in supports. */
 export function introduce(intro: Introduction): grpc.UntypedServiceImplementation {
     const { name, version, description, namesByEngine, engineAddress } = intro;
-    let log: EngineLog = silentLog;
+    let log = silentLog;
     const connect = (address: string) => {
         log.close();
         log = connectEngineLog(address);

@@ -131,7 +131,7 @@ async function bundle(standIn: StandIn, file: string): Promise<boolean> {
         outfile: unfinished,
         bundle: true,
         platform: "node",
-        target: "node20",
+        target: "node26",
         format: "cjs",
         minifySyntax: true,
         legalComments: "none",

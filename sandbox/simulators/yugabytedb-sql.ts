@@ -142,7 +142,7 @@ async function startProxy(port: number): Promise<{ port: number; close: () => vo
         const server = connect(port, "127.0.0.1");
         const pass = (from: Socket, to: Socket, change: (data: Buffer) => Buffer) => {
             sockets.add(from);
-            from.on("data", (data) => to.write(change(data)));
+            from.on("data", (data: Buffer) => to.write(change(data)));
             from.on("close", () => to.destroy()).on("error", () => to.destroy());
         };
         pass(client, server, question);

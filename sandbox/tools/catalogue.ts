@@ -11,11 +11,9 @@ import { type Download, downloaded, fromConda, fromDebian } from "./released.js"
 import type { Source } from "./source.js";
 
 const KUBERNETES_VERSION = "1.34.3";
-/** The nearest release to that of `npx pulumi` whose Go module can be had. */
-const PULUMI_VERSION = "3.260.0";
+/** That of the package @pulumi/pulumi. */
+const PULUMI_VERSION = "3.280.0";
 const KINE_VERSION = "0.16.10";
-/** Kine needs Go 1.26.10 or newer. */
-const KINE_TOOLCHAIN = "go1.27.3";
 /** That of Debian 13. */
 const ETCD_VERSION = "3.5.16";
 const COREDNS_VERSION = "1.13.2";
@@ -184,7 +182,6 @@ export const TOOLS: readonly Tool[] = [
     {
         name: "pulumi",
         version: PULUMI_VERSION,
-        recipe: 3,
         sources: [
             downloaded(
                 [
@@ -286,7 +283,6 @@ export const TOOLS: readonly Tool[] = [
                 seconds: 120,
                 binaries: { kine: "." },
                 changed: { module: `github.com/k3s-io/kine@v${KINE_VERSION}` },
-                toolchain: KINE_TOOLCHAIN,
                 tags: "nats",
                 variables: { "github.com/k3s-io/kine/pkg/version.Version": `v${KINE_VERSION}` },
             }),
@@ -300,7 +296,6 @@ export const TOOLS: readonly Tool[] = [
                 seconds: 30,
                 binaries: { "kine-yugabytedb": "." },
                 folder: KINE_YUGABYTEDB,
-                toolchain: KINE_TOOLCHAIN,
             }),
         ],
     },

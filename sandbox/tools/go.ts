@@ -7,8 +7,8 @@ import { run } from "../command.js";
 import { SandboxError } from "../failure.js";
 import { isAtLeast, type Order, type Source } from "./source.js";
 
-/** The version that the tools' go.mod files require. */
-const LEAST_GO = "1.25";
+/** The version that the go.mod files of this repository require. */
+const LEAST_GO = "1.27";
 
 interface ChangedModule {
     /** MODULE@VERSION */
@@ -27,8 +27,6 @@ interface Build {
     readonly requires?: readonly string[];
     readonly replaces?: readonly string[];
     readonly tags?: string;
-    /** A release of Go, such as `go1.27.3`, for a module that needs more than LEAST_GO. Go downloads it like a module. */
-    readonly toolchain?: string;
     /** Package variable -> value, set by the linker. */
     readonly variables?: Readonly<Record<string, string>>;
     /** Source of a main package of our own. Among the binaries, its name is ".". */
@@ -86,7 +84,7 @@ async function compile(build: Build, { name, version, work, output }: Order): Pr
             reject: false,
             all: true,
             env: {
-                GOTOOLCHAIN: build.toolchain ?? "local",
+                GOTOOLCHAIN: "local",
                 GOFLAGS: "-mod=mod",
                 GOWORK: "off",
                 CGO_ENABLED: "0",

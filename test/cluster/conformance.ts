@@ -16,7 +16,7 @@ import {
     watchReadiness,
 } from "./kubernetes.js";
 import { missingRows } from "./missing-rows.js";
-import { memberOf, SANDBOX, type Place } from "./place.js";
+import { memberOf, SANDBOX } from "./place.js";
 import { skip, testUnless, unless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
 import type { Subject } from "./subject.js";
@@ -35,7 +35,7 @@ const PASSWORD_KEY = "app-password";
 export function conformance(
     subject: Subject,
     extent: "whole" | "core" = IS_LONG ? "whole" : "core",
-    place: Place = SANDBOX,
+    place = SANDBOX,
 ): void {
     const { engine, image } = subject;
     const scale =

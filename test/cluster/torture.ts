@@ -7,7 +7,7 @@
 //   3 it is still the same cluster, and no member has formed another one
 //   4 no claim of a member that stayed was recreated
 //   5 no acknowledged write is missing, and none is there twice
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ensureSandbox, kubeconfigPath, kubectl, zoneDown, zoneUp } from "../../sandbox/index.js";
 import { survives, type FaultName, type FaultSubject } from "./faults.js";
 import { eventually, Namespace, signalControlPlane } from "./kubernetes.js";
@@ -66,8 +66,8 @@ const round = fc
     );
 
 /** The runs for a seed. The same seed always gives the same runs. */
-export const stepsOf = (seed: number): Step[] =>
-    fc.sample<Step[]>(round, { seed, numRuns: 100 }).flat();
+export const stepsOf = async (seed: number): Promise<Step[]> =>
+    (await fc.sample<Step[]>(round, { seed, numRuns: 100 })).flat();
 
 /** A database that must survive the faults. */
 export class Victim {

@@ -162,7 +162,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
     test("the claims stop at their limit, and the status says so", async () => {
         const members = [...(await namespace.members()).keys()];
         for (const member of members) await fill(member);
-        await expect.poll(claims, patience).toEqual(all(3, "5Gi"));
+        await expect.poll(() => claims(), patience).toEqual(all(3, "5Gi"));
         for (const member of members) await fill(member);
         await expect
             .poll(() => status(namespace), patience)
@@ -192,7 +192,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         // Checkpoints have removed logs since the disks were filled.
         for (const member of (await namespace.members()).keys()) await fill(member);
         await up({ storage: { size: "1Gi", maxSize: "8Gi" } });
-        await expect.poll(claims, patience).toEqual(all(3, "7Gi"));
+        await expect.poll(() => claims(), patience).toEqual(all(3, "7Gi"));
         await expect.poll(() => status(namespace), patience).not.toContain("The disk of");
         expect(await pods()).toEqual(before);
     });
@@ -202,7 +202,7 @@ describe.each(SUBJECTS)("$title", (subject) => {
         await namespace.kubectl("patch", "pvc", first, "--patch", JSON.stringify(larger));
         const output = await up({ storage: { size: "9Gi" } }, "--refresh");
         expect(output).toContain(`disks grow in place, except for those of ${first}, whose claims`);
-        await expect.poll(claims, patience).toEqual([...all(1, "12Gi"), ...all(2, "9Gi")]);
+        await expect.poll(() => claims(), patience).toEqual([...all(1, "12Gi"), ...all(2, "9Gi")]);
     });
 
     test("a copy with the first configuration gets disks that hold the data", async () => {

@@ -6,7 +6,7 @@
 // Other mistakes have tests of their own: a deleted record (by-hand.ts), a pod that is deleted with its grace period and a restart of all
 // members (conformance.ts), a full disk (disk-faults.test.ts), a killed update (killed-update.test.ts).
 import { execa } from "execa";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readFileSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
 import { kubeconfigPath, kubectl } from "../../sandbox/index.js";
@@ -327,7 +327,8 @@ describe.each(Object.entries(SUBJECTS).filter(([name]) => WANTED.includes(name))
                 const minutes = () => (performance.now() - began) / 60_000;
                 const all = fc.shuffledSubarray(habits, { minLength: habits.length });
                 // A round of all mistakes takes more than a minute.
-                for (const next of fc.sample(all, { seed: SEED, numRuns: MINUTES + 1 }).flat()) {
+                const rounds = await fc.sample(all, { seed: SEED, numRuns: MINUTES + 1 });
+                for (const next of rounds.flat()) {
                     if (minutes() >= MINUTES) break;
                     await next();
                 }

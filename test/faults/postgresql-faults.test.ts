@@ -1,5 +1,5 @@
 // PostgreSQL: faults that last for seconds, three times each; two members that are lost in turn; and local disks whose claim or node is lost.
-import { execaCommand } from "execa";
+import { execa } from "execa";
 import { describe, expect, test } from "vitest";
 import { disturbNetwork, healNetwork, kubeconfigPath, kubectl } from "../../sandbox/index.js";
 import { connect } from "../cluster/backup.js";
@@ -26,7 +26,7 @@ interface Annotated {
 faults(postgresql, ROUNDS, (story) => {
     /** Runs a command that a message contains. */
     const run = (command: string) =>
-        execaCommand(command, { shell: true, env: { KUBECONFIG: kubeconfigPath() } });
+        execa(command, { shell: true, env: { KUBECONFIG: kubeconfigPath() } });
     const placeOf = async (member: string) =>
         (await story.namespace.members()).get(member)!.spec.nodeName;
 

@@ -40,7 +40,7 @@ test(
         let runs = 0;
         await Promise.all(
             victims.map(async (victim, number) => {
-                const steps = stepsOf(SEED * victims.length + number);
+                const steps = await stepsOf(SEED * victims.length + number);
                 for (const [index, step] of steps.entries()) {
                     if (FAULT !== "" && step.fault !== FAULT) continue;
                     if (Date.now() > end) break;

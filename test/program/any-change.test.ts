@@ -1,7 +1,7 @@
 // Random changes of all keys of a running cluster, with every possible override. Unless a rule refuses the change, no remaining member may
 // lose an object that holds its data or gives access to it. The test covers all engines, with the real component and the planner of the
 // fake engine. It does not prove what a provider does with the plan (test/engines), nor that the hooks ask the rules (keys.test.ts).
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { engineOf } from "../../components/engines/index.js";
 import {
@@ -173,7 +173,7 @@ test(
     async () => {
         let planned = 0;
         await fc.assert(
-            fc.asyncProperty(
+            fc.property(
                 fc.constantFrom(...ENGINE_NAMES),
                 // Few clusters, with many changes of each.
                 fc.constantFrom(

@@ -367,7 +367,7 @@ describe("every pod", () => {
         const specs = first.resources
             .filter(({ type }) => [STATEFUL_SET, JOB, CRON_JOB].includes(type))
             .map(({ inputs }) => valueAt(inputs, "spec.jobTemplate.spec") ?? inputs["spec"])
-            .map((spec) => valueAt(spec as PropertyMap, "template.spec") as PropertyMap);
+            .map((spec) => valueAt(spec, "template.spec") as PropertyMap);
         expect(specs).toHaveLength(8);
         for (const spec of specs) {
             expect(valueAt(spec, "securityContext.runAsNonRoot")).toBe(true);
@@ -387,7 +387,7 @@ describe("every pod", () => {
                 expect(valueAt(container, "resources.limits.memory")).toBeTruthy();
                 const isProgram = (valueAt(container, "command") as string[])[0] === "node";
                 expect(valueAt(container, "image")).toBe(
-                    isProgram ? "node:24.22.2-bookworm-slim" : "mysql:9.7.4",
+                    isProgram ? "node:26.15.1-bookworm-slim" : "mysql:9.7.4",
                 );
             }
         }

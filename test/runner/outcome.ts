@@ -3,7 +3,7 @@ import { execa } from "execa";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import path from "node:path";
-import type { JsonTestResults } from "vitest/reporters";
+import type { JsonTestResults } from "vitest/node";
 import { ROOT } from "../lists.js";
 
 /** The outcome of a test file, or of a command that counts as one test. */

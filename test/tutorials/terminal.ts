@@ -40,7 +40,7 @@ export function openTerminal(cwd: string): Terminal {
             throw new Error(`The terminal has ended during: ${command}\n${printed}`);
         },
         close() {
-            if (shell.exitCode === null) process.kill(-shell.pid!, "SIGTERM");
+            if (shell.nodeChildProcess.exitCode === null) process.kill(-shell.pid!, "SIGTERM");
         },
     };
 }

@@ -8,7 +8,7 @@ import { cacheDirectory, stateDirectory } from "../../sandbox/places.js";
 import { unless } from "../cluster/skipped.js";
 import { ROOT } from "../lists.js";
 import { OMISSION, renewed } from "./output.js";
-import { commandsOf, type Output, PAGES, type Step, stepsOf } from "./page.js";
+import { commandsOf, PAGES, type Step, stepsOf } from "./page.js";
 import { openTerminal, OPENS_SHELL, type Terminal } from "./terminal.js";
 
 /** Writes what the commands print into the page. */
@@ -41,7 +41,7 @@ async function run({ line, script }: Step, terminal: Terminal, log: string): Pro
 /** Reads the page again, because earlier outputs have changed its length. */
 function record(file: string, index: number, text: string): void {
     const page = readFileSync(file, "utf8");
-    const { offset, text: old }: Output = stepsOf(page)[index]!.output!;
+    const { offset, text: old } = stepsOf(page)[index]!.output!;
     writeFileSync(file, page.slice(0, offset) + text + page.slice(offset + old.length));
 }
 

@@ -1,5 +1,5 @@
 // The pure parts of backups: which times an archive reaches, what expires, the alarms, and the format of pieces.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
     createReadStream,
     mkdtempSync,
@@ -311,8 +311,8 @@ describe("expiry", () => {
             };
         });
 
-    test("keeps every time of the last days, two bases, and the piece that the receiver continues", () => {
-        fc.assert(
+    test("keeps every time of the last days, two bases, and the piece that the receiver continues", async () => {
+        await fc.assert(
             fc.property(archives, fc.integer({ min: 1, max: 5 }), ({ catalogue, now }, days) => {
                 const gone = expired(catalogue, days, now);
                 const left: Catalogue = {
@@ -330,8 +330,8 @@ describe("expiry", () => {
         );
     });
 
-    test("deletes no more because a listing lacks base backups", () => {
-        fc.assert(
+    test("deletes no more because a listing lacks base backups", async () => {
+        await fc.assert(
             fc.property(archives, fc.func(fc.boolean()), ({ catalogue, now }, isListed) => {
                 const { objects } = evidenceOf(catalogue);
                 const pathsBy = (bases: readonly Base[]) => {

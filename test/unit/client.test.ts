@@ -139,6 +139,24 @@ test("requests have the kubeconfig's whole impersonation, with one header for ea
     }
 });
 
+test("a kubeconfig may take a user's keys from another user, by YAML's merge key", async () => {
+    const text = JSON.stringify(kubeconfig("one", { user: {} })).replace(
+        /"users":.*\]/,
+        "users: [{name: base, user: &base {token: known, as: jane, as-groups: [readers]}}, {name: one, user: {<<: *base}}]",
+    );
+    await lookAt({ kubeconfig: text }, spec);
+    expect(asked[0]!.headers).toMatchObject({
+        authorization: "Bearer known",
+        "impersonate-user": "jane",
+        "impersonate-group": "readers",
+    });
+});
+
+test("a Kubernetes that cannot be reached is reported with the address and the reason", async () => {
+    const closed = JSON.stringify(kubeconfig("one", { server: "http://localhost:1" }));
+    await expect(lookAt({ kubeconfig: closed }, spec)).rejects.toThrow(/localhost:1.*ECONNREFUSED/);
+});
+
 describe("KUBECONFIG with several files", () => {
     const reached = async (...files: string[]) => {
         vi.stubEnv("KUBECONFIG", files.join(path.delimiter));
@@ -162,6 +180,8 @@ describe("KUBECONFIG with several files", () => {
             "http://play",
             "1",
         ]);
+        writeFileSync(path.join(folder, "empty"), "");
+        expect(await reached(path.join(folder, "empty"), last)).toContain("http://last");
         expect(await reached(second, first)).toEqual(["http://production", "2"]);
     });
 });

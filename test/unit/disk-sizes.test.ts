@@ -1,5 +1,5 @@
 // `storage.size` as a floor, and `storage.maxSize`: the sizes that follow from existing claims, and what preview says.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { diskSizesOf } from "../../components/plan/disks.js";
 import { acceptSpec } from "../../components/rules/accept.js";
@@ -109,13 +109,13 @@ describe("preview", () => {
         expect(said(from, to)).toEqual([`info: ${text}`]);
     });
 
-    test("names exactly the claims that the update leaves above storage.size", () => {
+    test("names exactly the claims that the update leaves above storage.size", async () => {
         const gib = fc.integer({ min: 1, max: 8 });
         const [claims, release] = [
             fc.array(fc.tuple(gib, gib), { minLength: 3, maxLength: 3 }),
             fc.constantFrom("1.31", "1.34"),
         ];
-        fc.assert(
+        await fc.assert(
             fc.property(gib, gib, claims, release, (from, to, pairs, release) => {
                 const texts = pairs.map(
                     ([request, capacity]) =>

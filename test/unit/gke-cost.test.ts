@@ -1,6 +1,6 @@
 // The cost of a plan on Google Cloud: shipped prices, sums, items without a price, and the key `prices`.
 // The tests do not show that Google charges this: the prices come from a dated list.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DISK_TYPES } from "../../components/specification/keys/machine-families.js";
 import {
@@ -409,8 +409,8 @@ describe("any plan", () => {
             .filter((line) => line.cents === undefined)
             .reduce((sum, { count }) => sum + count, 0);
 
-    test("costs the sum of its lines, in each place and in total", () => {
-        fc.assert(
+    test("costs the sum of its lines, in each place and in total", async () => {
+        await fc.assert(
             fc.property(items, (plan) => {
                 const report = costOf(plan, LIST);
                 const { total, places } = report;
@@ -425,8 +425,8 @@ describe("any plan", () => {
         );
     });
 
-    test("shows a minimum exactly if an item has no price", () => {
-        fc.assert(
+    test("shows a minimum exactly if an item has no price", async () => {
+        await fc.assert(
             fc.property(items, (plan) => {
                 const report = costOf(plan, LIST);
                 const complete = linesOfReport(report).every(({ price }) => "usd" in price);
@@ -435,8 +435,8 @@ describe("any plan", () => {
         );
     });
 
-    test("has a complete sum once every key that its table names has a price", () => {
-        fc.assert(
+    test("has a complete sum once every key that its table names has a price", async () => {
+        await fc.assert(
             fc.property(items, (plan) => {
                 const prices: Record<string, object> = {};
                 for (const reason of costOutput(costOf(plan, LIST)).reasons) {
@@ -451,8 +451,8 @@ describe("any plan", () => {
         );
     });
 
-    test("costs as many times more as there are items of each kind", () => {
-        fc.assert(
+    test("costs as many times more as there are items of each kind", async () => {
+        await fc.assert(
             fc.property(items, fc.integer({ min: 1, max: 50 }), (plan, times) => {
                 const once = linesOfReport(costOf(plan, LIST));
                 const more = plan.map((one) => ({ ...one, count: one.count * times }));
@@ -469,8 +469,8 @@ describe("any plan", () => {
         );
     });
 
-    test("costs the same in any order of its items, listed one by one or counted", () => {
-        fc.assert(
+    test("costs the same in any order of its items, listed one by one or counted", async () => {
+        await fc.assert(
             fc.property(items, (plan) => {
                 const singly = plan.flatMap((one) =>
                     Array.from({ length: one.count }, () => ({ ...one, count: 1 })),
@@ -480,8 +480,8 @@ describe("any plan", () => {
         );
     });
 
-    test("differs from another plan by the opposite of the reverse difference", () => {
-        fc.assert(
+    test("differs from another plan by the opposite of the reverse difference", async () => {
+        await fc.assert(
             fc.property(items, items, (one, other) => {
                 const [before, after] = [costOf(one, LIST), costOf(other, LIST)];
                 const [there, back] = [differenceOf(before, after), differenceOf(after, before)];
@@ -497,8 +497,8 @@ describe("any plan", () => {
         );
     });
 
-    test("is shown in lines of equal width", () => {
-        fc.assert(
+    test("is shown in lines of equal width", async () => {
+        await fc.assert(
             fc.property(items, (plan) => {
                 const text = costTable(costOf(plan, LIST), { today: new Date("2026-11-30") });
                 const lines = text.split("\n");

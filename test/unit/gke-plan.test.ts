@@ -1,6 +1,6 @@
 // The planner of platform gke: the resources on Google Cloud as plain values, for any number of zones and members.
 // The tests do not prove that Google accepts them.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { staggeredWindows, readWindow, recurring } from "../../components/plan/gke-maintenance.js";
 import { gkePlanOf, memberNodesIn } from "../../components/plan/gke.js";
@@ -58,8 +58,8 @@ function tryPlan(shape: Partial<ClusterSpecInput>) {
 }
 
 describe("for any zones and members", () => {
-    test("names are within Google's limits and unique", () => {
-        fc.assert(
+    test("names are within Google's limits and unique", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -84,8 +84,8 @@ describe("for any zones and members", () => {
         );
     });
 
-    test("there is one cluster, or one in each zone", () => {
-        fc.assert(
+    test("there is one cluster, or one in each zone", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -116,8 +116,8 @@ describe("for any zones and members", () => {
         }
     });
 
-    test("ranges are disjoint", () => {
-        fc.assert(
+    test("ranges are disjoint", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -133,8 +133,8 @@ describe("for any zones and members", () => {
         );
     });
 
-    test("each zone has one system node, and a pool with a node for each member", () => {
-        fc.assert(
+    test("each zone has one system node, and a pool with a node for each member", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -150,8 +150,8 @@ describe("for any zones and members", () => {
         );
     });
 
-    test("each member has a disk in its zone, and none of three zones holds a majority", () => {
-        fc.assert(
+    test("each member has a disk in its zone, and none of three zones holds a majority", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -172,8 +172,8 @@ describe("for any zones and members", () => {
         );
     });
 
-    test("the cost is the sum of its lines, and counts items without a price", () => {
-        fc.assert(
+    test("the cost is the sum of its lines, and counts items without a price", async () => {
+        await fc.assert(
             fc.property(
                 anyShape,
                 fc.constantFrom("n2-standard-4", "n4-standard-4"),
@@ -204,8 +204,8 @@ describe("for any zones and members", () => {
         );
     });
 
-    test("the order of the zones in the configuration changes nothing", () => {
-        fc.assert(
+    test("the order of the zones in the configuration changes nothing", async () => {
+        await fc.assert(
             fc.property(anyShape, (shape) => {
                 const found = tryPlan(shape);
                 fc.pre(found !== undefined);
@@ -384,10 +384,10 @@ describe("the windows of several clusters", () => {
         ]);
     });
 
-    test("never overlap, nor begin within the hour in which Google finishes its work", () => {
+    test("never overlap, nor begin within the hour in which Google finishes its work", async () => {
         const DAYS = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
         const HOURS_OF_A_WEEK = 7 * 24;
-        fc.assert(
+        await fc.assert(
             fc.property(
                 fc.subarray(DAYS, { minLength: 1 }),
                 fc.integer({ min: 0, max: 23 }),

@@ -1,6 +1,6 @@
 // Invalid values for each key: each is refused with its key and the reason, before anything is changed. Other tests show that
 // accepted values work.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SpecError } from "../../components/specification/problems.js";
 import {
@@ -537,8 +537,8 @@ describe("an input", () => {
         )
         .map(([engine, over]) => ({ ...good, engine, ...over }));
 
-    test("is accepted, and then accepted again unchanged, or refused by a SpecError", () => {
-        fc.assert(
+    test("is accepted, and then accepted again unchanged, or refused by a SpecError", async () => {
+        await fc.assert(
             fc.property(fc.oneof(json, nearly), (input) => {
                 let spec;
                 try {

@@ -1,6 +1,6 @@
 // No test is forgotten by test/lists.ts.
 import { execa } from "execa";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -55,12 +55,14 @@ function folderWith(files: Readonly<Record<string, string>>): string {
 
 /** Runs these test files with our reporter. */
 async function resultsOf(files: Readonly<Record<string, string>>) {
-    const { stdout } = await execa(
+    const cwd = folderWith(files);
+    const report = path.join(cwd, "report.json");
+    await execa(
         path.join(ROOT, "node_modules/.bin/vitest"),
-        ["run", "--globals", `--reporter=${REPORTER}`],
-        { cwd: folderWith(files), reject: false },
+        ["run", "--globals", `--reporter=${REPORTER}`, `--outputFile.json=${report}`],
+        { cwd, reject: false },
     );
-    return (JSON.parse(stdout) as JsonTestResults).testResults;
+    return (JSON.parse(readFileSync(report, "utf8")) as JsonTestResults).testResults;
 }
 
 test("an unhandled rejection fails its file, also beside a file that fails by itself", async () => {

@@ -1,5 +1,5 @@
 // The parts of a migration that all engines share, on a link whose answers the test writes. test/migration has real servers.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { Checksum } from "../../components/pod/backup/migration/checksum.js";
 import { cutOver } from "../../components/pod/backup/migration/cutover.js";
@@ -14,8 +14,8 @@ function checksumOf(rows: readonly string[]): Checksum {
 }
 
 describe("a checksum", () => {
-    test("does not depend on the order of the rows", () => {
-        fc.assert(
+    test("does not depend on the order of the rows", async () => {
+        await fc.assert(
             fc.property(
                 fc.array(fc.string()),
                 (rows) => checksumOf(rows).rowsDifferingFrom(checksumOf(rows.toReversed())) === 0,
@@ -27,9 +27,9 @@ describe("a checksum", () => {
         expect(checksumOf(["a", "a"]).rowsDifferingFrom(checksumOf(["b", "b"]))).toBe(1);
     });
 
-    test("never counts more rows than differ", () => {
+    test("never counts more rows than differ", async () => {
         const rows = Array.from({ length: 1000 }, (_, at) => `${at}`);
-        fc.assert(
+        await fc.assert(
             fc.property(fc.integer({ min: 1, max: 1000 }), (count) => {
                 const found = checksumOf(rows).rowsDifferingFrom(
                     checksumOf(rows.map((row, at) => (at < count ? `-${row}` : row))),

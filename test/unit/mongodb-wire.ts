@@ -119,7 +119,7 @@ export function wireServer(certificateKeyFile: string, answer: Answer): Server {
         let pending = Buffer.alloc(0);
         let turn = Promise.resolve();
         socket.on("error", () => socket.destroy());
-        socket.on("data", (chunk) => {
+        socket.on("data", (chunk: Buffer) => {
             pending = Buffer.concat([pending, chunk]);
             while (pending.length >= HEADER && pending.length >= pending.readInt32LE(0)) {
                 const length = pending.readInt32LE(0);

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { acceptSpec, inConfiguration, type ClusterSpecInput } from "../../components/index.js";
+import { acceptSpec, inConfiguration } from "../../components/index.js";
 import { PICTURE, picture } from "../../scripts/picture.mjs";
 
 const read = (file: string) =>
@@ -26,7 +26,7 @@ test("the refusal in the README is what the program says", () => {
         storageClass: "fast",
         storage: { size: "10" },
     };
-    expect(() => acceptSpec(wrong as ClusterSpecInput, [], inConfiguration("quorum"))).toThrow(
+    expect(() => acceptSpec(wrong, [], inConfiguration("quorum"))).toThrow(
         expect.objectContaining({ message: shown }),
     );
 });

@@ -27,7 +27,7 @@ describe("a specification", () => {
         expect(acceptSpec(good).spec).toEqual({
             ...good,
             rcloneImage: "rclone/rclone:1.75.2",
-            agentImage: "node:24.22.2-bookworm-slim",
+            agentImage: "node:26.15.1-bookworm-slim",
             version: "9.7.4",
             image: "mysql:9.7.4",
             imagePullPolicy: "IfNotPresent",

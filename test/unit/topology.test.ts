@@ -1,5 +1,5 @@
 // The planner's promises. The tests do not prove that Kubernetes can place the members.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { JobFacts, PodFacts } from "../../components/plan/facts.js";
 import { MAIN_ROLE, planOf } from "../../components/plan/topology.js";
@@ -44,8 +44,8 @@ describe("members", () => {
         ]);
     });
 
-    test("are the same for the same specification, whatever the order of its zones", () => {
-        fc.assert(
+    test("are the same for the same specification, whatever the order of its zones", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 expect(planOf({ ...input, zones: [...input.zones].reverse() }).members).toEqual(
                     planOf(input).members,
@@ -54,8 +54,8 @@ describe("members", () => {
         );
     });
 
-    test("differ by exactly one when replicas grow by one", () => {
-        fc.assert(
+    test("differ by exactly one when replicas grow by one", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 const before = names(input);
                 const after = names({ ...input, replicas: input.replicas + 1 });
@@ -65,8 +65,8 @@ describe("members", () => {
         );
     });
 
-    test("are spread over the zones with a difference of at most one", () => {
-        fc.assert(
+    test("are spread over the zones with a difference of at most one", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 const counts = input.zones.map(
                     (zone) => planOf(input).members.filter((member) => member.zone === zone).length,
@@ -76,8 +76,8 @@ describe("members", () => {
         );
     });
 
-    test("keep their names when a zone is added", () => {
-        fc.assert(
+    test("keep their names when a zone is added", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 const wider = { ...input, zones: [...input.zones, "z"] };
                 const renamed = planOf(wider).members.filter(
@@ -88,8 +88,8 @@ describe("members", () => {
         );
     });
 
-    test("have unique ids that depend on the name only", () => {
-        fc.assert(
+    test("have unique ids that depend on the name only", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 const ids = planOf(input).members.map((member) => member.id);
                 expect(new Set(ids).size).toBe(ids.length);
@@ -113,8 +113,8 @@ describe("the chain", () => {
         ]);
     });
 
-    test("begins with a member of the join list, so that the others find it", () => {
-        fc.assert(
+    test("begins with a member of the join list, so that the others find it", async () => {
+        await fc.assert(
             fc.property(specs, (input) => {
                 const { first, seeds } = planOf(input);
                 expect(seeds.map(({ name }) => name)).toContain(first.name);
@@ -169,8 +169,8 @@ describe("the chain", () => {
 });
 
 describe("the join list", () => {
-    test("never changes with the number of members", () => {
-        fc.assert(
+    test("never changes with the number of members", async () => {
+        await fc.assert(
             fc.property(specs, fc.integer({ min: 1, max: 50 }), (input, replicas) => {
                 expect(planOf({ ...input, replicas }).seeds).toEqual(planOf(input).seeds);
             }),

@@ -121,7 +121,7 @@ export function google(project: string): GoogleCloud {
         project,
         directory,
         stack: STACK,
-        nodeImage: "docker.io/library/node:20.19.5-bookworm-slim",
+        nodeImage: "docker.io/library/node:26.15.1-bookworm-slim",
         defaultMachine: "e2-standard-2",
         missing: async () => {
             const programs = await missingPrograms(PROGRAMS);

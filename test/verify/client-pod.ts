@@ -223,7 +223,7 @@ async function makeBundle(): Promise<string> {
         write: false,
         platform: "node",
         format: "esm",
-        target: "node20",
+        target: "node26",
         // Optional parts of the PostgreSQL driver.
         external: ["pg-native"],
         // Libraries in CommonJS load Node.js' own modules by `require`.

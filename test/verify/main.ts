@@ -31,7 +31,7 @@ interface Options extends Wishes {
     readonly config: string;
 }
 
-const DEFAULT_CLIENT = "docker.io/library/node:20.19.5-bookworm-slim";
+const DEFAULT_CLIENT = "docker.io/library/node:26.15.1-bookworm-slim";
 
 function engineOf(name: string): EngineName {
     if (Object.hasOwn(IN_SANDBOX, name)) return name as EngineName;

@@ -14,7 +14,7 @@ export interface Promises {
 /** Reads a list without running it. */
 export async function promisesOf({ file }: List, trial: Trial): Promise<Promises> {
     process.env[TRIAL_VARIABLE] = JSON.stringify(trial);
-    const vitest = await createVitest("test", { config: CONFIG, watch: false });
+    const vitest = await createVitest({ config: CONFIG, watch: false });
     try {
         const { testModules, unhandledErrors } = await vitest.collect([file]);
         const problems = [...unhandledErrors, ...testModules.flatMap((module) => module.errors())];

@@ -1,5 +1,5 @@
 // Compares an image with its file of facts, in a pod. The size and the user are not compared.
-import { vendorFacts, type VendorFacts } from "../../sandbox/images/vendor.js";
+import { vendorFacts } from "../../sandbox/images/vendor.js";
 import { type Terminal, typingIn } from "./terminal.js";
 
 /** Variables that change what a database does. An image may have others that its facts leave out. */
@@ -9,7 +9,7 @@ const IMPORTANT = /^(LANG|LC_\w+|TZ|LD_\w+|GLIBC_\w+|MALLOC_\w+|NODE_OPTIONS)$/;
 export async function compareImage(
     name: string,
     terminal: Terminal,
-    facts: VendorFacts = vendorFacts(name),
+    facts = vendorFacts(name),
 ): Promise<string[]> {
     const type = typingIn(terminal);
     const { environment, versions, programs, lacks } = facts;

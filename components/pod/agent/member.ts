@@ -55,8 +55,8 @@ export class Member<Own = unknown> {
         public readonly plan: AgentPlan<Own>,
         /** The IP address of the pod. */
         public readonly ip: string,
-        public readonly disk: Markers = markersIn(plan.disk),
-        private readonly shared: Markers = markersIn(pod.paths.run),
+        public readonly disk = markersIn(plan.disk),
+        private readonly shared = markersIn(pod.paths.run),
     ) {
         this.name = plan.member;
     }

@@ -35,7 +35,7 @@ const newKey = (keys: Keys): KeyObject =>
         ? generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey
         : generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey;
 
-const inPem = (key: KeyObject): string => key.export({ type: "pkcs8", format: "pem" }).toString();
+const inPem = (key: KeyObject): string => key.export({ type: "pkcs8", format: "pem" });
 
 const bytesOf = (buffer: Buffer): ArrayBuffer => new Uint8Array(buffer).buffer;
 

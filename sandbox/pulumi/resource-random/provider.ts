@@ -8,7 +8,7 @@ import type {
     DiffRequest,
     ReadRequest,
 } from "@pulumi/pulumi/proto/provider_pb.js";
-import { silentLog, type EngineLog } from "../engine-log.js";
+import { silentLog } from "../engine-log.js";
 import { handler, PluginError, unsupported } from "../grpc-handler.js";
 import {
     containsUnknown,
@@ -106,7 +106,7 @@ function read(request: ReadRequest) {
 }
 
 export function randomProvider(version: string, engineAddress?: string): Service {
-    let log: EngineLog = silentLog;
+    let log = silentLog;
     const introduction: Introduction = {
         name: "random",
         version,

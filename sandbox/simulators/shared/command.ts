@@ -16,7 +16,7 @@ export interface CommandLine {
 export class CommandError extends Error {
     public constructor(
         message: string,
-        public readonly exitCode: number = 1,
+        public readonly exitCode = 1,
     ) {
         super(message);
     }

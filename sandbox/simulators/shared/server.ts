@@ -21,7 +21,7 @@ export class Refusal extends Error {
     public constructor(
         message: string,
         /** HTTP status. 503 means that the same request can succeed later. */
-        public readonly status: number = 400,
+        public readonly status = 400,
     ) {
         super(message);
         this.name = "Refusal";
@@ -89,7 +89,7 @@ async function answer(
         const text = Buffer.concat(chunks).toString();
         const handler = routes[`${request.method ?? "GET"} ${url.pathname}`];
         if (!handler) throw new Refusal(`${url.pathname} is not simulated`, 404);
-        const result: unknown = await handler({
+        const result = await handler({
             body: text === "" ? undefined : (JSON.parse(text) as unknown),
             query: url.searchParams,
             user: userOf(request),

@@ -8,7 +8,7 @@ const checkedIn = {
     "quorum:engine": "mysql",
     "quorum:image": "localhost/mysql:9.7",
     "quorum:version": "9.7.4",
-    "quorum:agentImage": "localhost/node:sid",
+    "quorum:agentImage": "localhost/node:26",
     "quorum:rcloneImage": "localhost/rclone:sid",
 };
 
@@ -29,7 +29,7 @@ test("another engine gets its own sandbox image, and the previous version is rem
         "quorum:name": "orders",
         "quorum:engine": "postgresql",
         "quorum:image": "localhost/postgresql:18",
-        "quorum:agentImage": "localhost/node:sid",
+        "quorum:agentImage": "localhost/node:26",
         "quorum:rcloneImage": "localhost/rclone:sid",
     });
 });

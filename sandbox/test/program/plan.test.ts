@@ -1,6 +1,6 @@
 // The rules for plans, each on its own: no program runs here.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { changesOf, isAnotherCluster } from "../../pulumi-engine/differences.js";
 import { Planner, type Decision } from "../../pulumi-engine/planner.js";
@@ -90,7 +90,7 @@ describe("a change of a Kubernetes object", () => {
         ["core/v1:ServiceAccount", "metadata.namespace", "replace"],
     ])("%s %s: %s", (type, path, operation) => {
         const filled = (value: string): PropertyMap => {
-            const root: PropertyMap = named({});
+            const root = named({});
             const elements = parsePath(path);
             let current: PropertyMap | PropertyMap[string][] = root;
             elements.forEach((element, index) => {
@@ -468,9 +468,9 @@ const json = fc.dictionary(
     fc.jsonValue(),
 ) as fc.Arbitrary<PropertyMap>;
 
-test("inputs have changes exactly when they differ", () => {
+test("inputs have changes exactly when they differ", async () => {
     const it = resource("a:b:C", "it", {});
-    fc.assert(
+    await fc.assert(
         fc.property(json, json, (before, after) => {
             expect(changesOf(it, before, before, {})).toEqual([]);
             const changed = changesOf(it, before, after, {}).length > 0;

@@ -62,7 +62,7 @@ CronJob database-certificates:
                     value: outside=
                   - name: SHOWN_UID
                     value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-                image: node:24.22.2-bookworm-slim
+                image: node:26.15.1-bookworm-slim
                 imagePullPolicy: IfNotPresent
                 name: certificates
                 resources:
@@ -326,7 +326,7 @@ Job database-certificates-job:
                 value: outside=
               - name: SHOWN_UID
                 value: e8b7064b-b942-49b6-866d-6f89d5dabdcc
-            image: node:24.22.2-bookworm-slim
+            image: node:26.15.1-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: certificates
             resources:
@@ -442,7 +442,7 @@ Job database-membership:
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
-            image: node:24.22.2-bookworm-slim
+            image: node:26.15.1-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: membership
             resources:
@@ -600,7 +600,7 @@ Job database-membership-upgrade:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
                 value: pods=HASH
-            image: node:24.22.2-bookworm-slim
+            image: node:26.15.1-bookworm-slim
             imagePullPolicy: IfNotPresent
             name: upgrade-check
             resources:
@@ -1145,7 +1145,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: node:24.22.2-bookworm-slim
+            image: node:26.15.1-bookworm-slim
             imagePullPolicy: IfNotPresent
             livenessProbe:
               failureThreshold: 4

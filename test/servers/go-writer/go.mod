@@ -1,10 +1,10 @@
 module quorum.dev/test/go-writer
 
-go 1.25
+go 1.27
 
 require (
-	github.com/go-sql-driver/mysql v1.9.3
-	github.com/lib/pq v1.10.9
+	github.com/go-sql-driver/mysql v1.11.0
+	github.com/lib/pq v1.12.3
 )
 
-require filippo.io/edwards25519 v1.1.0 // indirect
+require filippo.io/edwards25519 v1.2.0 // indirect

@@ -1,5 +1,5 @@
 // The first two answers of the status, and the verdict that is its exit code.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Status } from "../../../cli/status/status.js";
 import { A, after, ago, B, C, type Scene, type TestMember } from "./scene.js";
@@ -114,14 +114,14 @@ describe("a report says nothing", () => {
     );
 });
 
-test("silent agents never turn an answer into its opposite", () => {
+test("silent agents never turn an answer into its opposite", async () => {
     const member = fc.record({
         counts: fc.boolean(),
         isGone: fc.boolean(),
         isSilent: fc.boolean(),
     });
     const names = [A, B, C, "orders-a-1", "orders-b-1"];
-    fc.assert(
+    await fc.assert(
         fc.property(fc.array(member, { minLength: 5, maxLength: 5 }), (members) => {
             const statusWith = (hasSilence: boolean) =>
                 after((scene) => {

@@ -2,33 +2,17 @@
 // It knows no selectors and no rights of its own. test/faults/status.test.ts runs the command against a real one.
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type Server } from "node:http";
-import { createRequire } from "node:module";
+import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { onTestFinished, vi } from "vitest";
+import { type WebSocket, WebSocketServer } from "ws";
 import { run } from "../../../cli/program.js";
 import { plain } from "../../../cli/terminal.js";
 import { NOW, Scene } from "./scene.js";
-
-/** The parts of the package `ws` that the tests use. */
-export interface WebSocket {
-    send(message: Buffer): void;
-    on(event: "message", listener: (message: Buffer) => void): void;
-    close(): void;
-}
-
-interface WebSocketServer {
-    on(event: "connection", listener: (socket: WebSocket, request: IncomingMessage) => void): void;
-}
-
-// The Kubernetes client depends on that package.
-const { WebSocketServer } = createRequire(import.meta.url)("ws") as {
-    WebSocketServer: new (options: { server: Server }) => WebSocketServer;
-};
 
 /** An object, a text, or the status of a refusal. `undefined` leaves the request to the scene. */
 type Answer = object | string | number | undefined;

@@ -1,6 +1,6 @@
 # Kine for YugabyteDB (main.go):
 #   docker build --tag REGISTRY/kine-yugabytedb:0.16.10 components/engines/yugabytedb/kine
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /kine
 COPY go.mod go.sum main.go schema.sql ./
 RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w" -o /bin/kine

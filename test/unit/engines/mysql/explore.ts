@@ -1,5 +1,5 @@
 // A small model checker. It visits every state that a model reaches within a number of moves, and walks at random beyond that.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export interface Move<World> {
     readonly name: string;
@@ -112,14 +112,14 @@ export function exhaust<World>(
 const FAULT_EVERY = 5;
 
 /** Makes random walks. The same seed gives the same walks. */
-export function wander<World>(
+export async function wander<World>(
     model: Model<World>,
     start: World,
     { walks, length, seed }: Readonly<Record<"walks" | "length" | "seed", number>>,
-): Result {
+): Promise<Result> {
     const checker = new Checker(model);
     const dice = fc.noBias(fc.array(fc.nat(), { minLength: length, maxLength: length }));
-    for (const throws of fc.sample(dice, { seed, numRuns: walks })) {
+    for (const throws of await fc.sample(dice, { seed, numRuns: walks })) {
         let visit: Visit<World> = { world: start, faults: 0 };
         for (const number of throws) {
             const all = model.moves(visit.world);

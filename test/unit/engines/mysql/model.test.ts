@@ -69,9 +69,9 @@ async function compiled(defect?: Defect) {
 }
 
 /** Runs a search, prints its size and speed, and expects no finding. */
-function holds(title: string, search: () => Result): void {
+async function holds(title: string, search: () => Result | Promise<Result>): Promise<void> {
     const before = process.cpuUsage();
-    const { found, states, steps } = search();
+    const { found, states, steps } = await search();
     const { user, system } = process.cpuUsage(before);
     const speed = `${((user + system) / steps).toFixed(0)} ms for 1000 steps`;
     console.log(`${title}: ${states} states, ${steps} steps, ${speed}`);
@@ -104,12 +104,12 @@ describe.each<[string, GroupStart, shallower: number]>([
 
     test(`in every state within ${limit.depth} moves`, PATIENCE, async () => {
         const model = groupModel((await compiled()).decideInGroup);
-        holds(title, () => exhaust(model, groupWorld(start), limit));
+        await holds(title, () => exhaust(model, groupWorld(start), limit));
     });
 
     test("on random walks", PATIENCE, async () => {
         const model = groupModel((await compiled()).decideInGroup);
-        holds(title, () => wander(model, groupWorld(start), WALKS));
+        await holds(title, () => wander(model, groupWorld(start), WALKS));
     });
 });
 
@@ -117,13 +117,13 @@ describe("asynchronous replication keeps the promises", () => {
     test(`in every state within ${LIMIT.depth + 2} moves`, PATIENCE, async () => {
         const model = asyncModel((await compiled()).decideAsync);
         const limit = { ...LIMIT, depth: LIMIT.depth + 2 };
-        holds("asynchronous", () => exhaust(model, asyncWorld("abc"), limit));
+        await holds("asynchronous", () => exhaust(model, asyncWorld("abc"), limit));
     });
 
     test("in a handover, with one more fault", PATIENCE, async () => {
         const model = asyncModel((await compiled()).decideAsync);
         const limit = { depth: LIMIT.depth + 3, faults: 1 };
-        holds("a handover", () => exhaust(model, tellToStop(asyncWorld("abc"), "a"), limit));
+        await holds("a handover", () => exhaust(model, tellToStop(asyncWorld("abc"), "a"), limit));
     });
 
     test.each([true, false])(
@@ -131,7 +131,7 @@ describe("asynchronous replication keeps the promises", () => {
         PATIENCE,
         async (isYoung) => {
             const model = asyncModel((await compiled()).decideAsync);
-            holds("asynchronous, five", () =>
+            await holds("asynchronous, five", () =>
                 wander(model, asyncWorld("abc", "de", isYoung), WALKS),
             );
         },

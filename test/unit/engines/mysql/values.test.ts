@@ -1,5 +1,5 @@
 // The agent's values: sets of transactions, and the answers to probes.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
     type Checkup,
@@ -29,10 +29,10 @@ describe("sets of transactions", () => {
         expect(formatTransactions(set)).toBe(`${ID}:1-7,${ID}:tag:2,${MARK}:5`);
     });
 
-    test("are compared like sets of numbers", () => {
+    test("are compared like sets of numbers", async () => {
         const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 12 }));
         const setOf = (all: number[]) => parseTransactions(...all.map((each) => `${ID}:${each}`));
-        fc.assert(
+        await fc.assert(
             fc.property(numbers, numbers, (all, part) => {
                 const rest = part.filter((each) => !all.includes(each));
                 expect(includes(setOf(all), setOf(part))).toBe(rest.length === 0);

@@ -17,7 +17,7 @@ import { observing } from "./observation";
 const STORE_SECONDS = 600;
 
 /** There is no verb `stop`: SIGTERM, which follows the member's turn, drains the node. */
-export function agentVerbs(member: Member<AgentSettings>, get: Get = overHttps()): AgentVerbs {
+export function agentVerbs(member: Member<AgentSettings>, get = overHttps()): AgentVerbs {
     const { pod, plan } = member;
     const catchingUp = new CatchingUp(member, get);
     const onStore = async (...command: string[]) => {

@@ -119,7 +119,7 @@ export class PrivateServer {
         connection.write(Buffer.concat([header, bytes]));
         for await (const message of documentsIn(connection)) {
             const options = { validation: { utf8: false } } as const;
-            const answer: Document = BSON.deserialize(message.subarray(HEADER.length), options);
+            const answer = BSON.deserialize(message.subarray(HEADER.length), options);
             if (answer["ok"] === 1) return;
             throw new Error(String(answer["errmsg"]));
         }
