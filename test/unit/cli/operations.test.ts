@@ -52,7 +52,7 @@ describe("sql", () => {
             socket.send(
                 message(1, `${podIn(url)} ${url.searchParams.getAll("command").join(" ")}: `),
             );
-            socket.on("message", (data) => {
+            socket.on("message", (data: Buffer) => {
                 if (data.subarray(1).toString() !== "0\n") {
                     socket.send(message(1, data.subarray(1)));
                     return;
@@ -112,7 +112,7 @@ test("port-forward asks for the primary for each new connection", async () => {
     const api = await ApiServer.start();
     api.onSocket = (socket, url) => {
         for (const channel of [0, 1]) socket.send(message(channel, Buffer.of(0x38, 0x15)));
-        socket.on("message", (data) =>
+        socket.on("message", (data: Buffer) =>
             socket.send(message(0, `${podIn(url)}${url.search} ${data.subarray(1).toString()}`)),
         );
     };
