@@ -85,7 +85,7 @@ const RESERVED = {
     "components/specification/refusal.ts": {
         selector:
             ":matches(NewExpression[callee.name='RunError'], NewExpression[callee.property.name='RunError'])",
-        message: "Throw a Refusal: on Node 20 and 22 Pulumi needs a minute to print others.",
+        message: "Throw a Refusal: callers recognise it by its class, and it has no stack.",
     },
     "components/pod/agent/disk.ts": {
         selector: "Identifier[name=/^statfs(Sync)?$/]",

@@ -5,9 +5,8 @@ const NOTHING_MAPPED = { version: 3, sources: [], names: [], mappings: "" };
 // With it errors name the lines that were written. It must be there before the first file is loaded.
 require("source-map-support").install({
     hookRequire: true,
-    // The frames of packages name the lines of their JavaScript. Pulumi's source maps name files such as
-    // node_modules/@pulumi/resource.ts, in no package. A stack with such a file name sends the colouring of util.inspect in Node 20
-    // and 22 into a loop, and Pulumi inspects every error that ends a program: a refusal took 25 s of CPU and 3.3 GB.
+    // The frames of packages name the lines of their JavaScript. Pulumi's source maps name files that do not exist, such as
+    // node_modules/@pulumi/resource.ts.
     retrieveSourceMap: (file) =>
         /[\\/]node_modules[\\/]/.test(file) ? { url: file, map: NOTHING_MAPPED } : null,
 });

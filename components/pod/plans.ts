@@ -28,7 +28,7 @@ export interface AgentPlan<Own = unknown> {
     readonly own: Own;
 }
 
-/** Names that quorum:allowChanges allows for a rule. `*` is all. */
+/** Names that quorum:allowChanges allows for a rule. */
 export type Allowed = readonly string[];
 
 export interface JobPlan<Own = unknown> {

@@ -414,7 +414,7 @@ const primaryRule: Rule = (old, wanted, circumstances) => {
             new: after.name,
             reason: mayLose(old, wanted, circumstances)
                 ? "leadership moves to that member."
-                : "leadership moves: writes are refused for about a second, none is lost.",
+                : "leadership moves: if the primary runs, writes are refused for about a second, and none is lost.",
         },
     ];
 };

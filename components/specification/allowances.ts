@@ -81,7 +81,7 @@ export function unknownSetting(name: string, near: string | undefined, allowed: 
 export const allowanceSchema = z.string().superRefine((entry, context) => {
     const [written = "", change = ""] = entry.split(/:(.*)/s);
     const rule = OVERRIDES.find((name) => name === written);
-    if (rule === undefined || change === "") {
+    if (rule === undefined || change === "" || change.split(",").includes("*")) {
         const near = nearest(OVERRIDES, written);
         const message =
             rule === undefined

@@ -16,6 +16,8 @@ const REFERENCE = new RegExp(
     `^(?<name>(?:(?:${HOST}|\\[[a-fA-F0-9:]+\\])(?::[0-9]{1,5})?/)?(?:${COMPONENT}/)*(?<repository>${COMPONENT}))` +
         `(?::(?<tag>[\\w][\\w.-]{0,127}))?(?:@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$`,
 );
+/** The grammar takes a digest without a name for the tag of an image named `sha256`. No node can pull it. */
+const DIGEST_ALONE = /^sha256:[0-9a-f]{64}$/;
 /** Longest name without tag and digest: `RepositoryNameTotalLengthMax` of the same source. */
 const MAX_NAME_LENGTH = 255;
 /** Longest reference that is parsed. A name with a tag and a SHA-256 digest has at most 456 characters. */
@@ -24,7 +26,10 @@ const MAX_LENGTH = 512;
 /** Parses an image reference; `undefined` if the text is not one. */
 export function readImage(image: string): ImageReference | undefined {
     const { name, repository, tag } =
-        (image.length <= MAX_LENGTH && REFERENCE.exec(image)?.groups) || {};
+        (image.length <= MAX_LENGTH &&
+            !DIGEST_ALONE.test(image) &&
+            REFERENCE.exec(image)?.groups) ||
+        {};
     return name === undefined || repository === undefined || name.length > MAX_NAME_LENGTH
         ? undefined
         : { repository, ...(tag !== undefined && { tag }) };

@@ -88,7 +88,7 @@ async function removeState(sandbox: Sandbox): Promise<void> {
         // These describe objects of a cluster that no longer exists.
         ...["pulumi", "cloud", "machines", "started.json"],
     ];
-    // Each node has a link to every file of its images. Node.js 20 needs far longer than rm for so many.
+    // Each node has a link to every file of its images. rm deletes so many without blocking this process.
     await run("rm", ["-rf", "--", ...names.map((name) => join(sandbox.directory, name))]);
 }
 

@@ -1,5 +1,5 @@
 // A small client for the API server: requests, and lists that a watch keeps up to date. Only the types of Kubernetes' published client are
-// used, because its current versions do not load on Node 20.
+// used, because each process would load its 850 modules.
 
 import type { KubernetesObject } from "@kubernetes/client-node";
 import { readFileSync } from "node:fs";

@@ -3,7 +3,7 @@
 
 import { execa } from "execa";
 import { fileURLToPath } from "node:url";
-import { bundleOf } from "../commonjs/index.js";
+import { bundleOf } from "../../components/engines/bundle.js";
 import { FIRST, kubeconfigOf } from "../cluster/plan.js";
 import { sandboxKubectl } from "../cluster/readiness.js";
 import { PROMETHEUS_IMAGE } from "../images/monitoring.js";

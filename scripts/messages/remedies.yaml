@@ -717,6 +717,7 @@
     - "…: the running database could not be read from Kubernetes"
     - the kubeconfig has no [context "…" / current context]
     - the login failed without a message
+    - "request to … failed, reason: …"
     - a kubeconfig is not known yet
     - HTTP status … for … …
     - there is no such file, or it is no kubeconfig

@@ -115,7 +115,7 @@ test.concurrent("a stack whose name is not valid for a cluster is told to set on
     ]);
 });
 
-/** Limit for the processor time, in milliseconds. Node 20 and 22 may need 25 s to print an error (load-typescript.cjs prevents that). */
+/** Limit for the processor time, in milliseconds. Pulumi inspects every error that ends a program, and that once took 25 s. */
 const QUICK = 5000;
 
 test("a refusal takes only seconds, with the program's own loader", async () => {

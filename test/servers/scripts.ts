@@ -1,5 +1,5 @@
 // Runs the containers of a cluster's jobs and members from their plans, with the images, the mounts and the environment of their pods.
-import { readText } from "../../sandbox/commonjs/index.js";
+import { readText } from "../../components/engines/bundle.js";
 import { jobContainers, type JobName } from "../../components/engines/containers.js";
 import {
     type ContainerPlan,

@@ -149,7 +149,7 @@ describe("an update with consequences is announced", () => {
         ]));
     test("a switchover", () =>
         expect(announced({}, { primary: "orders-c-0" })).toEqual([
-            "announced: leadership moves: writes are refused for about a second, none is lost.",
+            "announced: leadership moves: if the primary runs, writes are refused for about a second, and none is lost.",
         ]));
     test.each([{}, { primary: "orders-c-0" }, { replicas: 2, zones: ["a", "b"] }])(
         "a member that is given up, with %j",

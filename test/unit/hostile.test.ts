@@ -315,7 +315,7 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     ["allowChanges", [["verison:17->18"]], 'did you mean "version"?'],
     [
         "allowChanges",
-        [["version"], ["version:"]],
+        [["version"], ["version:"], ["failover:*"], ["membersAway:orders-a-0,*"]],
         "must name the one change that it allows: write what the refusal prints, such as version:9.7.4->9.7.1",
     ],
     ["allowChanges", [["version:17->18", "version:17->18"]], "names a change twice"],

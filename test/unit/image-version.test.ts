@@ -71,6 +71,7 @@ describe("an image", () => {
         "mysql:9;rm",
         "mysql:9@@",
         "mysql@sha256:zz",
+        `sha256:${"a".repeat(64)}`,
         "mysql:",
         "mysql:9.7.4\n",
         "http://x/y",

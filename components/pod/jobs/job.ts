@@ -189,7 +189,7 @@ export function unlessRefused(error: unknown): undefined {
 
 /** Whether quorum:allowChanges allows a change for all of these names. It allows none for no name. */
 export const isAllowed = (allowed: Allowed, ...names: readonly string[]): boolean =>
-    names.length > 0 && names.every((name) => allowed.includes("*") || allowed.includes(name));
+    names.length > 0 && names.every((name) => allowed.includes(name));
 
 /** The members that quorum:allowChanges gives up. An entry that an earlier update has used does not count again. */
 export const givenUpBy = ({ plan, record }: Job<MembershipPlan>): Allowed =>

@@ -43,7 +43,9 @@ describe("a job compares the plan with the members in the record", () => {
 
     test("unless that is allowed for all of these members", async () => {
         await check(FIVE, { members: [A], mayLeave: [B, C, D, E] });
-        await check(FIVE, { members: [A], mayLeave: ["*"] });
+        await expect(check(FIVE, { members: [A], mayLeave: ["*"] })).rejects.toThrow(
+            "half or more",
+        );
         await expect(check(FIVE, { members: [A], mayLeave: [B] })).rejects.toThrow("half or more");
     });
 

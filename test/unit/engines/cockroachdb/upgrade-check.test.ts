@@ -43,7 +43,7 @@ describe("members that are away", () => {
 
     test("may be allowed, each by its own name", async () => {
         expect((await without(2).upgradeCheck([C])).hasSucceeded).toBe(false);
-        const { output } = await without(2).upgradeCheck(["*"]);
+        const { output } = await without(2).upgradeCheck([B]);
         expect(output).toContain(`goes on without ${B} (its node is not live)`);
         expect(output).toContain(DONE);
     });
@@ -118,7 +118,7 @@ describe("an upgrade of CockroachDB", () => {
         ["27.1", "REFUSED: an upgrade from 26.2 to 27.1 skips a regular release."],
     ])("from 26.2 to %s ends with: %s", async (series, ending) => {
         const cluster = withNodes();
-        const { output, hasSucceeded } = await cluster.upgradeCheck(["*"], series);
+        const { output, hasSucceeded } = await cluster.upgradeCheck([B, C], series);
         expect(output).toContain(ending);
         expect(cluster.asked.join().includes("auto_upgrade.enabled = false")).toBe(hasSucceeded);
     });

@@ -46,7 +46,7 @@ describe("before members are restarted", () => {
         [[], 120, false],
         [[B], 120, false],
         [THREE, 30, true],
-        [["*"], 30, true],
+        [["*"], 120, false],
     ])(
         "without a primary, and with %j allowed to be away, the job waits for %i s and goes on: %s",
         async (allowed, seconds, goesOn) => {
@@ -65,7 +65,7 @@ describe("before members are restarted", () => {
     ])("data of %s is refused, whoever may be away", async (version, advice) => {
         const scene = cluster();
         scene.set.compatibility = version;
-        expect((await scene.upgradeCheck(["*"])).output).toContain(
+        expect((await scene.upgradeCheck(THREE)).output).toContain(
             `REFUSED: the feature compatibility version is ${version}, and servers of 8.0 start only on 8.0 or 7.0. ${advice}`,
         );
     });

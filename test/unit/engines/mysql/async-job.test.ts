@@ -192,7 +192,6 @@ describe("a lost primary", () => {
 
     test.each([
         [[C], false],
-        [["*"], false],
         [[C, B], true],
     ])(
         "is not replaced by a member that lacks another one's transactions, unless that one is named too: %j",

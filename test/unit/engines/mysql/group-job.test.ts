@@ -186,7 +186,7 @@ describe("after an outage of all members", () => {
     }
 
     test("a member that only refuses the password is not offered to be given up", async () => {
-        const { output } = await withoutC({}, DENIES).update({ givenUp: ["*"] });
+        const { output } = await withoutC({}, DENIES).update({ givenUp: [C] });
         expect(output).toContain(
             `REFUSED: ${C} runs, and does not take the passwords in Secret orders-credentials`,
         );
@@ -235,7 +235,7 @@ describe("after an outage of all members", () => {
 
     test("nobody is given up while no member answers", async () => {
         const scene = withoutC().setAll(AWAY);
-        expect((await scene.update({ givenUp: ["*"] })).output).toContain(
+        expect((await scene.update({ givenUp: [A, B, C] })).output).toContain(
             "REFUSED: no member answers",
         );
         expect(scene.api.record.members).toEqual([A, B, C]);

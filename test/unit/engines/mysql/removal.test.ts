@@ -100,7 +100,7 @@ describe("an update after an interrupted removal", () => {
         return scene;
     }
     const opens = async (scene: MysqlScene, plan = {}) => {
-        await scene.update({ primary: B, mayLeave: ["*"], ...plan });
+        await scene.update({ primary: B, mayLeave: [A, B, C], ...plan });
         return scene.api.record.closing === "";
     };
 

@@ -64,7 +64,7 @@ describe("the check before members are restarted", () => {
         ["others are away, and that is allowed", { servers: { [C]: undefined }, mayBeAway: [C] }],
         [
             "the leader may be away, so that nobody names the libraries",
-            { servers: { [A]: undefined }, mayBeAway: ["*"], libraries: null },
+            { servers: { [A]: undefined }, mayBeAway: [A, B, C], libraries: null },
         ],
         ["the image has the libraries", { libraries: ["pg_cron", "$libdir/plpgsql"] }],
         ["it may lack them", { libraries: ["postgis-3"], mayLack: ["postgis-3"] }],

@@ -100,7 +100,7 @@ test.each(["no-leader", "without-certificates"])(
         expect(await refusal({ answers })).toMatch(
             /^the masters' leader is away.*membersAway:leader/,
         );
-        expect((await check({ answers, mayBeAway: ["*"] })).hasSucceeded).toBe(true);
+        expect((await check({ answers, mayBeAway: ["leader", "copies"] })).hasSucceeded).toBe(true);
     },
 );
 
@@ -111,7 +111,7 @@ test.each(["dead-node", "error"])("the health check's answer %s stops the update
 
 test("data that is moving stops the update", async () => {
     const answers = { get_universe_config: printed("get-universe-config--blacklist-two") };
-    expect(await refusal({ answers, mayBeAway: ["*"] })).toMatch(
+    expect(await refusal({ answers, mayBeAway: ["leader", "copies"] })).toMatch(
         /^data is moving off yb-tserver-5 yb-tserver-4/,
     );
 });

@@ -267,7 +267,8 @@ export class World {
 
     private startJob(members: readonly string[]): Actor {
         const actor = new Actor(`job ${members.join()}`);
-        const changes = { members, forms: members[0]!, mayLeave: ["*"], deletesClaims: true };
+        const mayLeave = [...new Set([...this.record.members, ...this.database.servers.keys()])];
+        const changes = { members, forms: members[0]!, mayLeave, deletesClaims: true };
         const update = { field: "plan", value: members.join("+") } as const;
         const job = new this.subject.Job(this.podOf(actor), membershipPlan({}, changes), update);
         this.jobs = [...this.jobs.filter(({ hasEnded }) => !hasEnded), actor];
