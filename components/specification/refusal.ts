@@ -12,5 +12,7 @@ export class Refusal extends RunError {
         super(message);
         this.name = new.target.name;
         this.stack = `${this.name}: ${message}`;
+        // Pulumi puts "error serializing property" before the message, once for each resource that waits for the refused value.
+        Object.defineProperty(this, "message", { get: () => message, set: () => undefined });
     }
 }

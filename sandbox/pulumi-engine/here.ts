@@ -1,7 +1,7 @@
 // The fake engine without a separate process for the program: it runs a function that registers resources. This takes a tenth of the time,
 // for tests that plan hundreds of changes. Hooks do not run here, so tests of the rules call the rules themselves.
 
-import { setTimeout } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { setMocks, MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import * as settings from "@pulumi/pulumi/runtime/settings.js";
 import { Deployment } from "./deployment.js";
@@ -45,6 +45,8 @@ export async function registerHere(
         register();
         await Promise.race([waitForRPCs(), failureOf(deployment, failures)]);
     } finally {
+        // Node.js reports a rejection only after the promises that were pending with it.
+        await setImmediate();
         Error.stackTraceLimit = stackTraceLimit;
         process.off("unhandledRejection", note);
     }

@@ -108,5 +108,5 @@ test("the disks that wait for the size of a copy are not created after its job h
     const failing = registered(copy, {}, ({ name }) =>
         name === "database-origin" ? { status: { failed: 1 } } : undefined,
     );
-    await expect(failing).rejects.toThrow("the job that copies the origin has failed");
+    await expect(failing).rejects.toThrow(/^orders: the job that copies the origin has failed/);
 });

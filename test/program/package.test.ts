@@ -123,6 +123,8 @@ describe.each([
     const compilerOptions = {
         ...{ strict: true, target: "es2020", module, moduleResolution: resolution },
         ...{ experimentalDecorators: true, noImplicitReturns: true, outDir: "bin" },
+        // The older template came with TypeScript 5, and version 6 deprecates its resolution.
+        ignoreDeprecations: "6.0",
     };
     beforeAll(() => {
         mkdirSync(project);
