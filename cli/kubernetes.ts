@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { messageOf } from "../components/pod/log";
 import {
     type ClientSettings,
+    forgetLogin,
     hasKubeconfig,
     readKubeconfig,
     reasonOf,
@@ -241,6 +242,7 @@ export class Kubernetes {
 
     private logIn(): Promise<https.RequestOptions> {
         if (!this.login || Date.now() - this.login.at > LOGIN_SECONDS * 1000) {
+            forgetLogin(this.config);
             const empty: https.RequestOptions = {};
             const options = this.config.applyToHTTPSOptions(empty).then(() => empty);
             this.login = { options, at: Date.now() };

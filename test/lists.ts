@@ -89,7 +89,7 @@ export const SHORT = {
      * otherwise run alone and mostly wait.
      */
     others: [
-        ...some("engines", "mysql-group postgresql mongodb"),
+        ...some("engines", "mysql-group postgresql mongodb mysql-sessions"),
         ...some("program", "static-checks manifests refusals admission-policy names package"),
         ...some("library", "entries"),
         ...some("backup", "archive"),

@@ -139,6 +139,8 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
     const data = volumes.find((volume) => at(volume, ["name"]) === "data");
     const claim = at(data, ["persistentVolumeClaim"]);
     const labels = at(inputs, ["metadata", "labels"]) as Record<string, string> | undefined;
+    // After a transform with `apply`, one unknown value hides the whole spec from a preview. The update then checks it.
+    const isHidden = at(inputs, ["spec"]) === undefined && pulumi.runtime.isDryRun();
     const changed = Object.entries({
         name: at(inputs, ["metadata", "name"]) === member,
         namespace: at(inputs, ["metadata", "namespace"]) === spec.namespace,
@@ -150,9 +152,9 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
         ].every(
             (name) => at(inputs, ["metadata", "annotations", `pulumi.com/${name}`]) === undefined,
         ),
-        "number of pods": at(inputs, ["spec", "replicas"]) === 1,
+        "number of pods": isHidden || at(inputs, ["spec", "replicas"]) === 1,
         // A preview may not know the name of a new claim.
-        disk: claim !== undefined && (at(claim, ["claimName"]) ?? member) === member,
+        disk: isHidden || (claim !== undefined && (at(claim, ["claimName"]) ?? member) === member),
     }).flatMap(([what, isKept]) => (isKept ? [] : what));
     if (changed.length > 0) {
         throw new Refusal(

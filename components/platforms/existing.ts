@@ -96,7 +96,8 @@ export function openCluster(
                 .apply(([wanted, name]) => (name ? wanted : undefined)),
         // With "", the provider reads the same files as kubectl. With undefined, the SDK would store the value of KUBECONFIG in the state.
         // On another machine that path does not exist, and a preview would fail. The provider would also read a list of files as one path.
-        kubeconfig: text.apply((given) => (given ? pulumi.secret(given) : pulumi.output(""))),
+        // An unknown kubeconfig is a secret too. Otherwise the update would violate the plan of its preview.
+        kubeconfig: kubeconfig ? pulumi.secret(text.apply((given) => given ?? "")) : "",
         context,
         cluster,
         // ConfigMaps and Secrets change in place. Pods that must restart after a change have a checksum of the content.

@@ -4,10 +4,10 @@
 import type { KubeConfig, PromiseHttpLibrary } from "@kubernetes/client-node";
 import { existsSync, readFileSync } from "fs";
 import { Agent, type RequestOptions } from "https";
-import { CORE_SCHEMA, loadAll, mergeTag } from "js-yaml";
 import { homedir } from "os";
 import * as path from "path";
 import { createSecureContext } from "tls";
+import { parse } from "yaml";
 import { addToOptions, impersonationOf } from "./impersonation";
 import { send } from "./transport";
 
@@ -46,11 +46,11 @@ export const sourcesOf = ({
 /**
  * The content of one of {@link sourcesOf}. Like kubectl, it knows YAML's merge key `<<`, and accepts an empty file.
  *
- * @throws Error if it is not YAML. The message quotes the content.
+ * @throws Error if it is not YAML.
  */
 export function contentOf(source: string): unknown {
     const text = existsSync(source) ? readFileSync(source, "utf8") : source;
-    return loadAll(text, { schema: CORE_SCHEMA.withTags(mergeTag) })[0] ?? {};
+    return parse(text, { merge: true, prettyErrors: false, logLevel: "error" }) ?? {};
 }
 
 /** Whether there is any kubeconfig. Without one, the client is not loaded, which would take a second. */
@@ -130,6 +130,30 @@ export async function connect(settings: ClientSettings): Promise<LoggedIn> {
     });
     config.makeApiClient = (Api) => new Api(configuration);
     return Object.assign(config, transport);
+}
+
+/**
+ * Makes the next login get new credentials. By itself the client keeps its first client certificate for ever, and a token without a time
+ * of expiry too.
+ *
+ * @internal
+ */
+export function forgetLogin(config: KubeConfig): void {
+    const { agentCache, authenticators } = config as unknown as Caches;
+    agentCache.clear();
+    for (const { tokenCache = {} } of authenticators) {
+        for (const [user, credential] of Object.entries(tokenCache)) {
+            if (!credential?.status.expirationTimestamp) tokenCache[user] = null;
+        }
+    }
+}
+
+/** Private fields of the client's KubeConfig. test/unit/client.test.ts fails if they change. */
+interface Caches {
+    readonly agentCache: Map<string, Agent>;
+    readonly authenticators: readonly {
+        readonly tokenCache?: Record<string, { status: { expirationTimestamp?: string } } | null>;
+    }[];
 }
 
 /**

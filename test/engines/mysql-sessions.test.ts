@@ -3,7 +3,7 @@ import { type Connection, createConnection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isClosed, setClosed } from "../../components/engines/mysql/pod/backup/migration/fence.js";
 import { Session } from "../../components/engines/mysql/pod/backup/migration/session.js";
-import { SESSION, type Sql } from "../../components/engines/mysql/pod/connection.js";
+import { NETWORK, SESSION, type Sql } from "../../components/engines/mysql/pod/connection.js";
 import { blockersOf } from "../../components/engines/mysql/pod/locks.js";
 import {
     disconnect,
@@ -90,6 +90,27 @@ async function closeShop(): Promise<void> {
 
 describe("with performance_schema", () => {
     beforeAll(() => start());
+
+    test.each(["utf8mb4", "latin1", "sjis", "gbk", "dec8"])(
+        "statements arrive byte for byte after SET NAMES %s",
+        async (charset) => {
+            const query = "SELECT HEX(_binary'é') AS hex";
+            const migration = await Session.open(loginOf("root"), "shop");
+            await migration.run(`SET NAMES ${charset}`);
+            expect(await migration.value(query)).toBe("C3A9");
+            migration.close();
+            const login = { user: "root", password: "" };
+            const agent = await NETWORK.open(
+                { socketPath: `${server.sockets}/mysql.sock` },
+                login,
+                SESSION,
+                10,
+            );
+            await agent.sql(`SET character_set_client=${charset}`);
+            expect(await agent.sql(query)).toEqual([{ hex: "C3A9" }]);
+            agent.close();
+        },
+    );
 
     describe.each(Object.entries(VALUES))("while a statement has %s", (_, value) => {
         test("the sessions and events of one user are ended, and then those of all clients", async () => {

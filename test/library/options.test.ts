@@ -310,6 +310,24 @@ test.runIf(IS_LONG).each([
     expect(await cluster.names("persistentvolumeclaims", namespace)).toContain(`${place.name}-a-0`);
 });
 
+test.each([false, true])(
+    "transforms: a new database has the changed pods, with a new Kubernetes cluster: %s",
+    async (newKubernetes) => {
+        const name = `transformed-${newKubernetes}`;
+        const stack = await Stack.create(cluster, name, {
+            entry: "providers",
+            args: { name, replicas: 1 },
+            transform: { label: "yes" },
+            newKubernetes,
+        });
+        succeeded(await stack.preview());
+        succeeded(await stack.up());
+        expect(await cluster.list("statefulsets", name)).toMatchObject([
+            { spec: { template: { metadata: { labels: { transformed: "yes" } } } } },
+        ]);
+    },
+);
+
 test("--save-plan and --plan: a database on a Kubernetes cluster of the same update is created as planned", async () => {
     const stack = await Stack.create(cluster, "fresh", {
         entry: "providers",

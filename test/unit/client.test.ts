@@ -6,6 +6,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { stringify } from "yaml";
+import { Kubernetes } from "../../cli/kubernetes.js";
 import { connect } from "../../components/running/client.js";
 import { Connection } from "../../components/running/connection.js";
 import { existingPlatform } from "../../components/index.js";
@@ -83,6 +85,27 @@ describe("a login program", () => {
         expect(runs()).toBe("run\n");
     });
 
+    test.each([
+        ["", "Bearer 2"],
+        [',"expirationTimestamp":"2999-01-01T00:00:00Z"', "Bearer 1"],
+    ])(
+        "runs again for a command that lasts, unless its token is known to be valid: %s",
+        async (expiry, second) => {
+            const user = {
+                exec: exec(`echo '{"status":{"token":"'$(wc -l < "$0.log")'"${expiry}}}'`),
+            };
+            const command = await Kubernetes.open({
+                kubeconfig: JSON.stringify(kubeconfig("one", { user })),
+            });
+            await command.find("pods", { name: "one" });
+            const later = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 3_600_000);
+            await command.find("pods", { name: "one" }).finally(() => later.mockRestore());
+            expect(asked.map(({ headers }) => headers.authorization)).toEqual(["Bearer 1", second]);
+            // A connection keeps the certificate that it was opened with.
+            expect(asked[1]!.socket).not.toBe(asked[0]!.socket);
+        },
+    );
+
     test("runs once for all readers of an update, and again only after a failed request", async () => {
         const user = { exec: exec(`echo '{"status":{"token":"known"}}'`) };
         const settings = { kubeconfig: JSON.stringify(kubeconfig("one", { user })) };
@@ -150,6 +173,13 @@ test("a kubeconfig may take a user's keys from another user, by YAML's merge key
         "impersonate-user": "jane",
         "impersonate-group": "readers",
     });
+});
+
+test("a kubeconfig may close a list at the indentation of its key, as for kubectl", async () => {
+    const { users, ...rest } = kubeconfig("one");
+    const text = `${stringify(rest)}users:\n- name: ${users[0]!.name}\n  user:\n    as-groups: [\n      readers\n    ]\n`;
+    await lookAt({ kubeconfig: text }, spec);
+    expect(asked[0]!.headers["impersonate-group"]).toBe("readers");
 });
 
 test("a Kubernetes that cannot be reached is reported with the address and the reason", async () => {

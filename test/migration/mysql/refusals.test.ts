@@ -76,6 +76,8 @@ describe("the link", () => {
         expect(await opens({ host })).toContain(`IP: ${host} is not in the cert's list`);
         expect(await opens({ host, tls: "verify-ca" })).toBe("opened");
         expect(await opens({ authority: undefined, tls: "required" })).toBe("opened");
+        // The server forgets the passwords that it has checked, as in a restart.
+        await move.ask("old", "FLUSH LOCAL PRIVILEGES");
         expect(await opens({ authority: undefined, tls: "off" })).toBe("opened");
     });
 

@@ -1,14 +1,10 @@
 // Connections to MySQL servers, for agents and jobs: to the member's own by its socket, and to other members' by verified TLS.
 
-import {
-    type Connection as Driver,
-    type ConnectionOptions,
-    createConnection,
-    escape,
-} from "mysql2";
+import { type Connection as Driver, type ConnectionOptions, escape } from "mysql2";
 import { lookup } from "node:dns/promises";
 import { connect, type Socket } from "node:net";
 import { TimeLimitError, within } from "../../../pod/wait";
+import { driverOn } from "./driver";
 
 /** Sends one statement, and resolves to its rows. `seconds` is its time limit. */
 export type Sql = <Row = never>(statement: string, seconds?: number) => Promise<Row[]>;
@@ -90,11 +86,8 @@ class Connection implements Session {
         private readonly socket: Socket,
         options: ConnectionOptions,
     ) {
-        // The first statement waits for the login, so its time limit also covers that.
-        this.driver = createConnection({ ...options, stream: socket, connectTimeout: 0 });
+        this.driver = driverOn(socket, options);
         this.driver.on("error", (error: Error) => this.end(error));
-        // The driver would decode status messages in quorum:settings.character_set_server, and the bundle lacks East Asian ones.
-        this.driver.on("connect", () => Object.assign(this.driver, { serverEncoding: "utf8" }));
         // The driver's own listeners were first, and may know a better reason.
         socket.on("close", () => setImmediate(() => this.end()));
     }

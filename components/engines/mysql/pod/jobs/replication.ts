@@ -51,7 +51,7 @@ export const awaitOpeningMark = ({ job, servers }: Context, member: string): Pro
 export const hasEntered = async ({ job }: Context, member: string): Promise<boolean> =>
     (await job.lookAtRecord()).members.includes(member);
 
-/** Whether quorum:allowChanges gives this member up by its name. An entry for all members covers only those that do not answer. */
+/** Whether quorum:allowChanges gives this member up. */
 export const isGivenUp = ({ job }: Context, member: string): boolean =>
     givenUpBy(job).includes(member);
 

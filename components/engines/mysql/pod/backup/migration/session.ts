@@ -1,9 +1,10 @@
 // Sessions with the old server, the new cluster and the private server of the copy. No other file of the migration uses the driver.
 
-import { type Connection, type ConnectionOptions, createConnection } from "mysql2";
+import type { Connection, ConnectionOptions } from "mysql2";
 import { connect, type Socket } from "node:net";
 import type { Cluster } from "../../../../../pod/backup/cluster";
 import type { Source } from "../../../../../pod/backup/migration/source";
+import { driverOn } from "../../driver";
 
 /** A value as the server has it, without any conversion. */
 export type Bytes = Buffer | null;
@@ -50,13 +51,11 @@ export class Session {
         /** The application's database on this server. */
         public readonly database: string,
     ) {
-        this.driver = createConnection({
-            ...{ ...options, user: bytewise(options.user!), stream: socket, connectTimeout: 0 },
+        this.driver = driverOn(socket, {
+            ...{ ...options, user: bytewise(options.user!) },
             ...{ charset: "BINARY", rowsAsArray: true, flags: ["-LOCAL_FILES"] },
         });
         this.driver.on("error", (error: Error) => this.end(error));
-        // The driver would decode status messages in the server's character set, and the bundle lacks East Asian ones.
-        this.driver.on("connect", () => Object.assign(this.driver, { serverEncoding: "utf8" }));
         socket.on("close", () => setImmediate(() => this.end()));
     }
 
@@ -183,7 +182,9 @@ export function openOld(source: Source): Promise<Session> {
         ...(authority && { ca: authority }),
     };
     const login = { host, port, user: username, password };
-    const opening = Session.open({ ...login, ...(tls !== "off" && { ssl }) }, database);
+    // Without TLS, a server that has not seen the password since its start takes it only encrypted with its own key.
+    const protection = tls === "off" ? { allowPublicKeyRetrieval: true } : { ssl };
+    const opening = Session.open({ ...login, ...protection }, database);
     return opening.catch((error: unknown) => {
         const { code = "", message } = error as NodeJS.ErrnoException;
         const remedy = REMEDIES[code];
