@@ -92,11 +92,11 @@ describe("with performance_schema", () => {
     beforeAll(() => start());
 
     test.each(["utf8mb4", "latin1", "sjis", "gbk", "dec8"])(
-        "statements arrive byte for byte after SET NAMES %s",
+        "statements arrive byte for byte in a session with the character set %s",
         async (charset) => {
             const query = "SELECT HEX(_binary'é') AS hex";
             const migration = await Session.open(loginOf("root"), "shop");
-            await migration.run(`SET NAMES ${charset}`);
+            await migration.run(`SET character_set_client=${charset}`);
             expect(await migration.value(query)).toBe("C3A9");
             migration.close();
             const login = { user: "root", password: "" };
