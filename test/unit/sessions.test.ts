@@ -22,6 +22,8 @@ const OPENS: Readonly<Record<string, RegExp>> = {
             `(?<![\\w/]| by )(?:${CLIENTS}|mysql)(?= (?:-|"\\$))`,
             // The command `sql` of CockroachDB and KaiwuDB, with options.
             `(?<=")sql(?=", "-)`,
+            // Quorum's own entry to mysql2.
+            `(?<!function )driverOn(?=\\()`,
             `(?<=^import (?!type )[^;]*from "|(?:import|require)\\(")(?:${DRIVERS})(?=")`,
         ].join("|"),
         "gm",
@@ -40,7 +42,8 @@ function callsIn(name: string, text: string): string[] {
 const ALLOWED: Readonly<Record<string, string>> = {
     // The ways of agents and jobs.
     "postgresql/pod/session.ts": "pg",
-    "mysql/pod/connection.ts": "mysql2",
+    "mysql/pod/driver.ts": "mysql2",
+    "mysql/pod/connection.ts": "mysql2 driverOn",
     "mongodb/pod/connections.ts": "mongodb",
     "yugabytedb/pod/ysql.ts": "ysqlsh",
     "cockroachdb/pod/jobs/client.ts": "sql",
