@@ -1,0 +1,2 @@
+// The theme imports style sheets for their effect.
+declare module "*.css";
