@@ -18,6 +18,8 @@ const REFUSED = {
     replaceWith: NEVER_REPLACED,
     envVarMappings:
         "it is an option of providers, and Quorum does not pass it on. Name the kubeconfig in the provider",
+    stateMigrations:
+        "it would rewrite the state that the change rules compare with. To rename or move a database, use the option aliases",
     urn: "a database cannot be looked up. Use the outputs of its stack",
     id: "a database cannot be looked up. To take kept data over, use the argument adopt",
 } satisfies Partial<Record<keyof pulumi.ComponentResourceOptions, string>>;

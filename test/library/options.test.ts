@@ -546,7 +546,7 @@ describe.runIf(IS_LONG)("after an update that has failed or was refused", () => 
     });
 });
 
-test("ignoreChanges, retainOnDelete, customTimeouts, replaceOnChanges, replacementTrigger, replaceWith, envVarMappings, id and urn are refused at once", async () => {
+test("ignoreChanges, retainOnDelete, customTimeouts, replaceOnChanges, replacementTrigger, replaceWith, envVarMappings, stateMigrations, id and urn are refused at once", async () => {
     const options = {
         ...{
             ignoreChanges: ["replicas"],
@@ -558,6 +558,7 @@ test("ignoreChanges, retainOnDelete, customTimeouts, replaceOnChanges, replaceme
             replacementTrigger: 0,
             replaceWith: ["other"],
             envVarMappings: { A: "B" },
+            stateMigrations: ["any"],
             id: "shop",
             urn: "urn",
         },
