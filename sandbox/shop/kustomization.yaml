@@ -4,4 +4,4 @@ resources:
 images:
   - name: node
     newName: localhost/node
-    newTag: sid
+    newTag: "26"
