@@ -603,7 +603,7 @@ const isSame = (old: Side, wanted: Side): boolean =>
         .filter((key) => key !== "allowChanges")
         .every((key) => isDeepStrictEqual(old[key as keyof Side], wanted[key as keyof Side]));
 
-export const allowChangesRule: Rule = (old, wanted, circumstances) => {
+const allowChangesRule: Rule = (old, wanted, circumstances) => {
     const { completed } = circumstances;
     const live = liveFailovers(old, wanted, circumstances);
     const left = wanted.allowChanges.filter(

@@ -15,19 +15,19 @@ import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
-import { allowChangesRule, findChanges, planned, refusals } from "./changes";
+import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
 import { failoverRule, liveFailovers } from "./failover";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { readersOf } from "./addons/monitoring";
-import { beginningOf } from "./origin";
+import { beginningOf, originRule } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
 import { awayRule, driftOf, nothingToAdopt, occupied, startOf, unadoptedMembers } from "./reality";
 import { shortages } from "./room";
-import type { Circumstances, Compared, Finding, Side } from "./rule";
+import { type Circumstances, type Compared, type Finding, restartText, type Side } from "./rule";
 import { firstUsers } from "./users";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
@@ -259,9 +259,8 @@ function adoptionFindings(
     isSet: Circumstances["isSet"],
     running: Running | undefined,
 ): Finding[] {
-    const circumstances = { isSet, completed: false, isReached: true, isFormed: true };
     const losses = wanted.adopt
-        ? failoverRule(wanted, wanted, { ...circumstances, ...(running && { running }) }).filter(
+        ? failoverRule(wanted, wanted, { completed: false, ...(running && { running }) }).filter(
               ({ severity }) => severity === "announced",
           )
         : [];
@@ -269,14 +268,18 @@ function adoptionFindings(
     const kept = compared(running.reached.specification);
     const matters = ({ severity, path }: Finding) =>
         severity === "refused" || KEYS_OF_DATA.includes(path);
+    const circumstances = { isSet, completed: true, isReached: true, isFormed: true };
     const changes = [
-        ...findChanges(kept, wanted, circumstances).filter(matters),
-        ...allowChangesRule(planned(kept), planned(wanted), { ...circumstances, completed: true }),
-    ];
+        ...findChanges(kept, wanted, circumstances).filter(({ path }) => !/^origin\b/.test(path)),
+        // The earlier stack wrote its result before the cutover, which may have failed.
+        ...originRule(planned(kept), planned(wanted), { ...circumstances, completed: false }),
+    ].filter(matters);
+    const asStart = (reason: string) =>
+        reason.replace(restartText(planned(wanted)), "the members start on that data");
     return [
         ...changes.map((finding) => ({
             ...finding,
-            reason: `an earlier stack kept the data: ${finding.reason}`,
+            reason: `an earlier stack kept the data: ${asStart(finding.reason)}`,
         })),
         ...losses,
     ];

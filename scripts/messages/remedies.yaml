@@ -1494,6 +1494,7 @@
 
 - kind: part
   for:
+    - the members start on that data
     - Google's managed Prometheus
     - "[the whole specification / quorum:…]"
     - no answer

@@ -341,7 +341,21 @@ describe("an adoption with another release", () => {
 
     test("says that there is no way back", () =>
         expect(adopting(older, base)).toContain("There is no way back to 8.4.6"));
-    test("says so also if another vendor's image is allowed, as an update does", () => {
+    test("announces no restart, because no member runs", () =>
+        expect(adopting(older, base)).not.toContain("restarted"));
+    test("offers no entry that takes a finalized upgrade back", () => {
+        const mongodb = { ...base, engine: "mongodb" as const, version: "8.0.4" };
+        const refusal = adopting({ ...mongodb, finalizeUpgrade: "8.0" }, mongodb);
+        expect(refusal).toContain("the features of 8.0 are switched on for good");
+        expect(refusal).not.toContain("unfinished:");
+    });
+    test("does not take a cutover for done", () => {
+        const server = { host: "old.example", secret: "copier" };
+        expect(adopting({ ...base, origin: { server, cutover: true } }, base)).toContain(
+            "unfinished:origin",
+        );
+    });
+    test("says that there is no way back also if another vendor's image is allowed, as an update does", () => {
         const image = "registry.example/my-database:9.7.4";
         const [, entry] = /allowChanges \["(.*?)"/.exec(adopting(older, { ...base, image }))!;
         const to = { ...base, image, allowChanges: [entry!] };
