@@ -63,7 +63,7 @@ export const DNS_ADDRESS = FIRST.hub.address;
  * Starts the sandbox, with power in all zones, and loads the images of these engines, add-ons or references. This is quick if the sandbox
  * already runs. A sandbox in another form is stopped first, because each test chooses the form that it needs.
  *
- * @example await ensureSandbox(["mysql", "localhost/kine:0.16.10"]);
+ * @example await ensureSandbox(["mysql", "localhost/kine:0.18.0"]);
  */
 export async function ensureSandbox(
     images: readonly string[] = [],

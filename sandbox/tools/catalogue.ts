@@ -13,7 +13,7 @@ import type { Source } from "./source.js";
 const KUBERNETES_VERSION = "1.34.3";
 /** That of the package @pulumi/pulumi. */
 const PULUMI_VERSION = "3.280.0";
-const KINE_VERSION = "0.16.10";
+const KINE_VERSION = "0.18.0";
 /** That of Debian 13. */
 const ETCD_VERSION = "3.5.16";
 const COREDNS_VERSION = "1.13.2";

@@ -289,7 +289,7 @@ test("Kine's settings are announced as a restart of MySQL, when it is added and 
 });
 
 test("Kine on yugabytedb has its own driver; K3s does not have that, and uses the etcd interface", async () => {
-    const image = "registry.example/kine-yugabytedb:0.16.10";
+    const image = "registry.example/kine-yugabytedb:0.18.0";
     const result = await runProgram({
         config: { ...BASE, engine: "yugabytedb", addons: '["kine"]', kine: `{"image":"${image}"}` },
     });

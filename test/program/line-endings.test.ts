@@ -17,7 +17,7 @@ vi.mock("fs", async (load) => {
 const ADDONS: Partial<Record<string, object>> = {
     mysql: { addons: ["kine"] },
     postgresql: { addons: ["kine", "pooler"] },
-    yugabytedb: { addons: ["kine"], kine: { image: "registry.example/kine-yugabytedb:0.16.10" } },
+    yugabytedb: { addons: ["kine"], kine: { image: "registry.example/kine-yugabytedb:0.18.0" } },
 };
 
 test.each(ENGINE_NAMES)("%s", async (engine) => {

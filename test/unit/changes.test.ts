@@ -585,7 +585,7 @@ describe("is announced", () => {
         });
         const on = kine({ addons: ["kine"] });
         expect(reasonsOf(on, kine({})).join()).toContain("EVERY CONTROL PLANE THAT USES IT STOPS");
-        expect(reasonsOf(on, { ...on, kine: { image: "mirror/kine:v0.16.10" } }).join()).toContain(
+        expect(reasonsOf(on, { ...on, kine: { image: "mirror/kine:v0.18.0" } }).join()).toContain(
             "Kine's instances are restarted",
         );
         const roach = (over: Partial<ClusterSpecInput>): ClusterSpecInput => ({

@@ -70,7 +70,7 @@ describe("a specification", () => {
     test("with the add-on kine has Kine's defaults, and is accepted again unchanged", () => {
         const { spec } = acceptSpec({ ...good, addons: ["kine"], kine: { replicas: 3 } });
         expect(spec.kine).toEqual({
-            image: "rancher/kine:v0.16.10",
+            image: "rancher/kine:v0.18.0",
             memoryLimit: "2Gi",
             replicas: 3,
         });
@@ -95,12 +95,20 @@ describe("a specification", () => {
 
     test("takes another release of Kine only by its digest", () => {
         const withImage = (image: string) => ({ ...good, addons: ["kine"], kine: { image } });
-        for (const tag of [":v0.16.4", ":v0.16.7", ":v0.17.6", ":v0.16.100", ":latest", ""])
+        for (const tag of [
+            ":v0.16.4",
+            ":v0.16.7",
+            ":v0.17.6",
+            ":v0.18.1",
+            ":v0.18.01",
+            ":latest",
+            "",
+        ])
             expect(refusal(withImage(`rancher/kine${tag}`)).join()).toContain(
-                "must be Kine 0.16.10",
+                "must be Kine 0.18.0",
             );
-        expect(refusal(withImage("rancher/mirrored-kine:v0.17.6")).join()).toContain("Kine 0.16");
-        expect(refusal(withImage("example/kine-yugabytedb:0.16.4")).join()).toContain("Kine 0.16");
+        expect(refusal(withImage("rancher/mirrored-kine:v0.17.6")).join()).toContain("Kine 0.18");
+        expect(refusal(withImage("example/kine-yugabytedb:0.16.4")).join()).toContain("Kine 0.18");
         expect(acceptSpec(withImage("example/kine-yugabytedb:2.1")).spec.kine).toBeDefined();
         const digest = `rancher/kine@sha256:${"a".repeat(64)}`;
         expect(acceptSpec(withImage(digest)).spec.kine?.image).toBe(digest);
@@ -138,7 +146,7 @@ describe("a specification", () => {
         [
             { engine: "yugabytedb", replication: undefined, addons: ["kine"] },
             [
-                '  quorum:kine.image = "rancher/kine:v0.16.10": is plain Kine, which on YugabyteDB refuses some writes as duplicates: build the image kine-yugabytedb (docs/kine.md) and name it here',
+                '  quorum:kine.image = "rancher/kine:v0.18.0": is plain Kine, which on YugabyteDB refuses some writes as duplicates: build the image kine-yugabytedb (docs/kine.md) and name it here',
             ],
         ],
     ])("with invalid add-ons is refused: %j", (over, lines) => {

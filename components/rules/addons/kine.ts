@@ -30,7 +30,7 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     return [{ path: `addons.${spec.addons.indexOf("kine")}`, value: "kine", reason }];
 }
 
-/** `0.16.10` for the tag `v0.16.10-arm64`. */
+/** `0.18.0` for the tag `v0.18.0-arm64`. */
 const releaseOf = (tag: string): string => tag.replaceAll(/^v|-.*/g, "");
 const TESTED = releaseOf(readImage(KINE_IMAGE)!.tag!);
 

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { bytes, imageReference } from "../schema";
 
 /** Default of `kine.image`, and the only release that is tested. Others lose objects, or acknowledge deletions that have not happened (docs/kine.md). */
-export const KINE_IMAGE = "rancher/kine:v0.16.10";
+export const KINE_IMAGE = "rancher/kine:v0.18.0";
 /** Largest number of instances. More do not help, because all of them share the connections to the database. */
 const MAX_KINE_REPLICAS = 4;
 

@@ -1,5 +1,5 @@
 # Kine for YugabyteDB (main.go):
-#   docker build --tag REGISTRY/kine-yugabytedb:0.16.10 components/engines/yugabytedb/kine
+#   docker build --tag REGISTRY/kine-yugabytedb:0.18.0 components/engines/yugabytedb/kine
 FROM golang:1.27 AS build
 WORKDIR /kine
 COPY go.mod go.sum main.go schema.sql ./
