@@ -66,5 +66,12 @@ await test("a result on the current page closes the search", async () => {
     assert.equal(new URL(page.url()).hash, "#when-a-disk-is-full");
 });
 
+await test("Enter opens the first result", async () => {
+    await search(site, "disk full");
+    await page.locator(".pf-results > li").first().getByRole("link").first().waitFor();
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/\/disks\b/, { waitUntil: "commit" });
+});
+
 await browser.close();
 await server.close();
