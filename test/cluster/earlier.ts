@@ -33,8 +33,9 @@ export async function earlierVersion(commit: string): Promise<Version> {
     const load = <Module>(file: string) =>
         import(pathToFileURL(path.join(folder, file)).href) as Promise<Module>;
     const sandbox = await load<EarlierSandbox>("sandbox/index.ts");
-    // Its pods may need an image that only its own sandbox builds.
-    await sandbox.ensureSandbox();
+    // Its pods need images that only its own sandbox builds: that of its tools, which it always loads, and that of its agents.
+    const { NODE_IMAGE } = await load<{ NODE_IMAGE: string }>("sandbox/images/node.ts");
+    await sandbox.ensureSandbox([NODE_IMAGE]);
     await shareProviders(sandbox);
     const stacks = await load<{ Stack: typeof Stack }>("test/cluster/stack.ts");
     return { folder, open: (stack, kubeconfig) => stacks.Stack.open(stack, kubeconfig) };
