@@ -25,7 +25,7 @@ import { accessProblems } from "./access";
 import { ADDONS } from "./addons";
 import { crossChecks } from "./cross-checks";
 import { maxSizeProblems } from "./disks";
-import { imageProblems } from "./images";
+import { agentImageProblems, imageProblems } from "./images";
 import { layoutProblems } from "./layouts";
 import { originProblems } from "./origin";
 import { PLATFORMS } from "./platforms";
@@ -221,6 +221,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...engine.validate(spec),
         ...versionProblems(parsed, engine),
         ...imageProblems(parsed, engine),
+        ...agentImageProblems(parsed),
         ...nameProblems(spec, engine, plan),
         ...membershipProblems(spec, engine, plan),
         ...choiceProblems(spec, engine),

@@ -76,7 +76,7 @@ export function findChanges(
         const all = rule(before, after, circumstances);
         return circumstances.isFormed || always.has(rule) ? all : all.flatMap(withoutData);
     });
-    return [...findings, ...restartRule(before, after, findings)];
+    return [...findings, ...restartRule(before, after, circumstances, findings)];
 }
 
 /** Keys of a StorageClass that Quorum has created. The class is replaced only if `allowChanges` allows it (objects/disk.ts). */
@@ -281,7 +281,8 @@ function versionRefusal(engine: Engine, from: string, to: string): string | unde
 /** An image without a digest whose tag is a word such as `latest`, or only the first number of a version. */
 const MOVING_TAG = /^[^@]*:(latest|lts|stable|innovation|\d)$/;
 
-const versionRule: Rule = (old, wanted, { isSet }) => {
+const versionRule: Rule = (old, wanted, circumstances) => {
+    const { isSet } = circumstances;
     if (old.engine !== wanted.engine) {
         return [];
     }
@@ -332,7 +333,9 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         : "";
     if (engine.majorUpgrade && majorOf(from) !== majorOf(to)) {
         const restarts = image.old !== image.new;
-        const first = restarts ? `for the new image, ${restartText(wanted)}. Then ` : "";
+        const first = restarts
+            ? `for the new image, ${restartText(wanted, circumstances)}. Then `
+            : "";
         const reason = `${first}${engine.majorUpgrade(to)}${oneWay}${unchecked}`;
         return [...refused, { ...version, severity: "announced", reason, restarts }];
     }
@@ -341,7 +344,7 @@ const versionRule: Rule = (old, wanted, { isSet }) => {
         {
             ...(from === to ? image : version),
             severity: "announced",
-            reason: `${restartText(wanted)}.${oneWay}${unchecked}`,
+            reason: `${restartText(wanted, circumstances)}.${oneWay}${unchecked}`,
             restarts: true,
         },
     ];
@@ -395,8 +398,16 @@ const finalizeRule: Rule = (old, wanted, { completed }) => {
         : [];
 };
 
-/** Whether writes may be lost: the update gives a member up, or one that is down may have been the primary. Preview then promises nothing. */
-const mayLose = (old: Side, { allowChanges }: Side, { running }: Circumstances): boolean =>
+/**
+ * Whether writes may be lost: the update gives a member up, or one that is down may have been the primary. In an adoption all are
+ * down. Preview then promises nothing.
+ */
+const mayLose = (
+    old: Side,
+    { allowChanges }: Side,
+    { running, isAdoption = false }: Circumstances,
+): boolean =>
+    isAdoption ||
     allowedBy("failover", allowChanges).length > 0 ||
     old.plan.members.some(({ name }) => isDown(name, running));
 
@@ -503,12 +514,12 @@ function permanentSettings(old: Side, wanted: Side): Finding[] {
     });
 }
 
-const settingsRule: Rule = (old, wanted) => {
+const settingsRule: Rule = (old, wanted, circumstances) => {
     const refused = permanentSettings(old, wanted);
     if (refused.length > 0) return refused;
     const restarts = wanted.definition.choices.settings?.taken === "by a restart";
     const reason = restarts
-        ? `${restartText(wanted)}.`
+        ? `${restartText(wanted, circumstances)}.`
         : "the members take them at once. If a setting needs a restart, the server is restarted in its pod, one member after the " +
           "other, the primary last.";
     return found(changeOf("settings", [old, wanted], { severity: "announced", reason, restarts }));
@@ -574,8 +585,8 @@ const addonsRule: Rule = (old, wanted) =>
             }),
     );
 
-const adoptRule: Rule = (old, wanted) =>
-    wanted.adopt
+const adoptRule: Rule = (old, wanted, { isAdoption }) =>
+    wanted.adopt && !isAdoption
         ? [
               {
                   severity: "announced",
@@ -742,7 +753,12 @@ export const RULES: RulesOf<Key> = {
 };
 
 /** Restarts without a changed key: another release of Quorum can have other scripts, shares of memory or pods. */
-function restartRule(old: Side, wanted: Side, findings: readonly Finding[]): Finding[] {
+function restartRule(
+    old: Side,
+    wanted: Side,
+    circumstances: Circumstances,
+    findings: readonly Finding[],
+): Finding[] {
     const restarted = Object.entries(old.pods ?? {})
         .filter(([member, pod]) => (wanted.pods?.[member] ?? pod) !== pod)
         .map(([member]) => member);
@@ -754,7 +770,7 @@ function restartRule(old: Side, wanted: Side, findings: readonly Finding[]): Fin
                   path: "",
                   old: undefined,
                   new: undefined,
-                  reason: `${restartText(wanted)}: ${restarted.join(", ")}.`,
+                  reason: `${restartText(wanted, circumstances)}: ${restarted.join(", ")}.`,
                   restarts: true,
               },
           ];

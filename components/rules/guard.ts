@@ -15,19 +15,20 @@ import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
+import { adoptionFindings } from "./adoption";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
-import { failoverRule, liveFailovers } from "./failover";
+import { liveFailovers } from "./failover";
 import { doubtOf } from "./images";
 import { dumpsOf } from "./addons/backup";
 import { readersOf } from "./addons/monitoring";
-import { beginningOf, originRule } from "./origin";
+import { beginningOf } from "./origin";
 import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
-import { awayRule, driftOf, nothingToAdopt, occupied, startOf, unadoptedMembers } from "./reality";
+import { awayRule, driftOf, nothingToAdopt, occupied, startOf } from "./reality";
 import { shortages } from "./room";
-import { type Circumstances, type Compared, type Finding, restartText, type Side } from "./rule";
+import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { firstUsers } from "./users";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
@@ -161,8 +162,9 @@ export function remarksOn(
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
     if (attempted === undefined) {
         const reads = readFindings(undefined, wanted, running ? { running } : {});
-        const adopted = adoptionFindings(wanted, isSet, running);
-        const refused = refusedBeginning(wanted, [...adopted, ...reads], running, stack);
+        const kept = running?.reached && compared(running.reached.specification);
+        const adopted = adoptionFindings(kept, wanted, { isSet, running });
+        const refused = refusedBeginning(kept, wanted, [...adopted, ...reads], running, stack);
         if (refused.length > 0) {
             return refused.map((finding) => said("error", describe(finding), finding));
         }
@@ -250,69 +252,20 @@ const remarksAbout =
         ...(finding && { finding }),
     });
 
-/** The keys whose change an adoption announces: they change the data for good, or its safety. Others concern members that run. */
-const KEYS_OF_DATA = ["version", "image", "finalizeUpgrade", "durability", "storage.onDelete"];
-
-/** What a new stack does to the data that an earlier stack kept. */
-function adoptionFindings(
-    wanted: Compared,
-    isSet: Circumstances["isSet"],
-    running: Running | undefined,
-): Finding[] {
-    const losses = wanted.adopt
-        ? failoverRule(wanted, wanted, { completed: false, ...(running && { running }) }).filter(
-              ({ severity }) => severity === "announced",
-          )
-        : [];
-    if (!running?.reached) return losses;
-    const kept = compared(running.reached.specification);
-    const matters = ({ severity, path }: Finding) =>
-        severity === "refused" || KEYS_OF_DATA.includes(path);
-    const circumstances = { isSet, completed: true, isReached: true, isFormed: true };
-    const changes = [
-        ...findChanges(kept, wanted, circumstances).filter(({ path }) => !/^origin\b/.test(path)),
-        // The earlier stack wrote its result before the cutover, which may have failed.
-        ...originRule(planned(kept), planned(wanted), { ...circumstances, completed: false }),
-    ].filter(matters);
-    const asStart = (reason: string) =>
-        reason.replace(restartText(planned(wanted)), "the members start on that data");
-    return [
-        ...changes.map((finding) => ({
-            ...finding,
-            reason: `an earlier stack kept the data: ${asStart(finding.reason)}`,
-        })),
-        ...losses,
-    ];
-}
-
 /** Why a new database cluster cannot be created here: another one is in its place, Kubernetes has no room, or `findings` refuse it. */
 function refusedBeginning(
+    kept: Compared | undefined,
     wanted: Compared,
     findings: readonly Finding[],
     running: Running | undefined,
     stack: string | undefined,
 ): Finding[] {
-    const kept = running?.reached && compared(running.reached.specification);
     const reason =
         running && (occupied(running, wanted, stack) ?? nothingToAdopt(running, wanted, kept));
     if (reason !== undefined) {
         return [{ severity: "refused", path: "", old: undefined, new: undefined, reason }];
     }
-    const left = kept ? unadoptedMembers(planned(kept), planned(wanted), running) : [];
     return [
-        ...(kept && left.length > 0
-            ? [
-                  {
-                      severity: "refused" as const,
-                      path: "replicas",
-                      old: kept.replicas,
-                      new: wanted.replicas,
-                      reason:
-                          `an earlier stack also kept the data of ${left.join(", ")}, which may have the newest writes. Adopt all its ` +
-                          `members (quorum:replicas ${kept.replicas}, the same zones), and remove members afterwards.`,
-                  },
-              ]
-            : []),
         ...(running ? refusals(shortages(running, planned(wanted)), wanted.allowChanges) : []),
         ...refusals(findings, wanted.allowChanges),
     ];

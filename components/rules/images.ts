@@ -1,10 +1,10 @@
 // Rules for the members' images: the version must be known, and the image must come from the engine's vendor.
 
 import { allowance } from "../specification/allowances";
-import { repositoryOf } from "../specification/image";
+import { readImage, repositoryOf } from "../specification/image";
 import type { Problem } from "../specification/problems";
 import { majorOf } from "../specification/series";
-import { type ClusterSpec, ENGINE_NAMES } from "../specification/spec";
+import { AGENT_IMAGE, type ClusterSpec, ENGINE_NAMES } from "../specification/spec";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
 import { versionOfImage, versionsAgree } from "../engines/image-version";
@@ -40,6 +40,19 @@ export function imageProblems(
     return version === undefined && versionOfImage(engine, image) === undefined
         ? [{ path: "version", value: undefined, reason }]
         : [];
+}
+
+/** The release of Node.js in Docker's official image or a mirror of it; `NaN` if the image's name does not say it. */
+function nodeOf(image: string): number {
+    const { repository, tag = "" } = readImage(image) ?? {};
+    return repository === "node" ? Number(/^(\d\d)([.-]|$)/.exec(tag)?.[1]) : NaN;
+}
+
+/** Refuses a Node.js that is too old for the pods' programs. A cluster keeps the default that it was created with, so it can have one. */
+export function agentImageProblems({ agentImage }: ClusterSpec): Problem[] {
+    const needed = nodeOf(AGENT_IMAGE);
+    const reason = `must have Node.js ${needed} or newer: set it to ${AGENT_IMAGE}, or to your mirror of that image`;
+    return nodeOf(agentImage) < needed ? [{ path: "agentImage", value: agentImage, reason }] : [];
 }
 
 /**

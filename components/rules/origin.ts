@@ -165,11 +165,12 @@ export function beginningOf(spec: CompleteSpec): string[] {
 function followingFindings(
     old: Side,
     wanted: Side,
-    { completed, running }: Circumstances,
+    { completed, running, isAdoption }: Circumstances,
 ): Finding[] {
     const [before, after] = [old.origin!, wanted.origin];
     // A refused cutover fails only its job, and the component still has its outputs. So the follower is asked wherever it can be.
-    const isCutOver = running?.isCutOver ?? (before.cutover === true && completed);
+    // A stack stores its result before the cutover, so kept data does not show whether that has succeeded.
+    const isCutOver = running?.isCutOver ?? (before.cutover === true && completed && !isAdoption);
     const change = { path: "origin", old: before, new: after };
     const cutover = { path: "origin.cutover", old: before.cutover, new: after?.cutover };
     if (!after) {

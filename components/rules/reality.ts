@@ -459,24 +459,6 @@ export function checkOriginJob(
 }
 
 /**
- * Members of an earlier stack that this one would not adopt, although their disks are there. The newest writes may be on them only.
- */
-export const unadoptedMembers = (
-    kept: Side,
-    wanted: Side,
-    { claims }: Pick<Running, "claims">,
-): readonly string[] =>
-    kept.plan.members
-        .filter(({ name }) => !wanted.plan.members.some((member) => member.name === name))
-        .filter(
-            ({ name, zone }) =>
-                // The Kubernetes cluster of a zone that is left out was not read.
-                (homeOf(kept) !== undefined && !wanted.zones.includes(zone)) ||
-                claims.some((claim) => claim.name === name && claim.isBound),
-        )
-        .map(({ name }) => name);
-
-/**
  * How many steps Pulumi must take in parallel. The membership job ends when all members have joined. With most engines, no
  * member of a new cluster becomes ready before all of them run. So the job and the members wait for one another.
  */

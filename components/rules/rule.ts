@@ -40,6 +40,8 @@ export interface Circumstances {
     readonly isReached: boolean;
     /** Whether the cluster was formed, and so has data. */
     readonly isFormed: boolean;
+    /** Whether a new stack takes over the data that an earlier one has kept. No member runs then. Default: false. */
+    readonly isAdoption?: boolean;
     /** The running state of the cluster; left out if Kubernetes was not asked. */
     readonly running?: Running;
 }
@@ -149,19 +151,21 @@ export const announced =
     };
 
 /** Describes the restart of the members, as a sentence without its full stop. */
-export const restartText = (spec: Side): string =>
-    spec.plan.members.length === 1
-        ? "the member is restarted, and the database is not available meanwhile"
-        : `members are restarted one after the other${spec.definition.leaderless ? "" : `, ${spec.plan.primary.name} last`}`;
+export const restartText = ({ plan, definition }: Side, { isAdoption }: Circumstances): string =>
+    isAdoption
+        ? "the members start on that data"
+        : plan.members.length === 1
+          ? "the member is restarted, and the database is not available meanwhile"
+          : `members are restarted one after the other${definition.leaderless ? "" : `, ${plan.primary.name} last`}`;
 
 /** A rule for changes that restart the members. */
 export const restarting =
     (key: Key, reason: (old: CompleteSpec, wanted: CompleteSpec) => string = () => ""): Rule =>
-    (old, wanted) =>
+    (old, wanted, circumstances) =>
         found(
             changeOf(key, [old, wanted], {
                 severity: "announced",
-                reason: `${restartText(wanted)}.${reason(old, wanted)}`,
+                reason: `${restartText(wanted, circumstances)}.${reason(old, wanted)}`,
                 restarts: true,
             }),
         );

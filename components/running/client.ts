@@ -7,7 +7,7 @@ import { Agent, type RequestOptions } from "https";
 import { homedir } from "os";
 import * as path from "path";
 import { createSecureContext } from "tls";
-import { parse } from "yaml";
+import { parse, YAMLError } from "yaml";
 import { addToOptions, impersonationOf } from "./impersonation";
 import { send } from "./transport";
 
@@ -50,7 +50,15 @@ export const sourcesOf = ({
  */
 export function contentOf(source: string): unknown {
     const text = existsSync(source) ? readFileSync(source, "utf8") : source;
-    return parse(text, { merge: true, prettyErrors: false, logLevel: "error" }) ?? {};
+    try {
+        return parse(text, { merge: true, logLevel: "error" }) ?? {};
+    } catch (error) {
+        const line = error instanceof YAMLError ? error.linePos?.[0].line : undefined;
+        // eslint-disable-next-line preserve-caught-error -- The parser's message can quote a password.
+        throw new Error(
+            `the kubeconfig is not valid YAML${line ? ` in line ${line}` : ""}: correct it, and put passwords in quotes`,
+        );
+    }
 }
 
 /** Whether there is any kubeconfig. Without one, the client is not loaded, which would take a second. */

@@ -87,7 +87,7 @@ const BOUNDS = {
 } as const;
 
 /** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
-const AGENT_IMAGE = "node:26.15.1-bookworm-slim";
+export const AGENT_IMAGE = "node:26.15.1-bookworm-slim";
 
 /** Longest name of a zone. The longest zones of today's clouds (`northamerica-northeast1-a`) have 25 characters. */
 const MAX_ZONE_LENGTH = 26;

@@ -1365,8 +1365,8 @@
     - the log is archived in … from now on, and
     - the add-on … The update waits for the first dump.
     - a new archive begins in …. The previous one stays
-    - "[for the new image, [the member is restarted, and the"
-    - "[the member is restarted, and the database is not available"
+    - "[for the new image, [the members start on that data"
+    - "[the members start on that data / [the member is"
     - the members take them at once. If a setting needs
     - "The pooler's instances are replaced: their clients connect again."
     - "Kine's instances are replaced: API servers connect again."
@@ -1494,7 +1494,6 @@
 
 - kind: part
   for:
-    - the members start on that data
     - Google's managed Prometheus
     - "[the whole specification / quorum:…]"
     - no answer

@@ -52,7 +52,7 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
     timeSeriesDatabase: ["metrics", "sensors"],
     replication: ["group", "async"],
     durability: ["quorum", "async"],
-    agentImage: ["node:22", "node:24"],
+    agentImage: ["node:26", "node:28"],
     imagePullPolicy: ["Always", "IfNotPresent", "Never"],
     maxUnavailable: [1, 2],
     membershipTimeout: [600, 1800],

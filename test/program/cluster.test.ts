@@ -538,7 +538,7 @@ ${REACHED}`,
     });
 
     test("to another image of Node.js runs the jobs again, and restarts the members", async () => {
-        const plan = planBetween(first, await up({ agentImage: "node:22" }, first));
+        const plan = planBetween(first, await up({ agentImage: "node:28" }, first));
         expect(namesOf(plan, "replace").sort()).toEqual([
             "database-certificates-job",
             "database-membership",

@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { inspect } from "node:util";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { stringify } from "yaml";
 import { Kubernetes } from "../../cli/kubernetes.js";
@@ -174,6 +175,16 @@ test("a kubeconfig may take a user's keys from another user, by YAML's merge key
         "impersonate-group": "readers",
     });
 });
+
+test.each(["*SECRET", "|SECRET", ">SECRET", '"a" SECRET'])(
+    "the error about a kubeconfig with the password %s does not quote it",
+    async (password) => {
+        const text = `users:\n- name: one\n  user:\n    password: ${password}\n`;
+        const error = await connect({ kubeconfig: text }).catch((each: unknown) => each);
+        expect(inspect(error)).toContain("the kubeconfig is not valid YAML");
+        expect(inspect(error)).not.toContain("SECRET");
+    },
+);
 
 test("a kubeconfig may close a list at the indentation of its key, as for kubectl", async () => {
     const { users, ...rest } = kubeconfig("one");

@@ -291,7 +291,7 @@ describe.each(["mysql", "postgresql"] as const)("a forced failover of %s", (engi
     const repeating = (running: Running) => said({ from: forced, to: forced, running }).join();
 
     test("is announced in an adoption", () => {
-        expect(adopting(after(plain))).toContain(LOSS);
+        expect(adopting(after(plain)).split(LOSS)).toHaveLength(2);
         expect(adopting(after(plain, []))).toContain(LOSS);
     });
     test("is announced until the record lists it as used up", () => {
@@ -331,7 +331,7 @@ describe.each(["mysql", "postgresql"] as const)("a forced failover of %s", (engi
     });
 });
 
-describe("an adoption with another release", () => {
+describe("an adoption with another configuration", () => {
     const adopting = (kept: ClusterSpecInput, to: ClusterSpecInput) =>
         said({
             to: { ...to, adopt: true },
@@ -367,6 +367,22 @@ describe("an adoption with another release", () => {
         expect(adopting(base, { ...base, storage: { onDelete: "delete" } })).toContain(
             "DELETES ALL DATA",
         ));
+    const postgresql = { ...base, engine: "postgresql", version: "18" } as const;
+    test.each<[string, Partial<ClusterSpecInput>]>([
+        ["ARE LOST TO THAT READER", { logicalDecoding: { slots: { cdc: { database: "app" } } } }],
+        [
+            "NO LATER WRITE CAN BE RESTORED",
+            { addons: ["backup"], backup: { store: { bucket: "kept" } } },
+        ],
+        ["EVERY CONTROL PLANE THAT USES IT STOPS", { addons: ["kine"] }],
+        ["pods of every namespace may connect", { access: { namespaces: ["shop"] } }],
+        ["user reports is locked", { users: { reports: { access: { app: "read" } } } }],
+        ["disks no longer grow by themselves", { storage: { maxSize: "50Gi" } }],
+    ])("says what a key that is left out does: %s", (harm, keys) =>
+        expect(adopting({ ...postgresql, ...keys }, postgresql)).toContain(harm),
+    );
+    test("says nothing about an adoption before it", () =>
+        expect(adopting({ ...base, adopt: true }, base)).toBe(""));
     test("says which refusal is overridden", () =>
         expect(adopting(base, { ...older, allowChanges: ["version:9.7.4->8.4.6"] })).toMatch(
             /^warning: orders: allowed by quorum:allowChanges: quorum:version/,
@@ -568,8 +584,36 @@ describe("a new stack", () => {
             "quorum:replicas 5 -> 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest writes.",
         );
         expect(begin(all, { ...five, adopt: true })).toEqual([]);
-        // Their data was deleted.
-        expect(begin({ ...all, claims: NAMES.map(claim) }, { ...base, adopt: true })).toEqual([]);
+        // Their data was deleted, so preview does not promise that others have it.
+        expect(begin({ ...all, claims: NAMES.map(claim) }, { ...base, adopt: true })).toEqual(
+            ["orders-a-1", "orders-b-1"].map(
+                (name) =>
+                    `info: orders: an earlier stack kept the data: ${name} leaves; its disk is deleted after that.`,
+            ),
+        );
+    });
+    test.each([
+        ["after a completed one", reachedBy(base)],
+        ["if none has completed", { reached: undefined }],
+    ])("must take over the members that a failed update has added, %s", (_, last) => {
+        const added = ["orders-a-1", "orders-b-1"];
+        const adopting = (replicas: number, disk: object = {}) => {
+            const claims = [
+                ...NAMES.map(claim),
+                ...added.map((name) => ({ ...claim(name), ...disk })),
+            ];
+            return begin({ ...kept, ...last, claims }, { ...base, replicas, adopt: true }).filter(
+                (text) => text.startsWith("error"),
+            );
+        };
+        expect(adopting(3)).toEqual([
+            "error: orders: quorum:replicas 3: an update that did not complete has left the disks of orders-a-1, orders-b-1, which may " +
+                "have the newest writes. Set quorum:replicas and quorum:zones as in that update, and remove members afterwards. Only if " +
+                "these members never ran, delete their claims instead: kubectl --namespace orders delete pvc orders-a-1 orders-b-1",
+        ]);
+        expect(adopting(5)).toEqual([]);
+        expect(adopting(3, { isBound: false })).toEqual([]);
+        expect(adopting(3, { isLeaving: true })).toEqual([]);
     });
     test("but not with another engine, or an older version", () => {
         const postgresql = { ...base, engine: "postgresql" as const, version: "18", adopt: true };

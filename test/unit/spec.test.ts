@@ -93,6 +93,15 @@ describe("a specification", () => {
         expect(settingsOf({ addons: [] })).toBeUndefined();
     });
 
+    test("refuses a Node.js that is too old for the pods' programs, and names the image to take", () => {
+        for (const agentImage of ["node:24.22.2-bookworm-slim", "mirror.example/library/node:22"])
+            expect(refusal({ ...good, agentImage }).join()).toMatch(
+                /must have Node.js 26 or newer: set it to node:26\./,
+            );
+        for (const agentImage of ["node:26", "node:28-slim", "node:lts", "example/agent:24"])
+            expect(acceptSpec({ ...good, agentImage }).spec.agentImage).toBe(agentImage);
+    });
+
     test("takes another release of Kine only by its digest", () => {
         const withImage = (image: string) => ({ ...good, addons: ["kine"], kine: { image } });
         for (const tag of [
@@ -105,7 +114,7 @@ describe("a specification", () => {
             "",
         ])
             expect(refusal(withImage(`rancher/kine${tag}`)).join()).toContain(
-                "must be Kine 0.18.0",
+                "must be Kine 0.18.0, because some other releases lose objects (docs/kine.md). Set it to rancher/kine:v0.18.0,",
             );
         expect(refusal(withImage("rancher/mirrored-kine:v0.17.6")).join()).toContain("Kine 0.18");
         expect(refusal(withImage("example/kine-yugabytedb:0.16.4")).join()).toContain("Kine 0.18");

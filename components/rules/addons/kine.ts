@@ -44,7 +44,7 @@ function imageProblems({ kine }: CompleteSpec, { plainRefusal }: KinePart): Prob
     const namesRelease = isPlain
         ? tag !== "" || !value.includes("@")
         : repository.includes("kine") && /^v?0\.\d+\.\d/.test(tag);
-    const ofRelease = `must be Kine ${TESTED}, because some other releases lose objects (docs/kine.md). To take another one at your own risk, give its digest and no tag: rancher/kine@sha256:DIGEST`;
+    const ofRelease = `must be Kine ${TESTED}, because some other releases lose objects (docs/kine.md). Set it to ${KINE_IMAGE}, or to your mirror or build of that release. To take another one at your own risk, give its digest and no tag: rancher/kine@sha256:DIGEST`;
     const isOther = namesRelease && releaseOf(tag) !== TESTED;
     const reason = (isPlain ? plainRefusal : undefined) ?? (isOther ? ofRelease : undefined);
     return reason ? [{ path: "kine.image", value, reason }] : [];
