@@ -35,6 +35,7 @@ function hasJob({ engine, spec }: Cluster, running: Running | undefined): boolea
     return (
         engine.choices.users !== undefined &&
         (usersOf(spec).length > 0 ||
+            spec.adopt ||
             specifications.some((each) => KEYS.some((key) => at(each, [key]))) ||
             Boolean(running?.record?.users) ||
             (spec.origin !== undefined && !spec.origin.server))

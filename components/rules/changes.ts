@@ -217,11 +217,13 @@ function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circums
                 `${old.disks.afterLeaving?.(old, name) ?? "its disk is deleted after that"}.`,
         });
     }
+    // In an adoption, a failed update of the earlier stack may have given them data.
+    const copies = circumstances.isAdoption ? "" : ", and copies the data from the other members";
     for (const { name, zone } of joining) {
         findings.push({
             ...change,
             severity: "announced",
-            reason: `${name} joins${zone === ANY_ZONE ? "" : ` in zone ${zone}`}, and copies the data from the other members.`,
+            reason: `${name} joins${zone === ANY_ZONE ? "" : ` in zone ${zone}`}${copies}.`,
         });
     }
     return findings;
@@ -424,7 +426,7 @@ const primaryRule: Rule = (old, wanted, circumstances) => {
             old: before.name,
             new: after.name,
             reason: mayLose(old, wanted, circumstances)
-                ? "leadership moves to that member."
+                ? `leadership moves to ${after.name}.`
                 : "leadership moves: if the primary runs, writes are refused for about a second, and none is lost.",
         },
     ];

@@ -54,7 +54,7 @@ export function contentOf(source: string): unknown {
         return parse(text, { merge: true, logLevel: "error" }) ?? {};
     } catch (error) {
         const line = error instanceof YAMLError ? error.linePos?.[0].line : undefined;
-        // eslint-disable-next-line preserve-caught-error -- The parser's message can quote a password.
+        // The parser's error is no cause, because it can quote a password.
         throw new Error(
             `the kubeconfig is not valid YAML${line ? ` in line ${line}` : ""}: correct it, and put passwords in quotes`,
         );

@@ -458,6 +458,8 @@ describe("data that is kept", () => {
         );
         expect(JSON.stringify(adopted.outputs["connection"])).toContain(":kept-by-somebody@");
         expect(secretsSweep(adopted, ["kept-by-somebody"])).toEqual([]);
+        // The earlier stack's users are locked, although its configuration went with its Kubernetes cluster.
+        expect(adopted.resources.map(({ name }) => name)).toContain("database-users");
         const out = await run({}, { preview: true, previous: adopted });
         expect(stepsOf(planBetween(adopted, out))).toEqual([]);
     });

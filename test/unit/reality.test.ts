@@ -592,29 +592,55 @@ describe("a new stack", () => {
             ),
         );
     });
-    test.each([
-        ["after a completed one", reachedBy(base)],
-        ["if none has completed", { reached: undefined }],
-    ])("must take over the members that a failed update has added, %s", (_, last) => {
+    describe("must take over the members of a failed update", () => {
         const added = ["orders-a-1", "orders-b-1"];
-        const adopting = (replicas: number, disk: object = {}) => {
-            const claims = [
-                ...NAMES.map(claim),
-                ...added.map((name) => ({ ...claim(name), ...disk })),
-            ];
-            return begin({ ...kept, ...last, claims }, { ...base, replicas, adopt: true }).filter(
-                (text) => text.startsWith("error"),
-            );
-        };
-        expect(adopting(3)).toEqual([
-            "error: orders: quorum:replicas 3: an update that did not complete has left the disks of orders-a-1, orders-b-1, which may " +
-                "have the newest writes. Set quorum:replicas and quorum:zones as in that update, and remove members afterwards. Only if " +
-                "these members never ran, delete their claims instead: kubectl --namespace orders delete pvc orders-a-1 orders-b-1",
-        ]);
-        expect(adopting(5)).toEqual([]);
-        expect(adopting(3, { isBound: false })).toEqual([]);
-        expect(adopting(3, { isLeaving: true })).toEqual([]);
+        const errors = (to: Partial<ClusterSpecInput>, running: Partial<Running> = {}) =>
+            begin(
+                { ...kept, claims: [...NAMES, ...added].map(claim), ...running },
+                { ...base, ...to, adopt: true },
+            ).filter((text) => text.startsWith("error"));
+        const refusal =
+            "error: orders: quorum:replicas 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest " +
+            "writes. Adopt all its members (quorum:zones and quorum:replicas must include orders-a-0, orders-b-0, orders-c-0, " +
+            "orders-a-1, orders-b-1; further members copy the data), and remove members afterwards.";
+
+        test("that has added them", () => {
+            expect(errors({})).toEqual([
+                `${refusal} A failed update has added orders-a-1, orders-b-1. Only if they never ran, you can delete their claims ` +
+                    "instead: kubectl --namespace orders delete pvc orders-a-1 orders-b-1",
+            ]);
+            expect(errors({ replicas: 5 })).toEqual([]);
+        });
+        test("unless their claims have no disks, or are being deleted", () => {
+            for (const state of [{ isBound: false }, { isLeaving: true }]) {
+                const others = added.map((name) => ({ ...claim(name), ...state }));
+                expect(errors({}, { claims: [...NAMES.map(claim), ...others] })).toEqual([]);
+            }
+        });
+        test("that was the first, and is not told to delete a claim", () =>
+            expect(errors({}, { reached: undefined })).toEqual([refusal]));
+        test("that has replaced a zone, and gets the same remedy for either side", () => {
+            const running = { claims: [...NAMES, "orders-d-0"].map(claim) };
+            for (const last of ["c", "d"])
+                expect(errors({ zones: ["a", "b", last] }, running).join()).toContain(
+                    "must include orders-a-0, orders-b-0, orders-c-0, orders-d-0;",
+                );
+            expect(errors({ zones: ["a", "b", "c", "d"], replicas: 5 }, running)).toEqual([]);
+        });
     });
+    test("must take over every member with a local disk, although destroy has deleted the claims", () => {
+        const nodes = { a: ["1", "2"], b: ["3", "4"], c: ["5"] };
+        const local = { ...base, storage: { driver: "local" as const, nodes } };
+        const running = { ...kept, claims: [], ...reachedBy({ ...local, replicas: 5 }) };
+        expect(begin(running, { ...local, adopt: true })).toEqual([
+            expect.stringMatching(/^error: .* also kept the data of orders-a-1, orders-b-1,/),
+        ]);
+        expect(begin(running, { ...local, replicas: 5, adopt: true })).toEqual([]);
+    });
+    test("is told if the earlier configuration is gone, so that nothing was compared", () =>
+        expect(begin({ ...kept, reached: undefined }, { ...base, adopt: true })).toEqual([
+            expect.stringMatching(/^info: .* was not found, so nothing is compared with it/),
+        ]));
     test("but not with another engine, or an older version", () => {
         const postgresql = { ...base, engine: "postgresql" as const, version: "18", adopt: true };
         expect(begin(kept, postgresql).join()).toContain(
