@@ -32,7 +32,7 @@ export function adoptionFindings(
     ];
 }
 
-/** Says that preview is blind, so that its silence is not taken for a result. On platform gke, `destroy` deletes the earlier result. */
+/** Without this remark, a silent preview would be taken for a result. On platform gke, `destroy` deletes the earlier result. */
 const NOT_COMPARED: Finding = {
     severity: "announced",
     path: "adopt",
@@ -44,11 +44,11 @@ const NOT_COMPARED: Finding = {
 };
 
 /** The members of the last completed update whose data may still exist. */
-function keptMembers(kept: Side, wanted: Side, bound: readonly string[]): string[] {
+function keptMembers(kept: Side, wanted: Side, { claims }: Running): string[] {
     return kept.plan.members
         .filter(
             ({ name, zone }) =>
-                bound.includes(name) ||
+                claims.some((claim) => claim.name === name && claim.isBound) ||
                 // Quorum's own disks outlive their claims.
                 kept.disks.bindsAtOnce ||
                 // The Kubernetes cluster of a zone that is left out was not read.
@@ -57,21 +57,27 @@ function keptMembers(kept: Side, wanted: Side, bound: readonly string[]): string
         .map(({ name }) => name);
 }
 
-/** Refuses to leave out members whose disks are there. The newest writes may be on them only. */
-function leftOutRule(kept: Side | undefined, wanted: Side, { claims }: Running): Finding[] {
-    const bound = claims.filter(({ isBound }) => isBound).map(({ name }) => name);
-    const known = kept ? keptMembers(kept, wanted, bound) : [];
-    // An update that failed may have added members, and one of them may have become the primary.
-    const added = claims
-        .filter(({ name, isBound, isLeaving }) => isBound && !isLeaving && !known.includes(name))
+/** The other members that have disks. An update that failed has added them, and one of them may have become the primary. */
+const addedMembers = ({ claims }: Running, known: readonly string[]): string[] =>
+    claims
+        // A person's copy of a claim has the label of the original.
+        .filter(({ name, member = name }) => member === name && !known.includes(name))
+        .filter(({ isBound, isLeaving }) => isBound && !isLeaving)
         .map(({ name }) => name);
-    const all = [...known, ...added];
-    const left = all.filter((name) => !wanted.plan.members.some((each) => each.name === name));
+
+/** Refuses to leave out members whose disks are there. The newest writes may be on them only. */
+export function leftOutRule(kept: Side | undefined, wanted: Side, running: Running): Finding[] {
+    const known = kept ? keptMembers(kept, wanted, running) : [];
+    const added = addedMembers(running, known);
+    const adopted = wanted.plan.members.map(({ name }) => name);
+    const left = [...known, ...added].filter((name) => !adopted.includes(name));
     if (left.length === 0) return [];
-    const keys =
-        kept && added.length === 0
-            ? `quorum:replicas ${kept.replicas}, the same zones`
-            : `quorum:zones and quorum:replicas must include ${all.join(", ")}; further members copy the data`;
+    // Where disks cannot be seen, the members of the new configuration may have some too. The remedy must not drop them.
+    const mayHaveOthers = kept && (kept.disks.bindsAtOnce || homeOf(kept) !== undefined);
+    const needed = [...new Set([...known, ...added, ...(mayHaveOthers ? adopted : [])])];
+    const keys = needed.every((name) => kept?.plan.members.some((each) => each.name === name))
+        ? `quorum:replicas ${kept!.replicas}, the same zones`
+        : `quorum:zones and quorum:replicas must include ${needed.join(", ")}; further members copy the data`;
     const unused = left.filter((name) => added.includes(name));
     const ifUnused =
         kept && unused.length > 0

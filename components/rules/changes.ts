@@ -587,7 +587,7 @@ const addonsRule: Rule = (old, wanted) =>
             }),
     );
 
-const adoptRule: Rule = (old, wanted, { isAdoption }) =>
+const adoptRule: Rule = (old, wanted, { isAdoption, completed }) =>
     wanted.adopt && !isAdoption
         ? [
               {
@@ -595,10 +595,11 @@ const adoptRule: Rule = (old, wanted, { isAdoption }) =>
                   path: "adopt",
                   old: old.adopt,
                   new: wanted.adopt,
-                  reason: old.adopt
-                      ? "the cluster exists already, so the key has no effect: remove it (pulumi config rm quorum:adopt)."
-                      : "passwords and objects stay those of the running cluster; the job takes over the members' data where the " +
-                        "cluster record has lost it. Remove the key after this update.",
+                  reason:
+                      old.adopt && completed
+                          ? "the cluster exists already, so the key has no effect: remove it (pulumi config rm quorum:adopt)."
+                          : "passwords and objects stay those of the running cluster; the job takes over the members' data where the " +
+                            "cluster record has lost it. Remove the key after this update.",
               },
           ]
         : [];

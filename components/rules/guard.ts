@@ -15,7 +15,7 @@ import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
-import { adoptionFindings } from "./adoption";
+import { adoptionFindings, leftOutRule } from "./adoption";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
@@ -160,9 +160,9 @@ export function remarksOn(
     const wanted = asKnown(change.newInputs, attempted) as Compared;
     const said = remarksAbout(wanted, wording);
     const isSet = (key: string) => (input as Record<string, unknown>)[key] !== undefined;
+    const kept = running?.reached && compared(running.reached.specification);
     if (attempted === undefined) {
         const reads = readFindings(undefined, wanted, running ? { running } : {});
-        const kept = running?.reached && compared(running.reached.specification);
         const adopted = adoptionFindings(kept, wanted, { isSet, running });
         const refused = refusedBeginning(kept, wanted, [...adopted, ...reads], running, stack);
         if (refused.length > 0) {
@@ -187,7 +187,10 @@ export function remarksOn(
     const completed = outputs?.["endpoints"] !== undefined;
     const { old, ...start } = startOf(attempted, completed, running);
     const circumstances = { isSet, completed, ...start, ...(running && { running }) };
+    // An interrupted adoption has not chosen its data until the record names a cluster.
+    const isAdopting = wanted.adopt && running && !running.record?.clusterId;
     const findings = [
+        ...(isAdopting ? leftOutRule(kept && planned(kept), planned(wanted), running) : []),
         ...findChanges(old, wanted, circumstances),
         ...readFindings(old, wanted, circumstances),
     ];

@@ -149,6 +149,8 @@ export interface RunningMember {
 
 interface RunningClaim {
     readonly name: string;
+    /** The member in its label; left out if a person has created the claim without that label. */
+    readonly member?: string | undefined;
     readonly size: string;
     /**
      * Size of the disk itself. It is smaller than `size` while the disk grows, and stays smaller if the disk cannot grow. Left
@@ -306,6 +308,7 @@ async function readRunning(
         ),
         claims: claims.items.map(({ metadata, spec: wanted, status }) => ({
             name: metadata?.name ?? "",
+            member: metadata?.labels?.["quorum.dev/member"],
             size: wanted?.resources?.requests?.["storage"] ?? "",
             ...(status?.capacity?.["storage"] !== undefined && {
                 capacity: status.capacity["storage"],

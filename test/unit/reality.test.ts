@@ -617,6 +617,24 @@ describe("a new stack", () => {
                 expect(errors({}, { claims: [...NAMES.map(claim), ...others] })).toEqual([]);
             }
         });
+        test("but not a person's copy of a claim", () => {
+            const copy = { ...claim("orders-a-0-copy-1"), member: "orders-a-0" };
+            expect(errors({}, { claims: [...NAMES.map(claim), copy] })).toEqual([]);
+        });
+        test("also when an interrupted adoption is repeated with fewer members", () => {
+            const from = { ...base, replicas: 5, adopt: true };
+            const running = { ...healthy, ...kept, claims: [...NAMES, ...added].map(claim) };
+            const again = (replicas: number, record: Running["record"]) =>
+                said({
+                    from,
+                    to: { ...from, replicas },
+                    completed: false,
+                    running: { ...running, record },
+                }).join();
+            expect(again(3, EMPTY_RECORD)).toContain(refusal);
+            expect(again(3, RECORD)).not.toContain("error");
+            expect(again(5, EMPTY_RECORD)).not.toMatch(/error|the key has no effect/);
+        });
         test("that was the first, and is not told to delete a claim", () =>
             expect(errors({}, { reached: undefined })).toEqual([refusal]));
         test("that has replaced a zone, and gets the same remedy for either side", () => {
@@ -636,6 +654,21 @@ describe("a new stack", () => {
             expect.stringMatching(/^error: .* also kept the data of orders-a-1, orders-b-1,/),
         ]);
         expect(begin(running, { ...local, replicas: 5, adopt: true })).toEqual([]);
+    });
+    test("is not told to drop a member whose local disk a failed update may have filled", () => {
+        const nodes = { a: ["1"], b: ["2"], c: ["3"], d: ["4"] };
+        const local = (...zones: ("a" | "b" | "c" | "d")[]): ClusterSpecInput => ({
+            ...base,
+            zones,
+            storage: {
+                driver: "local",
+                nodes: Object.fromEntries(zones.map((zone) => [zone, nodes[zone]])),
+            },
+        });
+        const running = { ...kept, claims: [], ...reachedBy(local("a", "b", "c")) };
+        expect(begin(running, { ...local("a", "b", "d"), adopt: true }).join()).toContain(
+            "must include orders-a-0, orders-b-0, orders-c-0, orders-d-0;",
+        );
     });
     test("is told if the earlier configuration is gone, so that nothing was compared", () =>
         expect(begin({ ...kept, reached: undefined }, { ...base, adopt: true })).toEqual([
