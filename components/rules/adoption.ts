@@ -1,5 +1,6 @@
 // What a new stack does to the data that an earlier stack has kept (`adopt`).
 
+import { allowanceFor } from "../specification/allowances";
 import { homeOf } from "../plan/topology";
 import type { Running } from "../running/running";
 import { findChanges, planned } from "./changes";
@@ -60,9 +61,9 @@ function keptMembers(kept: Side, wanted: Side, { claims }: Running): string[] {
 /** The other members that have disks. An update that failed has added them, and one of them may have become the primary. */
 const addedMembers = ({ claims }: Running, known: readonly string[]): string[] =>
     claims
-        // A person's copy of a claim has the label of the original.
-        .filter(({ name, member = name }) => member === name && !known.includes(name))
-        .filter(({ isBound, isLeaving }) => isBound && !isLeaving)
+        // A person's copy of a claim has the label of the original, or none. A member's name ends with its index.
+        .filter(({ name, member }) => (member ? member === name : /-\d+$/.test(name)))
+        .filter(({ name, isBound, isLeaving }) => isBound && !isLeaving && !known.includes(name))
         .map(({ name }) => name);
 
 /** Refuses to leave out members whose disks are there. The newest writes may be on them only. */
@@ -78,15 +79,10 @@ export function leftOutRule(kept: Side | undefined, wanted: Side, running: Runni
     const keys = needed.every((name) => kept?.plan.members.some((each) => each.name === name))
         ? `quorum:replicas ${kept!.replicas}, the same zones`
         : `quorum:zones and quorum:replicas must include ${needed.join(", ")}; further members copy the data`;
-    const unused = left.filter((name) => added.includes(name));
-    const ifUnused =
-        kept && unused.length > 0
-            ? ` A failed update has added ${unused.join(", ")}. Only if they never ran, you can delete their claims instead: ` +
-              `kubectl --namespace ${wanted.namespace} delete pvc ${unused.join(" ")}`
-            : "";
     const reason =
         `an earlier stack also kept the data of ${left.join(", ")}, which may have the newest writes. Adopt all its members ` +
-        `(${keys}), and remove members afterwards.${ifUnused}`;
+        `(${keys}), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE LOST.`;
     const old = kept?.replicas === wanted.replicas ? undefined : kept?.replicas;
-    return [{ severity: "refused", path: "replicas", old, new: wanted.replicas, reason }];
+    const override = allowanceFor("leftOut", left, wanted.allowChanges);
+    return [{ severity: "refused", path: "replicas", old, new: wanted.replicas, reason, override }];
 }

@@ -587,7 +587,7 @@ const addonsRule: Rule = (old, wanted) =>
             }),
     );
 
-const adoptRule: Rule = (old, wanted, { isAdoption, completed }) =>
+const adoptRule: Rule = (old, wanted, { isAdoption, completed, running }) =>
     wanted.adopt && !isAdoption
         ? [
               {
@@ -596,7 +596,7 @@ const adoptRule: Rule = (old, wanted, { isAdoption, completed }) =>
                   old: old.adopt,
                   new: wanted.adopt,
                   reason:
-                      old.adopt && completed
+                      old.adopt && completed && (!running || running.record?.clusterId)
                           ? "the cluster exists already, so the key has no effect: remove it (pulumi config rm quorum:adopt)."
                           : "passwords and objects stay those of the running cluster; the job takes over the members' data where the " +
                             "cluster record has lost it. Remove the key after this update.",
@@ -607,7 +607,13 @@ const adoptRule: Rule = (old, wanted, { isAdoption, completed }) =>
 /**
  * Overrides that can cost data. They must be removed after the update, or they would also allow the same change in a later one.
  */
-const ONE_SHOT: readonly Override[] = ["failover", "majorityLeaves", "membersAway", "version"];
+const ONE_SHOT: readonly Override[] = [
+    "failover",
+    "leftOut",
+    "majorityLeaves",
+    "membersAway",
+    "version",
+];
 
 /**
  * Whether nothing else changes. No job runs then, and preview only reports that the entries are not needed (rules/guard.ts).

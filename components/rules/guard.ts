@@ -187,8 +187,9 @@ export function remarksOn(
     const completed = outputs?.["endpoints"] !== undefined;
     const { old, ...start } = startOf(attempted, completed, running);
     const circumstances = { isSet, completed, ...start, ...(running && { running }) };
-    // An interrupted adoption has not chosen its data until the record names a cluster.
-    const isAdopting = wanted.adopt && running && !running.record?.clusterId;
+    // An interrupted adoption has not chosen its data until the record names a cluster. With `wasFormed`, its job needs no `adopt`.
+    const hasBegun = (attempted.adopt && !completed) || running?.record?.wasFormed;
+    const isAdopting = (wanted.adopt || hasBegun) && running && !running.record?.clusterId;
     const findings = [
         ...(isAdopting ? leftOutRule(kept && planned(kept), planned(wanted), running) : []),
         ...findChanges(old, wanted, circumstances),

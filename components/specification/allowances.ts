@@ -12,6 +12,7 @@ import { nearest } from "./nearest";
  * - `failover`: the named members are lost for good, with the writes that only they had acknowledged
  * - `image`: an image of another vendor, one that contradicts `version`, or one without the named libraries
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
+ * - `leftOut`: an adoption leaves out the named members, with the writes that only they have
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
  * - `namespace`: the named resource, which is the namespace, leaves the dependencies of the component
@@ -29,6 +30,7 @@ export const OVERRIDES = [
     "failover",
     "image",
     "kubernetes",
+    "leftOut",
     "majorityLeaves",
     "membersAway",
     "namespace",

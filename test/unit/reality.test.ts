@@ -602,14 +602,16 @@ describe("a new stack", () => {
         const refusal =
             "error: orders: quorum:replicas 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest " +
             "writes. Adopt all its members (quorum:zones and quorum:replicas must include orders-a-0, orders-b-0, orders-c-0, " +
-            "orders-a-1, orders-b-1; further members copy the data), and remove members afterwards.";
+            "orders-a-1, orders-b-1; further members copy the data), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE " +
+            'LOST. To do it anyway: quorum:allowChanges ["leftOut:orders-a-1,orders-b-1"].';
 
         test("that has added them", () => {
-            expect(errors({})).toEqual([
-                `${refusal} A failed update has added orders-a-1, orders-b-1. Only if they never ran, you can delete their claims ` +
-                    "instead: kubectl --namespace orders delete pvc orders-a-1 orders-b-1",
-            ]);
+            expect(errors({})).toEqual([refusal]);
             expect(errors({ replicas: 5 })).toEqual([]);
+        });
+        test("unless an entry gives up each of them", () => {
+            expect(errors({ allowChanges: ["leftOut:orders-a-1"] })).toEqual([refusal]);
+            expect(errors({ allowChanges: ["leftOut:orders-a-1,orders-b-1"] })).toEqual([]);
         });
         test("unless their claims have no disks, or are being deleted", () => {
             for (const state of [{ isBound: false }, { isLeaving: true }]) {
@@ -619,23 +621,42 @@ describe("a new stack", () => {
         });
         test("but not a person's copy of a claim", () => {
             const copy = { ...claim("orders-a-0-copy-1"), member: "orders-a-0" };
-            expect(errors({}, { claims: [...NAMES.map(claim), copy] })).toEqual([]);
+            const claims = [...NAMES.map(claim), copy, claim("orders-a-0-snapshot")];
+            expect(errors({}, { claims })).toEqual([]);
         });
-        test("also when an interrupted adoption is repeated with fewer members", () => {
-            const from = { ...base, replicas: 5, adopt: true };
-            const running = { ...healthy, ...kept, claims: [...NAMES, ...added].map(claim) };
-            const again = (replicas: number, record: Running["record"]) =>
-                said({
-                    from,
-                    to: { ...from, replicas },
-                    completed: false,
-                    running: { ...running, record },
-                }).join();
-            expect(again(3, EMPTY_RECORD)).toContain(refusal);
-            expect(again(3, RECORD)).not.toContain("error");
-            expect(again(5, EMPTY_RECORD)).not.toMatch(/error|the key has no effect/);
+        const adoption = { ...base, replicas: 5, adopt: true };
+        const retry = (
+            to: ClusterSpecInput,
+            record: Running["record"],
+            rest: Partial<Update> = {},
+        ) => {
+            const running = {
+                ...healthy,
+                ...kept,
+                claims: [...NAMES, ...added].map(claim),
+                record,
+            };
+            return said({ from: adoption, to, completed: false, running, ...rest }).join();
+        };
+        test.each([true, false])(
+            "also in the retry of an interrupted adoption, with adopt %s",
+            (adopt) => {
+                const fewer = { ...base, adopt };
+                expect(retry(fewer, undefined)).toContain(refusal);
+                const begun = { ...EMPTY_RECORD, wasFormed: true };
+                expect(retry(fewer, begun, { from: { ...adoption, adopt } })).toContain(refusal);
+                // From now on, the job retires members.
+                expect(retry(fewer, RECORD)).not.toContain("error");
+            },
+        );
+        test("and that retry is not told to remove adopt", () => {
+            const running = { ...healthy, ...kept, record: EMPTY_RECORD, ...reachedBy(adoption) };
+            for (const completed of [true, false])
+                expect(retry(adoption, undefined, { running, completed })).not.toMatch(
+                    /error|no effect/,
+                );
         });
-        test("that was the first, and is not told to delete a claim", () =>
+        test("that was the first", () =>
             expect(errors({}, { reached: undefined })).toEqual([refusal]));
         test("that has replaced a zone, and gets the same remedy for either side", () => {
             const running = { claims: [...NAMES, "orders-d-0"].map(claim) };
