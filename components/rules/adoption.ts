@@ -5,6 +5,7 @@ import { homeOf } from "../plan/topology";
 import type { Running } from "../running/running";
 import { findChanges, planned } from "./changes";
 import { failoverRule } from "./failover";
+import { carriedOver } from "./reality";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
 
 /**
@@ -31,6 +32,21 @@ export function adoptionFindings(
         ...(wanted.adopt && !kept ? [NOT_COMPARED] : []),
         ...losses.filter(({ severity }) => severity === "announced"),
     ];
+}
+
+/**
+ * Applies the rule for members that are left out to an update whose job takes the data over: the retry of an adoption, or the first
+ * update after the cluster record was lost. Such a job asks only the planned members, and it needs no `adopt`.
+ */
+export function takeOverFindings(
+    kept: Compared | undefined,
+    wanted: Compared,
+    { running, isInterrupted }: Pick<Circumstances, "running"> & { isInterrupted: boolean },
+): Finding[] {
+    if (!running || running.record?.clusterId) return [];
+    return wanted.adopt || isInterrupted || carriedOver(running, wanted).wasFormed
+        ? leftOutRule(kept && planned(kept), planned(wanted), running)
+        : [];
 }
 
 /** Without this remark, a silent preview would be taken for a result. On platform gke, `destroy` deletes the earlier result. */
@@ -67,7 +83,7 @@ const addedMembers = ({ claims }: Running, known: readonly string[]): string[] =
         .map(({ name }) => name);
 
 /** Refuses to leave out members whose disks are there. The newest writes may be on them only. */
-export function leftOutRule(kept: Side | undefined, wanted: Side, running: Running): Finding[] {
+function leftOutRule(kept: Side | undefined, wanted: Side, running: Running): Finding[] {
     const known = kept ? keptMembers(kept, wanted, running) : [];
     const added = addedMembers(running, known);
     const adopted = wanted.plan.members.map(({ name }) => name);
@@ -79,9 +95,12 @@ export function leftOutRule(kept: Side | undefined, wanted: Side, running: Runni
     const keys = needed.every((name) => kept?.plan.members.some((each) => each.name === name))
         ? `quorum:replicas ${kept!.replicas}, the same zones`
         : `quorum:zones and quorum:replicas must include ${needed.join(", ")}; further members copy the data`;
+    const cause = wanted.adopt
+        ? `an earlier stack also kept the data of ${left.join(", ")}, which may have the newest writes. Adopt all its members`
+        : `the cluster record names no cluster, and ${left.join(", ")} may have the newest writes. First run an update with all members`;
     const reason =
-        `an earlier stack also kept the data of ${left.join(", ")}, which may have the newest writes. Adopt all its members ` +
-        `(${keys}), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE LOST.`;
+        `${cause} (${keys}), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE LOST, and you must delete ` +
+        "what is left of their disks, or a later adoption can take their old data.";
     const old = kept?.replicas === wanted.replicas ? undefined : kept?.replicas;
     const override = allowanceFor("leftOut", left, wanted.allowChanges);
     return [{ severity: "refused", path: "replicas", old, new: wanted.replicas, reason, override }];

@@ -206,7 +206,8 @@ function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circums
             ),
         });
     }
-    for (const { name } of leaving) {
+    // An adoption retires nobody: rules/adoption.ts says what happens to members that it leaves out.
+    for (const { name } of circumstances.isAdoption ? [] : leaving) {
         findings.push({
             ...change,
             severity: "announced",
@@ -607,13 +608,7 @@ const adoptRule: Rule = (old, wanted, { isAdoption, completed, running }) =>
 /**
  * Overrides that can cost data. They must be removed after the update, or they would also allow the same change in a later one.
  */
-const ONE_SHOT: readonly Override[] = [
-    "failover",
-    "leftOut",
-    "majorityLeaves",
-    "membersAway",
-    "version",
-];
+const ONE_SHOT: readonly Override[] = ["failover", "majorityLeaves", "membersAway", "version"];
 
 /**
  * Whether nothing else changes. No job runs then, and preview only reports that the entries are not needed (rules/guard.ts).

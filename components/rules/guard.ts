@@ -15,7 +15,7 @@ import { hookOfUpdate, knowsHooks, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import { type AcceptedSpec, membersOf, reviveSpec } from "./accept";
 import { openings } from "./access";
-import { adoptionFindings, leftOutRule } from "./adoption";
+import { adoptionFindings, takeOverFindings } from "./adoption";
 import { findChanges, planned, refusals } from "./changes";
 import { readFindings } from "./consent";
 import { growthOf } from "./disks";
@@ -187,11 +187,11 @@ export function remarksOn(
     const completed = outputs?.["endpoints"] !== undefined;
     const { old, ...start } = startOf(attempted, completed, running);
     const circumstances = { isSet, completed, ...start, ...(running && { running }) };
-    // An interrupted adoption has not chosen its data until the record names a cluster. With `wasFormed`, its job needs no `adopt`.
-    const hasBegun = (attempted.adopt && !completed) || running?.record?.wasFormed;
-    const isAdopting = (wanted.adopt || hasBegun) && running && !running.record?.clusterId;
     const findings = [
-        ...(isAdopting ? leftOutRule(kept && planned(kept), planned(wanted), running) : []),
+        ...takeOverFindings(kept, wanted, {
+            running,
+            isInterrupted: attempted.adopt && !completed,
+        }),
         ...findChanges(old, wanted, circumstances),
         ...readFindings(old, wanted, circumstances),
     ];

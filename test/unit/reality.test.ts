@@ -584,13 +584,8 @@ describe("a new stack", () => {
             "quorum:replicas 5 -> 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest writes.",
         );
         expect(begin(all, { ...five, adopt: true })).toEqual([]);
-        // Their data was deleted, so preview does not promise that others have it.
-        expect(begin({ ...all, claims: NAMES.map(claim) }, { ...base, adopt: true })).toEqual(
-            ["orders-a-1", "orders-b-1"].map(
-                (name) =>
-                    `info: orders: an earlier stack kept the data: ${name} leaves; its disk is deleted after that.`,
-            ),
-        );
+        // Their data was deleted.
+        expect(begin({ ...all, claims: NAMES.map(claim) }, { ...base, adopt: true })).toEqual([]);
     });
     describe("must take over the members of a failed update", () => {
         const added = ["orders-a-1", "orders-b-1"];
@@ -603,7 +598,8 @@ describe("a new stack", () => {
             "error: orders: quorum:replicas 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest " +
             "writes. Adopt all its members (quorum:zones and quorum:replicas must include orders-a-0, orders-b-0, orders-c-0, " +
             "orders-a-1, orders-b-1; further members copy the data), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE " +
-            'LOST. To do it anyway: quorum:allowChanges ["leftOut:orders-a-1,orders-b-1"].';
+            "LOST, and you must delete what is left of their disks, or a later adoption can take their old data. " +
+            'To do it anyway: quorum:allowChanges ["leftOut:orders-a-1,orders-b-1"].';
 
         test("that has added them", () => {
             expect(errors({})).toEqual([refusal]);
@@ -611,7 +607,11 @@ describe("a new stack", () => {
         });
         test("unless an entry gives up each of them", () => {
             expect(errors({ allowChanges: ["leftOut:orders-a-1"] })).toEqual([refusal]);
-            expect(errors({ allowChanges: ["leftOut:orders-a-1,orders-b-1"] })).toEqual([]);
+            const allowChanges = ["leftOut:orders-a-1,orders-b-1"];
+            expect(errors({ allowChanges })).toEqual([]);
+            // Their claims have stayed, so the next adoption needs the entry again.
+            const earlier = reachedBy({ ...base, allowChanges, adopt: true });
+            expect(errors({ allowChanges, membershipTimeout: 900 }, earlier)).toEqual([]);
         });
         test("unless their claims have no disks, or are being deleted", () => {
             for (const state of [{ isBound: false }, { isLeaving: true }]) {
@@ -624,6 +624,7 @@ describe("a new stack", () => {
             const claims = [...NAMES.map(claim), copy, claim("orders-a-0-snapshot")];
             expect(errors({}, { claims })).toEqual([]);
         });
+        const LEFT_OUT = /^error: .*orders-a-1, orders-b-1,? .*may have the newest writes/;
         const adoption = { ...base, replicas: 5, adopt: true };
         const retry = (
             to: ClusterSpecInput,
@@ -642,14 +643,22 @@ describe("a new stack", () => {
             "also in the retry of an interrupted adoption, with adopt %s",
             (adopt) => {
                 const fewer = { ...base, adopt };
-                expect(retry(fewer, undefined)).toContain(refusal);
+                expect(retry(fewer, undefined)).toMatch(LEFT_OUT);
                 const begun = { ...EMPTY_RECORD, wasFormed: true };
-                expect(retry(fewer, begun, { from: { ...adoption, adopt } })).toContain(refusal);
+                expect(retry(fewer, begun, { from: { ...adoption, adopt } })).toMatch(LEFT_OUT);
                 // From now on, the job retires members.
                 expect(retry(fewer, RECORD)).not.toContain("error");
             },
         );
-        test("and that retry is not told to remove adopt", () => {
+        test("also in the first update after the cluster record was lost", () => {
+            const five = { ...base, replicas: 5 };
+            const lost = { from: five, completed: true };
+            expect(retry(base, undefined, lost)).toMatch(
+                /^error: .*the cluster record names no cluster/,
+            );
+            expect(retry(five, undefined, lost)).not.toContain("error");
+        });
+        test("and the retry of an adoption is not told to remove adopt", () => {
             const running = { ...healthy, ...kept, record: EMPTY_RECORD, ...reachedBy(adoption) };
             for (const completed of [true, false])
                 expect(retry(adoption, undefined, { running, completed })).not.toMatch(
