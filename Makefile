@@ -13,7 +13,7 @@ SITE_PACKAGES := site/node_modules/.package-lock.json
 SANDBOX := node --import tsx sandbox/cli.ts
 NAMES := $(if $(ENGINE),$(ENGINE)) $(if $(IMAGE),$(IMAGE)) $(if $(ADDON),$(ADDON))
 
-.PHONY: help up sandbox status down stop clean kubeconfig pulumi shell sql zone-down zone-up tools images tenants test torture bench \
+.PHONY: help up sandbox status down stop clean kubeconfig pulumi shell sql zone-down zone-up tools images tenants test soak bench \
 	verify verify-gke site site-preview
 
 help: ## Print this
@@ -34,9 +34,9 @@ help: ## Print this
 	@echo 'make tools, images   get all tools, build all images, in advance'
 	@echo 'make kubeconfig      print the path for KUBECONFIG'
 	@echo 'make tenants         start a service on the sandbox that gives each tenant a database (examples/tenants)'
-	@echo 'make test, bench     run the core tests, the benchmarks; make test ARGS=all runs and records all of both'
+	@echo 'make test, bench     run the short tests, the benchmarks; make test ARGS=all runs every test'
 	@echo 'make site            build the documentation site into site/dist; make site-preview also serves it'
-	@echo 'make torture MINUTES=30 SEED=7 CLUSTERS=3   disturb updates of MySQL and PostgreSQL, for so many minutes'
+	@echo 'make soak SEED=7     search for rare failures: the torture, the whole matrices and the sample databases'
 	@echo 'make verify ENGINE=cockroachdb   check the promises on the current cluster of kubectl, with the vendor'\''s image; asks first'
 	@echo '  IMAGE=... another image; CLUSTER=sandbox instead of yours; writes a page with the results'
 	@echo 'make verify-gke PROJECT=...   check the promises in your project on Google Cloud; shows the price, and asks first'
@@ -78,9 +78,8 @@ tenants: $(PACKAGES)
 test: $(PACKAGES)
 	node --import tsx test/run.ts $(ARGS)
 
-torture: $(PACKAGES)
-	QUORUM_TORTURE_MINUTES='$(or $(MINUTES),10)' QUORUM_TORTURE_SEED='$(or $(SEED),1)' \
-		QUORUM_TORTURE_CLUSTERS='$(or $(CLUSTERS),2)' QUORUM_TORTURE_FAULT='$(FAULT)' npx vitest run test/faults/torture.test.ts
+soak: $(PACKAGES)
+	SEED='$(SEED)' node --import tsx test/run.ts --soak $(ARGS)
 
 verify: $(PACKAGES)
 	@node --import tsx test/verify/main.ts --engine='$(ENGINE)' --image='$(IMAGE)' --cluster='$(CLUSTER)' \

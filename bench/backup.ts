@@ -1,8 +1,8 @@
 // Benchmark: what the add-on backup costs a database, how recent its archive is, and how long a restore takes.
 import { setTimeout as sleep } from "node:timers/promises";
-import { Database, NUMBERED, type Sql, WITH_BACKUP, Writers } from "../test/cluster/backup.js";
-import { eventually } from "../test/cluster/kubernetes.js";
-import { OTHER_STORAGE, succeeded } from "../test/cluster/stack.js";
+import { Database, NUMBERED, type Sql, WITH_BACKUP, Writers } from "../test/harness/pods/backup.js";
+import { eventually } from "../test/harness/pods/kubernetes.js";
+import { OTHER_STORAGE, succeeded } from "../test/harness/pods/stack.js";
 import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
 import { CLIENTS, throughput } from "./throughput.js";
 

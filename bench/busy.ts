@@ -3,7 +3,7 @@
 import { execa } from "execa";
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Workload } from "../test/cluster/workload.js";
+import { Workload } from "../test/harness/pods/workload.js";
 import { BenchCluster } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { type Run, seconds, type Section } from "./measure.js";

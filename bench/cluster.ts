@@ -1,13 +1,13 @@
 // The database cluster of the benchmarks: a stack of Quorum's program with three members, which is removed afterwards.
 import { kubectl, kubeconfigPath } from "../sandbox/index.js";
-import type { Version } from "../test/cluster/earlier.js";
-import { eventually, isReady, Namespace } from "../test/cluster/kubernetes.js";
-import { mysqlClient, primaryOfRecord } from "../test/cluster/mysql-client.js";
-import { primaryByLabel } from "../test/cluster/patroni.js";
-import { postgresqlClient } from "../test/cluster/postgresql-client.js";
-import { Stack, type Config, type Result } from "../test/cluster/stack.js";
-import { mysqlGroup } from "../test/cluster/subjects.js";
-import { compare, type EngineClient } from "../test/cluster/workload.js";
+import type { Version } from "../test/harness/pods/earlier.js";
+import { eventually, isReady, Namespace } from "../test/harness/pods/kubernetes.js";
+import { mysqlClient, primaryOfRecord } from "../test/harness/pods/mysql-client.js";
+import { primaryByLabel } from "../test/harness/pods/patroni.js";
+import { postgresqlClient } from "../test/harness/pods/postgresql-client.js";
+import { Stack, type Config, type Result } from "../test/harness/pods/stack.js";
+import { mysqlGroup } from "../test/harness/pods/subjects.js";
+import { compare, type EngineClient } from "../test/harness/pods/workload.js";
 import type { Contender } from "./contender.js";
 import { forgetSettings, pulumi, QUORUM } from "./program.js";
 

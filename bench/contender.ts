@@ -1,6 +1,6 @@
 // A cluster whose write gaps are measured: Quorum's own, or one without Quorum.
-import { eventually, type Pod } from "../test/cluster/kubernetes.js";
-import { compare, type Difference, type EngineClient } from "../test/cluster/workload.js";
+import { eventually, type Pod } from "../test/harness/pods/kubernetes.js";
+import { compare, type Difference, type EngineClient } from "../test/harness/pods/workload.js";
 
 /** A Service may need this long to reach a new primary. */
 const CONNECT_SECONDS = 60;

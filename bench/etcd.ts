@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { freePort } from "../sandbox/cluster/bare-control-plane.js";
 import { stateDirectory } from "../sandbox/index.js";
 import { binary } from "../sandbox/tools.js";
-import { EtcdClient } from "../test/cluster/etcd-client.js";
+import { EtcdClient } from "../test/harness/pods/etcd-client.js";
 import { MEMBERS } from "./cluster.js";
 
 const START_SECONDS = 60;

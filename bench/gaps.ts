@@ -1,8 +1,8 @@
 // Benchmark: how long writes stop after a disturbance. Quorum's PostgreSQL and MySQL are compared with raw Patroni and raw group
 // replication, in the same run, with the same disturbances and the client of the cluster tests.
 import { disturbNetwork, healNetwork, kubectl, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
-import { type Pod, restartsOf, signalPod } from "../test/cluster/kubernetes.js";
-import { type Report, sleep, Workload } from "../test/cluster/workload.js";
+import { type Pod, restartsOf, signalPod } from "../test/harness/pods/kubernetes.js";
+import { type Report, sleep, Workload } from "../test/harness/pods/workload.js";
 import { BenchCluster, type EngineName, MEMBERS } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
@@ -14,7 +14,7 @@ import { removeRaw } from "./raw.js";
 const OUTAGE_MILLISECONDS = 40_000;
 /** A cluster can still look healthy directly after a disturbance. After this time, its state is known. */
 const AFTERWARDS_MILLISECONDS = 15_000;
-/** The same duration as in the fault tests (test/cluster/faults.ts). */
+/** The same duration as in the fault tests (test/harness/pods/faults.ts). */
 const FAULT_SECONDS = 15;
 /** The databases' processes, as `pgrep` finds them. */
 const PROCESSES = "mysqld|postgres";

@@ -3,11 +3,11 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { within } from "../components/pod/wait.js";
 import { kineOutput } from "../sandbox/kine.js";
-import { Database } from "../test/cluster/backup.js";
-import type { EtcdClient } from "../test/cluster/etcd-client.js";
-import { kineClients, WITH_KINE } from "../test/cluster/kine-instances.js";
-import { ADMIN_CLIENT } from "../test/cluster/kubernetes.js";
-import { succeeded } from "../test/cluster/stack.js";
+import { Database } from "../test/harness/pods/backup.js";
+import type { EtcdClient } from "../test/harness/pods/etcd-client.js";
+import { kineClients, WITH_KINE } from "../test/harness/pods/kine-instances.js";
+import { ADMIN_CLIENT } from "../test/harness/pods/kubernetes.js";
+import { succeeded } from "../test/harness/pods/stack.js";
 import { startEtcd } from "./etcd.js";
 import { databaseOf, median, type Run, type Section, subjectOf, timed } from "./measure.js";
 

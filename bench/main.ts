@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { describePlugins, preparePulumi } from "../sandbox/index.js";
-import { addResult, commit } from "../test/runner/record.js";
+import { commit } from "../test/harness/runner/commit.js";
 import { backup } from "./backup.js";
 import { busy } from "./busy.js";
 import { ENGINES, REPLICATIONS, type EngineName, type Replication } from "./cluster.js";
@@ -140,12 +140,6 @@ async function publish({ name }: Section, result: Result, wish: Wish): Promise<v
     const isWhole = wish.engines.length === ENGINES.length && wish.replication === REPLICATIONS[0];
     const old = readResults();
     writeResults({ ...old, [name]: withResult(old[name] ?? [], result, isWhole) });
-    // A release reads only the record of the tests. A later `make bench` must not erase a failure.
-    if (result.failures.length > 0) {
-        const counts = { passed: 0, failed: result.failures.length, skipped: 0, seconds: 0 };
-        const time = new Date().toISOString();
-        await addResult(`bench/${name}.ts`, { commit: result.commit, time, ...counts }, isWhole);
-    }
     await writePage(SECTIONS);
     await execa("npm", ["--prefix", "site", "run", "charts"]);
 }

@@ -2,8 +2,8 @@
 // something only beside its counterpart from the same minutes. So no figure is compared with a fixed time.
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FaultSubject } from "../test/cluster/faults.js";
-import { mysqlAsync, mysqlGroup, postgresql } from "../test/cluster/subjects.js";
+import type { FaultSubject } from "../test/harness/pods/faults.js";
+import { mysqlAsync, mysqlGroup, postgresql } from "../test/harness/pods/subjects.js";
 import type { EngineName, Replication } from "./cluster.js";
 import type { Figure } from "./record.js";
 

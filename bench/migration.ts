@@ -1,13 +1,13 @@
 // Benchmark: how long the comparison of a migration takes, and how long its cutover stops writes.
 import type { Progress } from "../components/pod/backup/migration/progress.js";
-import { PlainServer } from "../test/cluster/plain-server.js";
-import { differenceOf } from "../test/cluster/workload.js";
-import { succeeded } from "../test/servers/container.js";
-import { startWriters, WRITTEN } from "../test/servers/drivers.js";
-import { Move as MysqlMove } from "../test/migration/mysql/move.js";
-import { Bench } from "../test/servers/pods.js";
-import { Move as PostgresqlMove } from "../test/migration/postgresql/move.js";
-import { OLD_PASSWORD, Server } from "../test/servers/servers.js";
+import { PlainServer } from "../test/harness/pods/plain-server.js";
+import { differenceOf } from "../test/harness/pods/workload.js";
+import { succeeded } from "../test/harness/servers/container.js";
+import { startWriters, WRITTEN } from "../test/harness/servers/drivers.js";
+import { Move as MysqlMove } from "../test/servers/migration/mysql/move.js";
+import { Bench } from "../test/harness/servers/pods.js";
+import { Move as PostgresqlMove } from "../test/servers/migration/postgresql/move.js";
+import { OLD_PASSWORD, Server } from "../test/harness/servers/servers.js";
 import { type Run, type Section } from "./measure.js";
 
 /** The size of the table, in thousands of rows of a kilobyte. */

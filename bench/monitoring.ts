@@ -1,9 +1,9 @@
 // Benchmark: what the add-on monitoring costs a database's throughput.
 import { imageFor } from "../sandbox/index.js";
 import { removePrometheus } from "../sandbox/monitoring/prometheus.js";
-import { Database, NUMBERED } from "../test/cluster/backup.js";
-import { Monitor } from "../test/cluster/monitoring.js";
-import { succeeded } from "../test/cluster/stack.js";
+import { Database, NUMBERED } from "../test/harness/pods/backup.js";
+import { Monitor } from "../test/harness/pods/monitoring.js";
+import { succeeded } from "../test/harness/pods/stack.js";
 import { databaseOf, median, type Run, type Section, subjectOf } from "./measure.js";
 import { CLIENTS, throughput } from "./throughput.js";
 

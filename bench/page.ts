@@ -28,7 +28,7 @@ make bench ARGS="gaps --busy"            # does not wait for a quiet machine
 \`\`\`
 
 Most sections use the [sandbox](sandbox.md), and remove what they created. A value with a range of single rounds is their median. In
-\`preview\`, \`forming\`, \`gaps\` and \`earlier\`, a round waits up to 90 s for a load average below 6, and the rounds with the lowest load count.
+\`preview\`, \`forming\` and \`gaps\`, a round waits up to 90 s for a load average below 6, and the rounds with the lowest load count.
 
 \`make bench\` writes [the record](benchmarks.json), this page and its charts; do not edit them by hand. A \`+\` marks a commit with
 uncommitted changes.`;

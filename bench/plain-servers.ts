@@ -2,8 +2,8 @@
 // manifest is made from a member's own pod, so that image, configuration and resources cannot differ.
 import { PATHS } from "../components/pod/paths.js";
 import { kubectl } from "../sandbox/index.js";
-import { eventually, Namespace } from "../test/cluster/kubernetes.js";
-import { mysqlClient } from "../test/cluster/mysql-client.js";
+import { eventually, Namespace } from "../test/harness/pods/kubernetes.js";
+import { mysqlClient } from "../test/harness/pods/mysql-client.js";
 import { MEMBERS, volumesGone, type BenchCluster } from "./cluster.js";
 import { apply, manifestOf } from "./manifest.js";
 

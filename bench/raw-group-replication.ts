@@ -3,9 +3,9 @@
 // members. No Service follows the primary. Instead the client looks for the writable member at each connect, as MySQL Router does.
 import { randomBytes } from "node:crypto";
 import mysql from "mysql2/promise";
-import { eventually } from "../test/cluster/kubernetes.js";
-import { mysqlClient, sessionOf } from "../test/cluster/mysql-client.js";
-import type { EngineClient } from "../test/cluster/workload.js";
+import { eventually } from "../test/harness/pods/kubernetes.js";
+import { mysqlClient, sessionOf } from "../test/harness/pods/mysql-client.js";
+import type { EngineClient } from "../test/harness/pods/workload.js";
 import { MEMBERS } from "./cluster.js";
 import type { Contender } from "./contender.js";
 import { apply } from "./manifest.js";

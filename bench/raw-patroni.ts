@@ -3,8 +3,8 @@
 // are those of Quorum's members, so that only the setup around Patroni differs.
 import { randomBytes } from "node:crypto";
 import { kubectl } from "../sandbox/index.js";
-import { eventually, isReady, Namespace } from "../test/cluster/kubernetes.js";
-import { postgresqlClient } from "../test/cluster/postgresql-client.js";
+import { eventually, isReady, Namespace } from "../test/harness/pods/kubernetes.js";
+import { postgresqlClient } from "../test/harness/pods/postgresql-client.js";
 import { MEMBERS } from "./cluster.js";
 import type { Contender } from "./contender.js";
 import { apply } from "./manifest.js";

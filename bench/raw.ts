@@ -1,7 +1,7 @@
 // The clusters without Quorum for the write gaps: a namespace with a StatefulSet of three pods over three zones, in the simplest setup that
 // works.
 import { kubectl } from "../sandbox/index.js";
-import { KILL_ALL, Namespace, type Pod } from "../test/cluster/kubernetes.js";
+import { KILL_ALL, Namespace, type Pod } from "../test/harness/pods/kubernetes.js";
 import { volumesGone } from "./cluster.js";
 import { manifestOf } from "./manifest.js";
 

@@ -1,7 +1,6 @@
 // The sections of `make bench`, in the order in which they run and stand in docs/benchmarks.md.
 import { backup } from "./backup.js";
 import { busy } from "./busy.js";
-import { earlier } from "./earlier.js";
 import { forming } from "./forming.js";
 import { gaps } from "./gaps.js";
 import { kine } from "./kine.js";
@@ -17,7 +16,6 @@ export const SECTIONS: readonly Section[] = [
     forming,
     rest,
     gaps,
-    earlier,
     busy,
     backup,
     migration,

@@ -1,6 +1,6 @@
 // The load with which benchmarks measure what an add-on costs: clients that insert rows without a pause.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Database, Writers } from "../test/cluster/backup.js";
+import { type Database, Writers } from "../test/harness/pods/backup.js";
 import type { Run } from "./measure.js";
 
 export const CLIENTS = 4;

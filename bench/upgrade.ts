@@ -1,8 +1,8 @@
 // Benchmark: how long PostgreSQL's major upgrade stops writes, beside a bare pg_upgrade of the same data.
-import { type Database, Writers } from "../test/cluster/backup.js";
-import { longestGap, OLD_IN_NEW_IMAGE, openShop } from "../test/cluster/major-upgrade.js";
-import { LOCAL_STORAGE, succeeded } from "../test/cluster/stack.js";
-import { postgresql } from "../test/cluster/subjects.js";
+import { type Database, Writers } from "../test/harness/pods/backup.js";
+import { longestGap, OLD_IN_NEW_IMAGE, openShop } from "../test/harness/pods/major-upgrade.js";
+import { LOCAL_STORAGE, succeeded } from "../test/harness/pods/stack.js";
+import { postgresql } from "../test/harness/pods/subjects.js";
 import { type Section, timed } from "./measure.js";
 
 const GIGABYTES = [1, 4];

@@ -1,5 +1,5 @@
 // The Pulumi plugin of this package, for programs in other languages (PulumiPlugin.yaml, which build.ts writes). Its schema is generated
-// from the keys of a specification (test/unit/plugin-schema.ts). Programs in TypeScript and JavaScript import the component itself.
+// from the keys of a specification (test/unit/package/plugin-schema.ts). Programs in TypeScript and JavaScript import the component itself.
 
 import { provider as plugins } from "@pulumi/pulumi";
 import { SpecError } from "./specification/problems";

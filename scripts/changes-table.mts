@@ -6,9 +6,8 @@ import path from "node:path";
 import { format, resolveConfig } from "prettier";
 import { writePage } from "../bench/page.js";
 import { SECTIONS } from "../bench/sections.js";
-import { writePage as writeConformancePage } from "../test/runner/page.js";
-import { changesPage, configurationPage } from "../test/unit/changes-page.js";
-import { stackSchema } from "../test/unit/stack-schema.js";
+import { changesPage, configurationPage } from "../test/unit/docs/changes-page.js";
+import { stackSchema } from "../test/unit/specification/stack-schema.js";
 import { commandsPage } from "./commands-page.js";
 import { wholeDashboard } from "./dashboard.js";
 import { PICTURE, picture } from "./picture.mjs";
@@ -30,7 +29,6 @@ await write(
     JSON.stringify(wholeDashboard()),
 );
 await writePage(SECTIONS);
-await writeConformancePage();
 writeFileSync(path.join(ROOT, PICTURE), picture());
 // Prettier would need seconds for this page, in each run of its test too.
 writeFileSync(path.join(ROOT, "docs/messages.md"), messagesPage(readEntries(ROOT).entries));

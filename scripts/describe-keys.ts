@@ -1,7 +1,7 @@
 // The texts of each key of a specification, for editors and documents. Its comment, default and example come from the schema
 // (components/specification/spec.ts), and what a change of it does from the change rules (components/rules/changes.ts). TypeScript drops
 // comments when it writes out the type of a schema, so the package (build.ts) and the SDKs for other languages
-// (test/unit/plugin-schema.ts) take these texts from here.
+// (test/unit/package/plugin-schema.ts) take these texts from here.
 
 import { dirname, resolve } from "node:path";
 import ts from "typescript";

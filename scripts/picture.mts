@@ -1,7 +1,7 @@
 // The README's picture: a terminal with two steps of the tutorial for PostgreSQL. That page's test has recorded their outputs.
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { PAGES, stepsOf } from "../test/tutorials/page.js";
+import { PAGES, stepsOf } from "../test/pods/tutorials/page.js";
 
 export const PICTURE = "docs/images/quorum.svg";
 

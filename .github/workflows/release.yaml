@@ -19,7 +19,7 @@ jobs:
     steps:
       - &checkout
         uses: actions/checkout@v5
-        # The history says whether the recorded tests have run on this code.
+        # The history says whether the whole suite has run on this code.
         with: { persist-credentials: false, fetch-depth: 0 }
       # No cache, because other workflows can write to it.
       - &node

@@ -156,7 +156,7 @@ export function forgetLogin(config: KubeConfig): void {
     }
 }
 
-/** Private fields of the client's KubeConfig. test/unit/client.test.ts fails if they change. */
+/** Private fields of the client's KubeConfig. test/unit/running/client.test.ts fails if they change. */
 interface Caches {
     readonly agentCache: Map<string, Agent>;
     readonly authenticators: readonly {

@@ -4,7 +4,7 @@
 //     const first = await runProgram({ config: { engine: "mysql", members: "3" } });
 //     const next = await runProgram({ config: { engine: "mysql", members: "5" }, previous: first });
 //
-// It does not prove that the program's own TypeScript loader works (test/cluster does), that a provider or an API server accepts the
+// It does not prove that the program's own TypeScript loader works (test/harness/pods does), that a provider or an API server accepts the
 // objects, or that anything becomes ready. It does not support refresh, targets, destroy, remote components and transforms of invokes. If a
 // run fails before it has deleted a replaced object, that object is forgotten. In a preview, the CLI shows a hook's refusal after the words
 // "Preview failed: ", which are left out here.

@@ -1,6 +1,6 @@
 # Remedies for the messages that do not have one themselves. docs/messages.md shows them. Prefer a remedy in the message.
 #
-# for:     the first ten words of each message, with … for each value. test/unit/messages.test.ts prints them.
+# for:     the first ten words of each message, with … for each value. test/unit/docs/messages.test.ts prints them.
 # remedy:  what to do, in Markdown. Links start from docs/.
 # kind:    in place of a remedy, if the text is no problem: announcement, wait, progress, part (of another message) or none (no message).
 

@@ -2,13 +2,21 @@
 // .github/workflows/release.yaml signs and publishes the files.
 
 import { Command } from "commander";
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import manifest from "../../package.json";
 import { NOTICES, packagesIn } from "../notices";
 import { FOLDER, run, tarball } from "./files";
-import { distTagOf, notesOf, problemsOf } from "./rules";
+import { distTagOf, greenCommitOf, notesOf, problemsOf, RESULTS } from "./rules";
 import { type Sbom, sbomOf } from "./sbom";
+
+function changedSinceRun(): string[] | undefined {
+    const tested = greenCommitOf(fs.readFileSync(RESULTS, "utf8"));
+    if (tested === undefined) return undefined;
+    const diff = spawnSync("git", ["diff", "--name-only", tested, "--"], { encoding: "utf8" });
+    return diff.status === 0 ? diff.stdout.split("\n").filter(Boolean) : undefined;
+}
 
 function pack(): void {
     fs.rmSync(FOLDER, { recursive: true, force: true });
@@ -29,13 +37,12 @@ const command: Command = new Command("release")
     .argument("<repository>", "the repository on GitHub, as OWNER/NAME")
     .action(async (tag: string, repository: string) => {
         const changelog = fs.readFileSync("CHANGELOG.md", "utf8");
-        const { unprovenFiles } = await import("../../test/runner/record.js");
         const problems = problemsOf({
             tag,
             repository,
             manifest,
             changelog,
-            unproven: await unprovenFiles(),
+            changedSinceRun: changedSinceRun(),
         });
         if (problems.length > 0) command.error(["Nothing was built.", ...problems].join("\n  "));
         pack();

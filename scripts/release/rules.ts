@@ -14,9 +14,16 @@ export interface Candidate {
     readonly repository: string;
     readonly manifest: Manifest;
     readonly changelog: string;
-    /** The test files and benchmarks that have not passed on this code, according to the record. */
-    readonly unproven: readonly string[];
+    /** The files that differ from the commit of the last green whole run. Undefined if there is no such run. */
+    readonly changedSinceRun: readonly string[] | undefined;
 }
+
+/** The page that `make test ARGS=all` writes. */
+export const RESULTS = "docs/conformance.md";
+
+/** The commit that the page reports without a failure. Undefined after a failure, or after a run with uncommitted changes. */
+export const greenCommitOf = (page: string): string | undefined =>
+    /^Commit ([0-9a-f]+): \*\*\d+ passed, 0 failed\b/m.exec(page)?.[1];
 
 /** Each reason against the release, with its remedy. */
 export function problemsOf({
@@ -24,9 +31,11 @@ export function problemsOf({
     repository,
     manifest,
     changelog,
-    unproven,
+    changedSinceRun,
 }: Candidate): string[] {
     const { version, repository: named } = manifest;
+    const untested = changedSinceRun?.find((file) => file !== RESULTS);
+    const runAgain = `run make test ARGS=all, commit only ${RESULTS}, and tag that commit.`;
     return [
         tag !== `v${version}` &&
             `The tag is ${tag}, and package.json has the version ${version}: use the tag v${version}, or change the version.`,
@@ -35,8 +44,10 @@ export function problemsOf({
         // npm refuses provenance from another repository, but only after the attestations are public.
         named.url !== `git+https://github.com/${repository}.git` &&
             `The workflow runs in ${repository}, and package.json names ${named.url}: correct the address in every file (CONTRIBUTING.md, Releases).`,
-        unproven.length > 0 &&
-            `docs/conformance.json has no pass on this code for ${unproven[0]!} and ${unproven.length - 1} more: run make test ARGS="all --missing", and commit.`,
+        !changedSinceRun &&
+            `${RESULTS} reports no green run of a commit of this repository: ${runAgain}`,
+        untested !== undefined &&
+            `${untested} has changed since the run in ${RESULTS}: ${runAgain}`,
     ].flatMap((problem) => problem || []);
 }
 

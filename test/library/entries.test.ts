@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest"
 import type * as automation from "../../automation/index.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
-import { IS_LONG } from "../long.js";
+import { IS_LONG } from "../harness/depth.js";
 import { ScriptedCluster, ZONES } from "./kubelets.js";
 import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
 

@@ -1,6 +1,6 @@
 // Many databases in one program, and many updates in one process. The kubelets are an imitation (kubelets.ts). QUORUM_LONG=1 runs more.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { IS_LONG } from "../long.js";
+import { IS_LONG } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 

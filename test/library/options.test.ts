@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { IS_LONG } from "../long.js";
+import { IS_LONG } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
 

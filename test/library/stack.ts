@@ -7,7 +7,7 @@ import { parse, stringify } from "yaml";
 import { programDirectory } from "../../sandbox/places.js";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
 import { binary } from "../../sandbox/tools.js";
-import { IS_LONG } from "../long.js";
+import { IS_LONG } from "../harness/depth.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
 
 /** The ways to a database: Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */

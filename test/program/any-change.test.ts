@@ -1,6 +1,6 @@
 // Random changes of all keys of a running cluster, with every possible override. Unless a rule refuses the change, no remaining member may
 // lose an object that holds its data or gives access to it. The test covers all engines, with the real component and the planner of the
-// fake engine. It does not prove what a provider does with the plan (test/engines), nor that the hooks ask the rules (keys.test.ts).
+// fake engine. It does not prove what a provider does with the plan (test/pods/engines), nor that the hooks ask the rules (keys.test.ts).
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { engineOf } from "../../components/engines/index.js";

@@ -1,5 +1,5 @@
 // The add-on monitoring in the whole program, on a fake engine. A real API server checks its objects against the makers' own CRDs. No
-// operator reads them here, and Google's managed Prometheus never has: test/faults/alerts.test.ts has an imitation of the other operator.
+// operator reads them here, and Google's managed Prometheus never has: test/pods/faults/alerts.test.ts has an imitation of the other operator.
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { parse } from "yaml";

@@ -1,5 +1,5 @@
 // The permissions of members and jobs, tested with their own accounts on a real API server, which has the roles and the admission policy of
-// a cluster. The tests do not prove that the scripts need no other permissions; test/engines does.
+// a cluster. The tests do not prove that the scripts need no other permissions; test/pods/engines does.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
     DatabaseCluster,
@@ -10,8 +10,8 @@ import { acceptSpec } from "../../components/rules/accept.js";
 import { usableNodes } from "../../components/rules/room.js";
 import { lookAt } from "../../components/running/running.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
-import { documentedRole } from "../cluster/documented-role.js";
-import { eventually } from "../cluster/kubernetes.js";
+import { documentedRole } from "../harness/pods/documented-role.js";
+import { eventually } from "../harness/pods/kubernetes.js";
 import { see } from "./seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";

@@ -1,11 +1,11 @@
-// Static checks of the scripts and workflows. test/engines shows on real pods that they do the right thing.
+// Static checks of the scripts and workflows. test/pods/engines shows on real pods that they do the right thing.
 import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 import { binary, ensureTools } from "../../sandbox/tools.js";
-import { unless } from "../cluster/skipped.js";
-import { lackOf } from "../lacks.js";
+import { unless } from "../harness/pods/skipped.js";
+import { lackOf } from "../harness/lacks.js";
 
 const root = path.resolve(import.meta.dirname, "../../components");
 const scripts = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((file) =>

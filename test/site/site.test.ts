@@ -3,8 +3,8 @@ import { execa } from "execa";
 import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { unless } from "../cluster/skipped.js";
-import { lackOf } from "../lacks.js";
+import { unless } from "../harness/pods/skipped.js";
+import { lackOf } from "../harness/lacks.js";
 import { ROOT } from "../lists.js";
 
 const run = execa({ cwd: ROOT, all: true, reject: false });

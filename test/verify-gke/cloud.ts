@@ -1,6 +1,6 @@
 // The cloud in which `make verify-gke` creates its resources: Google's (google.ts), or the sandbox's stand-in for it (stand-in.ts). The
 // command works in the same way on both.
-import type { Subject } from "../cluster/subject.js";
+import type { Subject } from "../harness/pods/subject.js";
 import type { List } from "../verify/list.js";
 import type { Remedy } from "../verify/verification.js";
 import type { Workspace } from "../verify/workspace.js";

@@ -1,7 +1,7 @@
 // Google Cloud itself, used through the user's own Pulumi, gcloud and kubectl. This has never been run: see docs/gke.md.
 import { stateDirectory } from "../../sandbox/places.js";
-import type { Subject } from "../cluster/subject.js";
-import { mysqlGroup, postgresql } from "../cluster/subjects.js";
+import type { Subject } from "../harness/pods/subject.js";
+import { mysqlGroup, postgresql } from "../harness/pods/subjects.js";
 import { hear, missingPrograms, PULUMI, type Program } from "../verify/programs.js";
 import type { Remedy } from "../verify/verification.js";
 import { ownPulumi } from "../verify/workspace.js";
@@ -103,7 +103,7 @@ const SUBJECTS: Readonly<Record<CloudEngine, Subject>> = {
             config: { image: "ghcr.io/zalando/spilo-18:4.1-p2" },
         },
         config: { version: "18", resources: { cpu: "500m", memory: "2Gi" } },
-        scale: { out: 5, back: 3, again: 4 },
+        scale: { out: 5, again: 4 },
     },
     mysql: {
         ...mysqlGroup,

@@ -1,11 +1,10 @@
 // The place of the conformance tests on Google Cloud: the stack creates the Kubernetes cluster, and the client runs in it.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { Namespace } from "../cluster/kubernetes.js";
-import { rebuilt, type Place } from "../cluster/place.js";
-import { succeeded } from "../cluster/stack.js";
+import { Namespace } from "../harness/pods/kubernetes.js";
+import { rebuilt, type Place } from "../harness/pods/place.js";
+import { succeeded } from "../harness/pods/stack.js";
 import { clientBeside } from "../verify/client-pod.js";
-import { keepRows } from "../verify/rows.js";
 import { kubeconfigOf, kubectlOf, openForList } from "../verify/workspace.js";
 import { NAME, type GoogleCloud } from "./cloud.js";
 import { BOOT_DISK, cloudOf, configOf, type Trial } from "./trial.js";
@@ -45,7 +44,6 @@ export function googlePlace(trial: Trial): Place {
             succeeded(await stack.destroy());
             await stack.reset();
         },
-        keep: keepRows(cloud),
         leave: () => Promise.resolve(),
     };
 }

@@ -1,8 +1,10 @@
-// The conformance tests on Google Cloud. Only `make verify-gke` runs them, and it asks first.
-import { conformance } from "../cluster/conformance.js";
+// The promises on Google Cloud. Only `make verify-gke` runs them, and it asks first.
+import { journey } from "../harness/pods/journey.js";
+import { promises } from "../pods/steps/promises.js";
 import { trialOfEnvironment } from "../verify/list.js";
 import { googlePlace } from "./place.js";
 import { cloudOf, type Trial } from "./trial.js";
 
 const trial = trialOfEnvironment() as Trial;
-conformance(cloudOf(trial).subjectOf(trial.engine), "whole", googlePlace(trial));
+const [subject, place] = [cloudOf(trial).subjectOf(trial.engine), googlePlace(trial)];
+journey(subject, { place, steps: promises(subject, place) });

@@ -1,6 +1,6 @@
 // Removes everything that a run created, whatever state it was left in, including what a destroyed stack keeps.
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import type { Result, Stack, StackState, StateResource } from "../cluster/stack.js";
+import type { Result, Stack, StackState, StateResource } from "../harness/pods/stack.js";
 import type { Remedy } from "../verify/verification.js";
 import { openStack } from "../verify/workspace.js";
 import type { GoogleCloud } from "./cloud.js";

@@ -4,13 +4,13 @@ import path from "node:path";
 import { NODE_IMAGE } from "../../sandbox/images/node.js";
 import { ensureSandbox, ON_CLOUD } from "../../sandbox/index.js";
 import { cloudDirectory, stateDirectory } from "../../sandbox/places.js";
-import type { Subject } from "../cluster/subject.js";
-import { mysqlGroup, postgresql } from "../cluster/subjects.js";
+import type { Subject } from "../harness/pods/subject.js";
+import { mysqlGroup, postgresql } from "../harness/pods/subjects.js";
 import { sandboxPulumi } from "../verify/workspace.js";
 import { NAME, STACK, type CloudEngine, type GoogleCloud } from "./cloud.js";
 
 const SUBJECTS: Readonly<Record<CloudEngine, Subject>> = {
-    postgresql: { ...postgresql, cluster: NAME, scale: { out: 5, back: 3, again: 4 } },
+    postgresql: { ...postgresql, cluster: NAME, scale: { out: 5, again: 4 } },
     mysql: { ...mysqlGroup, cluster: NAME },
 };
 

@@ -1,5 +1,5 @@
 // The parameters of one run of `make verify-gke`, from its command line to the process that runs the tests.
-import type { Config } from "../cluster/stack.js";
+import type { Config } from "../harness/pods/stack.js";
 import type { Trial as AnyTrial } from "../verify/list.js";
 import type { CloudEngine, GoogleCloud } from "./cloud.js";
 import { google } from "./google.js";

@@ -5,16 +5,17 @@ import path from "node:path";
 import { RESTRICTED, podSecurity } from "../../components/objects/pod.js";
 import { engineOf } from "../../components/engines/index.js";
 import type { EngineName } from "../../components/specification/spec.js";
-import type { Subject } from "../cluster/subject.js";
-import type { Kubectl, Namespace } from "../cluster/kubernetes.js";
-import { authorityOf } from "../cluster/mongodb-client.js";
+import type { Subject } from "../harness/pods/subject.js";
+import type { Kubectl, Namespace } from "../harness/pods/kubernetes.js";
+import { authorityOf } from "../harness/pods/mongodb-client.js";
 import {
     RESUME_SECONDS,
     sleep,
     type CountingClient,
     type Hosts,
     type Report,
-} from "../cluster/workload.js";
+    type Writer,
+} from "../harness/pods/workload.js";
 import type { Answer, ClientSettings, Question } from "./client/main.js";
 
 export const CLIENT_NAMESPACE = "quorum-verify-client";
@@ -130,11 +131,7 @@ export class ClientPod implements CountingClient {
         );
     }
 
-    public async during(
-        hosts: Hosts,
-        action: () => Promise<unknown>,
-        resumeSeconds = RESUME_SECONDS,
-    ): Promise<Report> {
+    public async start(hosts: Hosts, resumeSeconds = RESUME_SECONDS): Promise<Writer> {
         const number = ++ClientPod.workloads;
         const name = `load-${number}-${Date.now()}`;
         const question: Question = {
@@ -152,16 +149,13 @@ export class ClientPod implements CountingClient {
                     `nohup node client.mjs '${JSON.stringify(question)}' </dev/null >${name}.log 2>&1 & fi; ${began}`,
             ),
         );
-        try {
-            await sleep(500);
-            await action();
-            await sleep(1000);
-        } finally {
-            await this.patiently(() =>
-                this.shell(`touch ${name}.stop; ${waitFor(`${name}.json`)}`),
-            );
-        }
-        return valueOf(await this.patiently(() => this.shell(`cat ${name}.json`))) as Report;
+        let laps = 0;
+        const request = async (kind: "lap" | "stop") => {
+            const file = `${name}/${++laps}`;
+            const command = `touch ${file}.${kind}; ${waitFor(`${file}.json`)}; cat ${file}.json`;
+            return valueOf(await this.patiently(() => this.shell(command))) as Report;
+        };
+        return { lap: () => request("lap"), stop: () => request("stop") };
     }
 
     private async ask(question: Question): Promise<unknown> {

@@ -7,8 +7,8 @@ import type { CompleteSpec, EngineName } from "../../components/specification/sp
 import { NODE_IMAGE } from "../../sandbox/images/node.js";
 import { ensureSandbox, kubeconfigPath } from "../../sandbox/index.js";
 import { stateDirectory } from "../../sandbox/places.js";
-import type { Subject } from "../cluster/subject.js";
-import type { Config } from "../cluster/stack.js";
+import type { Subject } from "../harness/pods/subject.js";
+import type { Config } from "../harness/pods/stack.js";
 import type { Trial } from "./list.js";
 import { missingPrograms, PULUMI } from "./programs.js";
 import { IN_SANDBOX, NAME, realSubject, RESOURCES } from "./subjects.js";

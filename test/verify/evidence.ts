@@ -1,5 +1,5 @@
 // Facts about a cluster, which are read before everything in it is removed. After a failure they include the logs of its pods.
-import type { Kubectl } from "../cluster/kubernetes.js";
+import type { Kubectl } from "../harness/pods/kubernetes.js";
 
 /** A node, as the page shows it. */
 interface NodeFacts {

@@ -4,7 +4,7 @@ import { readImage } from "../../components/specification/image.js";
 import { versionOfImage } from "../../components/engines/image-version.js";
 import { podSecurity, RESTRICTED } from "../../components/objects/pod.js";
 import type { EngineName } from "../../components/specification/spec.js";
-import { eventually, type Kubectl } from "../cluster/kubernetes.js";
+import { eventually, type Kubectl } from "../harness/pods/kubernetes.js";
 import { CLIENT_NAMESPACE, NAMESPACE, USER } from "./client-pod.js";
 import type { Remedy } from "./verification.js";
 

@@ -4,12 +4,11 @@ import { execa } from "execa";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { programDirectory } from "../../sandbox/places.js";
-import { sleep } from "../cluster/workload.js";
-import { REPORTER } from "../runner/outcome.js";
+import { sleep } from "../harness/pods/workload.js";
+import { REPORTER } from "../harness/runner/outcome.js";
 import { TRIAL_VARIABLE, type List, type Trial } from "./list.js";
 import { CONFIG } from "./promises.js";
 import { listResult, type ListResult, type Report } from "./result.js";
-import { readRows, rowsFileOf } from "./rows.js";
 import { isAlive, runningPulumi, type Workspace } from "./workspace.js";
 
 /** How long a list may take to end by itself after its update was cancelled. */
@@ -64,7 +63,7 @@ export async function runList(
     end: AbortSignal,
 ): Promise<ListResult> {
     const report = path.join(workspace.directory, "report.json");
-    for (const file of [report, rowsFileOf(workspace)]) rmSync(file, { force: true });
+    rmSync(report, { force: true });
     const running = execa(
         process.execPath,
         [
@@ -87,5 +86,5 @@ export async function runList(
     const said = existsSync(report)
         ? (JSON.parse(readFileSync(report, "utf8")) as Report)
         : undefined;
-    return listResult(list, said, readRows(workspace));
+    return listResult(list, said);
 }

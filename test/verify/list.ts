@@ -5,8 +5,6 @@ export interface List {
     readonly title: string;
     /** Its file below test/. The name does not end in `.test.ts`, so that only a run that has asked the user starts it. */
     readonly file: `${string}.list.ts`;
-    /** Whether its database is a simulator, whose times say nothing about the database. */
-    readonly isSimulated?: boolean;
 }
 
 /** The parameters that every run gives to its lists, which run in separate processes. */

@@ -48,9 +48,8 @@ const noRefusals = ({ engine, room }: ClusterTrial): string[] =>
         : [];
 
 function listsOf(trial: ClusterTrial): List[] {
-    const isSimulated = trial.isSandbox && IN_SANDBOX[trial.engine].simulator === true;
-    const promises: List = { title: "Promises", file: "verify/promises.list.ts", isSimulated };
-    const refusals: List = { title: "Refusals", file: "verify/refusals.list.ts", isSimulated };
+    const promises: List = { title: "Promises", file: "verify/promises.list.ts" };
+    const refusals: List = { title: "Refusals", file: "verify/refusals.list.ts" };
     return noRefusals(trial).length > 0 ? [promises] : [promises, refusals];
 }
 

@@ -1,5 +1,6 @@
 // The page with the results of a run, which can be sent to others: what ran where, the result of each promise, and the logs after a
 // failure.
+import { describeWrites } from "../harness/pods/writes.js";
 import type { Evidence } from "./evidence.js";
 import { counts, hasFailed, type ListResult, type Result } from "./result.js";
 
@@ -54,40 +55,21 @@ export function pageOf({ lists, ...page }: Page): string {
 
 const unique = (all: readonly string[]): string => [...new Set(all)].join("<br>");
 
-function listed({ title, results }: ListResult): string[] {
-    const steps = results.flatMap((result) => result.steps);
-    return [
-        `## ${title}`,
-        table(
-            ["Promise", "Result", "Time", "Longest gap"],
-            results.map((result) => [
-                result.promise,
-                outcome(result),
-                result.seconds === undefined ? "" : `${result.seconds} s`,
-                gap(result),
-            ]),
-        ),
-        ...(steps.length === 0
-            ? []
-            : [
-                  "What the client saw in each step:",
-                  table(
-                      ["Step", "Acknowledged", "Failed", "Lost", "Doubled"],
-                      steps.map(({ name, acknowledged, failed, lost, doubled }) => [
-                          ...[name, ...[acknowledged, failed, lost, doubled].map(String)],
-                      ]),
-                  ),
-              ]),
-    ];
-}
+const listed = ({ title, results }: ListResult): string[] => [
+    `## ${title}`,
+    table(
+        ["Promise", "Result", "Time", "The client"],
+        results.map((result) => [
+            result.promise,
+            outcome(result),
+            result.seconds === undefined ? "" : `${result.seconds} s`,
+            result.writes ? describeWrites(result.writes) : "",
+        ]),
+    ),
+];
 
 const outcome = ({ outcome, reason }: Result): string =>
     outcome === "broken" ? "**BROKEN**" : reason === undefined ? outcome : `${outcome}: ${reason}`;
-
-function gap({ steps }: Result): string {
-    const gaps = steps.flatMap(({ longestGap }) => longestGap ?? []);
-    return gaps.length === 0 ? "" : `${(Math.max(...gaps) / 1000).toFixed(1)} s`;
-}
 
 /** The section about a failed list. It is also written without any message, for example if the preparation of the tests failed. */
 function failed(result: ListResult, { logs }: Evidence): string[] {

@@ -1,11 +1,10 @@
 // The user's Kubernetes cluster as a place for the tests. Everything goes through kubectl, and stays in namespaces of the run.
-import { eventually, Namespace } from "../cluster/kubernetes.js";
-import { destroyAndKeep, rebuilt, type Place, type PowerSwitch } from "../cluster/place.js";
-import { sleep } from "../cluster/workload.js";
+import { eventually, Namespace } from "../harness/pods/kubernetes.js";
+import { destroyAndKeep, rebuilt, type Place, type PowerSwitch } from "../harness/pods/place.js";
+import { sleep } from "../harness/pods/workload.js";
 import { clientBeside } from "./client-pod.js";
 import { configOf, subjectOf, workspaceOf, type ClusterTrial } from "./cluster.js";
 import { byDigest, otherVersion } from "./images.js";
-import { keepRows } from "./rows.js";
 import { NAME } from "./subjects.js";
 import { kubectlOf, openForList } from "./workspace.js";
 
@@ -66,7 +65,6 @@ export function clusterPlace(trial: ClusterTrial): Place {
         }),
         fewer: (replicas) => [{ replicas }],
         destroyKeepingData: (stack) => destroyAndKeep(stack, namespace),
-        keep: keepRows(workspace),
         // The process that started the list removes the cluster, after it has read the logs of a failure.
         leave: () => Promise.resolve(),
     };

@@ -1,8 +1,10 @@
-// The conformance tests on a cluster of the user. Only `make verify` runs them, and it asks first.
-import { conformance } from "../cluster/conformance.js";
+// The promises on a cluster of the user. Only `make verify` runs them, and it asks first.
+import { journey } from "../harness/pods/journey.js";
+import { promises } from "../pods/steps/promises.js";
 import { subjectOf, type ClusterTrial } from "./cluster.js";
 import { trialOfEnvironment } from "./list.js";
 import { clusterPlace } from "./place.js";
 
 const trial = trialOfEnvironment() as ClusterTrial;
-conformance(subjectOf(trial), "whole", clusterPlace(trial));
+const [subject, place] = [subjectOf(trial), clusterPlace(trial)];
+journey(subject, { place, steps: promises(subject, place) });

@@ -1,7 +1,7 @@
 // The tests of refusals for engines that have none of their own.
 import { test } from "vitest";
-import { changedByHand } from "../cluster/by-hand.js";
-import { openTrial } from "../cluster/trial.js";
+import { changedByHand } from "../harness/pods/by-hand.js";
+import { openTrial } from "../harness/pods/trial.js";
 import { subjectOf, type ClusterTrial } from "./cluster.js";
 import { trialOfEnvironment } from "./list.js";
 

@@ -1,5 +1,5 @@
 // Removes everything that a run created on a cluster: its namespaces, with all that is in them, and their disks.
-import { eventually, Namespace, type Kubectl } from "../cluster/kubernetes.js";
+import { eventually, Namespace, type Kubectl } from "../harness/pods/kubernetes.js";
 import { CLIENT_NAMESPACE } from "./client-pod.js";
 import { NAME } from "./subjects.js";
 import { Refusal, type Remedy } from "./verification.js";

@@ -1,5 +1,5 @@
 // The results of a list: vitest's own report, with the client's counts for each test.
-import { stepsOf, type Row, type Step } from "../cluster/conformance-record.js";
+import type { Writes } from "../harness/pods/writes.js";
 
 /** The fields of vitest's JSON report that are used here. */
 export interface Report {
@@ -13,7 +13,7 @@ export interface Report {
             /** In milliseconds. */
             readonly duration?: number;
             readonly failureMessages: readonly string[];
-            readonly meta: { readonly reason?: string };
+            readonly meta: { readonly reason?: string; readonly writes?: Writes };
         }[];
     }[];
 }
@@ -25,7 +25,7 @@ export interface Result {
     readonly seconds?: number;
     /** Why it was skipped. */
     readonly reason?: string;
-    readonly steps: readonly Step[];
+    readonly writes?: Writes;
 }
 
 /** All promises of a list. */
@@ -40,9 +40,8 @@ const OUTCOMES: Readonly<Record<string, Result["outcome"]>> = { passed: "kept", 
 
 /** The results of a list. A killed list has no report, so its only result is that it did not run to its end. */
 export function listResult(
-    list: { readonly title: string; readonly isSimulated?: boolean },
+    list: { readonly title: string },
     report: Report | undefined,
-    rows: readonly Row[],
 ): ListResult {
     const files = report?.testResults ?? [];
     const results = files
@@ -55,7 +54,7 @@ export function listResult(
                 outcome,
                 ...(isRun && duration !== undefined && { seconds: Math.round(duration / 1000) }),
                 ...(outcome === "skipped" && { reason: meta.reason! }),
-                steps: stepsOf(title, rows, list.isSimulated === true),
+                ...(meta.writes && { writes: meta.writes }),
             };
         });
     const failures = files.flatMap(({ message, assertionResults }) => [
@@ -67,7 +66,7 @@ export function listResult(
     return {
         title: list.title,
         results: isUnexplained
-            ? [...results, { promise: "the list runs to its end", outcome: "broken", steps: [] }]
+            ? [...results, { promise: "the list runs to its end", outcome: "broken" }]
             : results,
         failures,
     };

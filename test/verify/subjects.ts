@@ -3,9 +3,9 @@ import { engineOf } from "../../components/engines/index.js";
 import { versionOfImage } from "../../components/engines/image-version.js";
 import type { Report } from "../../components/pod/report.js";
 import type { EngineName } from "../../components/specification/spec.js";
-import type { Subject } from "../cluster/subject.js";
-import type { Namespace } from "../cluster/kubernetes.js";
-import * as tested from "../cluster/subjects.js";
+import type { Subject } from "../harness/pods/subject.js";
+import type { Namespace } from "../harness/pods/kubernetes.js";
+import * as tested from "../harness/pods/subjects.js";
 
 /** Name of the database. The names of all created resources contain it. */
 export const NAME = "quorum-verify";

@@ -6,9 +6,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import path from "node:path";
 import { createInterface } from "node:readline/promises";
 import { programDirectory } from "../../sandbox/places.js";
-import { commit } from "../runner/record.js";
-import type { Kubectl } from "../cluster/kubernetes.js";
-import { sleep } from "../cluster/workload.js";
+import { commit } from "../harness/runner/commit.js";
+import type { Kubectl } from "../harness/pods/kubernetes.js";
+import { sleep } from "../harness/pods/workload.js";
 import { gather } from "./evidence.js";
 import { End, runList } from "./list-run.js";
 import type { List, Trial } from "./list.js";
@@ -205,7 +205,6 @@ async function run(verification: Verification, end: AbortSignal): Promise<void> 
     const removed: Result = {
         promise: "everything is removed",
         outcome: isGone ? "kept" : "broken",
-        steps: [],
     };
     const total = counts([...results.flatMap(({ result }) => result.results), removed]);
     if (results.length > 0) say(`\nThe page with the results: ${page.file}`);

@@ -5,8 +5,8 @@ import path from "node:path";
 import { HELPER_IMAGES } from "../../sandbox/images/index.js";
 import { backendIn, preparePulumi } from "../../sandbox/pulumi/home.js";
 import { binary } from "../../sandbox/tools.js";
-import type { Kubectl } from "../cluster/kubernetes.js";
-import { Stack, type Runner } from "../cluster/stack.js";
+import type { Kubectl } from "../harness/pods/kubernetes.js";
+import { Stack, type Runner } from "../harness/pods/stack.js";
 
 /** Where the stack of a run is stored, and which CLI works on it. */
 export interface Workspace {

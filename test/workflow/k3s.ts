@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { eventually } from "../cluster/kubernetes.js";
+import { eventually } from "../harness/pods/kubernetes.js";
 import { ROOT } from "../lists.js";
 import { configure, type Terminal, type Type, typingIn } from "./terminal.js";
 

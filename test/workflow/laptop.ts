@@ -1,7 +1,7 @@
 // The README's commands for a laptop, and then a row that is not ASCII, a deleted primary, a backup and a restore (docs/backup.md).
 import assert from "node:assert/strict";
 import { vendorFacts } from "../../sandbox/images/vendor.js";
-import { eventually } from "../cluster/kubernetes.js";
+import { eventually } from "../harness/pods/kubernetes.js";
 import { configure, type Terminal, type Type, typingIn } from "./terminal.js";
 
 const SQL = {

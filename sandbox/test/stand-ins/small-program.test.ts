@@ -1,5 +1,5 @@
 // Test of a small program with Pulumi's CLI, its own Kubernetes provider, and the sandbox's stand-ins for the language host and the random
-// provider. No pod runs here; test/cluster has tests with pods.
+// provider. No pod runs here; test/harness/pods has tests with pods.
 
 import { execa } from "execa";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// The third answer of the status. test/faults/status.test.ts carries out remedies on real clusters.
+// The third answer of the status. test/pods/faults/status.test.ts carries out remedies on real clusters.
 import { expect, test } from "vitest";
 import { DAY, MINUTE } from "../../../components/pod/backup/time.js";
 import { A, after, ago, B, C, metadata, NOW, type Scene } from "./scene.js";

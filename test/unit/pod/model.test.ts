@@ -7,7 +7,7 @@ import { createRequire } from "node:module";
 import path from "node:path";
 import { compileFunction } from "node:vm";
 import { expect, test } from "vitest";
-import { IS_LONG } from "../../long.js";
+import { IS_LONG } from "../../harness/depth.js";
 import * as subject from "./model/subject.js";
 import { type Faults, randomFrom, type Subject, World } from "./model/world.js";
 

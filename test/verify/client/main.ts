@@ -2,17 +2,17 @@
 // line of JSON. It runs in the cluster because private nodes cannot be reached from elsewhere. Besides, failures of the network outside
 // would count as failures of the database.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { clientOf as mongodbClient } from "../../cluster/mongodb-client.js";
-import { mysqlClient } from "../../cluster/mysql-client.js";
-import { postgresqlClient } from "../../cluster/postgresql-client.js";
-import { simulatorSqlClient } from "../../cluster/simulator-client.js";
+import { clientOf as mongodbClient } from "../../harness/pods/mongodb-client.js";
+import { mysqlClient } from "../../harness/pods/mysql-client.js";
+import { postgresqlClient } from "../../harness/pods/postgresql-client.js";
+import { simulatorSqlClient } from "../../harness/pods/simulator-client.js";
 import {
     countingHere,
     sleep,
     Workload,
     type EngineClient,
     type Hosts,
-} from "../../cluster/workload.js";
+} from "../../harness/pods/workload.js";
 
 /** The database and the login. They are in a file, because every user of a machine can read arguments. */
 export interface ClientSettings {
@@ -48,7 +48,7 @@ const CLIENTS: Readonly<
 export type Question =
     | { readonly ask: "prepare" | "ids"; readonly host: string }
     | { readonly ask: "write"; readonly host: string; readonly id: number }
-    /** Writes until the file `<name>.stop` exists and a write has succeeded after that. Then it leaves its answer as `<name>.json`. */
+    /** Writes all the time. It answers the files `<name>/1.lap`, `<name>/2.lap` and so on with `1.json`, and ends after a file `.stop`. */
     | {
           readonly ask: "load";
           readonly name: string;
@@ -73,10 +73,15 @@ async function load(
     let id = firstId;
     const workload = Workload.start(client, hosts, () => id++);
     writeFileSync(`${name}.began`, "");
-    while (!existsSync(`${name}.stop`)) await sleep(100);
-    const report = workload.resumed(resumeSeconds).then(() => workload.stop());
-    writeFileSync(`${name}.part`, JSON.stringify(await answerOf(report)));
-    renameSync(`${name}.part`, `${name}.json`);
+    for (let number = 1; ; number++) {
+        const file = `${name}/${number}`;
+        while (!existsSync(`${file}.lap`) && !existsSync(`${file}.stop`)) await sleep(100);
+        const isLast = existsSync(`${file}.stop`);
+        const report = isLast ? workload.stop() : workload.lap(resumeSeconds);
+        writeFileSync(`${file}.part`, JSON.stringify(await answerOf(report)));
+        renameSync(`${file}.part`, `${file}.json`);
+        if (isLast) return;
+    }
 }
 
 async function answer(question: Question): Promise<unknown> {

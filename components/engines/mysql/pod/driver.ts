@@ -1,5 +1,5 @@
 // The driver mysql2, as all of Quorum's sessions use it. It encodes statements in the character set of its options, whatever a statement
-// sets on the server: Quorum sends names and programs as the bytes that the server stores. test/engines/mysql-sessions.test.ts checks that.
+// sets on the server: Quorum sends names and programs as the bytes that the server stores. test/servers/mysql/sessions.test.ts checks that.
 
 import { type Connection, type ConnectionOptions, createConnection } from "mysql2";
 import type { Socket } from "node:net";

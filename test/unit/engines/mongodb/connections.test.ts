@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { sender } from "../../../../components/engines/mongodb/pod/connections.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
-import { CommandFailure, wireServer } from "../../mongodb-wire.js";
+import { CommandFailure, wireServer } from "./wire.js";
 import { ORDERS, Scene } from "../../pod/scene.js";
 
 /** The port is fixed, so the member has an address of its own in the loopback network: its name is that address's first number. */

@@ -1,4 +1,4 @@
-// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/engines shows that real servers accept
+// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/pods/engines shows that real servers accept
 // the statements.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
@@ -15,7 +15,7 @@ import {
 import { NETWORK, SESSION, type Sql } from "../../../../components/engines/mysql/pod/connection.js";
 import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
-import { PROTOCOLS, RogueServer } from "../../../cluster/rogue-server.js";
+import { PROTOCOLS, RogueServer } from "../../../harness/pods/rogue-server.js";
 import { GIB, ID } from "./given.js";
 import { MysqlScene } from "./scene.js";
 

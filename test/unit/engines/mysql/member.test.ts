@@ -1,4 +1,4 @@
-// The start, the stop and the report of a member, with imitated servers and tools. test/engines/mysql-member.test.ts has a real server.
+// The start, the stop and the report of a member, with imitated servers and tools. test/servers/mysql/member.test.ts has a real server.
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
 import { inspect } from "../../../../components/engines/mysql/pod/agent/problems.js";

@@ -9,7 +9,7 @@ import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { decideInGroup } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
-import { IS_LONG } from "../../../long.js";
+import { IS_LONG } from "../../../harness/depth.js";
 import { asyncModel, asyncWorld, tellToStop } from "./async-model.js";
 import { exhaust, NO_WAY_BACK, type Result, wander } from "./explore.js";
 import { groupModel, type GroupStart, groupWorld } from "./group-model.js";

@@ -1,4 +1,4 @@
-// The settings that MySQL's stored data depends on. test/migration/mysql/settings.test.ts shows their effect on real servers.
+// The settings that MySQL's stored data depends on. test/servers/migration/mysql/settings.test.ts shows their effect on real servers.
 import { expect, test } from "vitest";
 import { refuseOtherKind } from "../../../../components/pod/backup/origin.js";
 import type { Task } from "../../../../components/pod/backup/task.js";

@@ -1,5 +1,5 @@
 // Agents beside the imitated cluster, each with a disk of its own. PostgreSQL's programs are imitated, too: they print what the files of
-// that disk contain. test/migration/postgresql/position.test.ts runs the originals.
+// that disk contain. test/servers/migration/postgresql/position.test.ts runs the originals.
 import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { agentVerbs } from "../../../../components/engines/postgresql/pod/agent/verbs.js";

@@ -1,4 +1,4 @@
-// The database of the model: the simplest one that keeps its data on several members. It notes each promise that is broken. test/engines
+// The database of the model: the simplest one that keeps its data on several members. It notes each promise that is broken. test/pods/engines
 // shows on pods what real engines do behind the verbs.
 import type { Markers } from "../../../../components/pod/agent/member.js";
 

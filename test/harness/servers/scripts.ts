@@ -1,0 +1,119 @@
+// Runs the containers of a cluster's jobs and members from their plans, with the images, the mounts and the environment of their pods.
+import { readText } from "../../../components/engines/bundle.js";
+import { jobContainers, type JobName } from "../../../components/engines/containers.js";
+import {
+    type ContainerPlan,
+    type JobPart,
+    KINE_DATABASE,
+    KINE_USER,
+} from "../../../components/engines/engine.js";
+import { clusterEnvironment } from "../../../components/engines/shared.js";
+import { objectNames } from "../../../components/plan/names.js";
+import { PATHS } from "../../../components/pod/paths.js";
+import type { KinePlan, UpgradeCheckPlan } from "../../../components/pod/plans.js";
+import { annotationsOf } from "../../../components/pod/record.js";
+import { recipeFor } from "../../../sandbox/images/index.js";
+import { node } from "../../../sandbox/images/node.js";
+import type { Container, Ending } from "./container.js";
+import type { LocalCluster } from "./pods.js";
+
+/** Path in the container -> folder of this machine. */
+type Mounts = Readonly<Record<string, string>>;
+
+/** The time limit of a job's waits, in seconds. */
+const TIMEOUT = 30;
+
+export class Scripts {
+    public readonly facts;
+    private readonly mounts: Mounts;
+
+    public constructor(private readonly cluster: LocalCluster) {
+        const { bench, engine, spec } = cluster;
+        this.facts = cluster.facts;
+        const passwords = engine.credentials.map(({ key }): [string, string] => [
+            key,
+            cluster.password(key.replace("-password", "")),
+        ]);
+        this.mounts = {
+            ...cluster.files,
+            [PATHS.certificates]: cluster.certificates,
+            [PATHS.credentials]: bench.newFolder(Object.fromEntries(passwords)),
+            [PATHS.kinePassword]: bench.newFolder({ password: "of-kine-Aa1" }),
+        };
+        const { name } = this.facts.first;
+        bench.api.put(`${spec.namespace}/endpointslices/${objectNames(spec).record}`, {
+            metadata: {
+                resourceVersion: "1",
+                annotations: annotationsOf({ clusterId: "1", primary: name, first: name }),
+            },
+        });
+    }
+
+    /** Starts a container: in the image of Node.js if it has a program, and otherwise in the engine's, with the client pod's variables. */
+    public async start(
+        { command, env, program }: Pick<ContainerPlan, "command" | "env" | "program">,
+        mounts: Mounts = {},
+    ): Promise<Container> {
+        const { bench, engine, address } = this.cluster;
+        const api = await bench.apiAccess();
+        return bench.start({
+            image: program ? node : recipeFor(engine.name)!,
+            command,
+            mounts: {
+                ...this.mounts,
+                ...api.mounts,
+                ...(program && this.cluster.programMounts(program)),
+                ...mounts,
+            },
+            env: {
+                ...clusterEnvironment(this.facts),
+                ...(!program && engine.client(this.facts).env),
+                ...api.env,
+                QUORUM_POD_IP: address,
+                ...env,
+            },
+        });
+    }
+
+    public async run(...args: Parameters<Scripts["start"]>): Promise<Ending> {
+        return (await this.start(...args)).ended;
+    }
+
+    /** Starts the containers of a pod, such as those of `memberContainers`. They share their scratch directories, which `mounts` may replace. */
+    public startPod(plans: readonly ContainerPlan[], mounts: Mounts = {}): Promise<Container[]> {
+        const paths = plans
+            .flatMap(({ scratch = {} }) => Object.values(scratch))
+            .map((each) => (typeof each === "string" ? each : each.path));
+        const scratch = Object.fromEntries(
+            [...new Set(paths)].map((path) => [path, this.cluster.bench.newFolder()]),
+        );
+        return Promise.all(plans.map((plan) => this.start(plan, { ...scratch, ...mounts })));
+    }
+
+    /** Runs a job to its end. `plan` is its plan without the engine's part. */
+    public async job(name: JobName, part: JobPart, plan: object = {}): Promise<Ending> {
+        const whole = { timeout: TIMEOUT, ...plan };
+        const plans = jobContainers(this.cluster.engine, this.facts, name, part, whole);
+        const [program, tools] = await this.startPod(plans);
+        return program!.ended.finally(tools?.kill);
+    }
+
+    /** The check before members are restarted. `own` changes the engine's part of its plan. */
+    public upgradeCheck(own: object = {}): Promise<Ending> {
+        const part = this.cluster.engine.upgradeCheck(this.facts);
+        const plan: Partial<UpgradeCheckPlan> = { mayBeAway: [] };
+        const changed = { ...part, own: { ...(part.own as object), ...own } };
+        return this.job("upgrade-check", changed, plan);
+    }
+
+    /** The job that creates Kine's database. */
+    public kineJob(): Promise<Ending> {
+        const { database, schema } = this.cluster.engine.kine!;
+        const plan: Partial<KinePlan> = {
+            database: KINE_DATABASE,
+            user: KINE_USER,
+            schema: readText(schema),
+        };
+        return this.job("kine", database(this.facts), plan);
+    }
+}
