@@ -1,6 +1,6 @@
 // `npm run changes:table`: writes docs/configuration.md, docs/changes.md and docs/stack-schema.json from the schema and the change rules,
 // docs/commands.md from the command, the dashboard of the add-on monitoring, docs/benchmarks.md and docs/conformance.md from their records,
-// docs/messages.md from the source, and the README's picture.
+// and the README's picture.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { format, resolveConfig } from "prettier";
@@ -11,7 +11,6 @@ import { stackSchema } from "../test/unit/specification/stack-schema.js";
 import { commandsPage } from "./commands-page.js";
 import { wholeDashboard } from "./dashboard.js";
 import { PICTURE, picture } from "./picture.mjs";
-import { messagesPage, readEntries } from "./messages/page.js";
 
 const ROOT = path.resolve(import.meta.dirname, "..");
 
@@ -30,5 +29,3 @@ await write(
 );
 await writePage(SECTIONS);
 writeFileSync(path.join(ROOT, PICTURE), picture());
-// Prettier would need seconds for this page, in each run of its test too.
-writeFileSync(path.join(ROOT, "docs/messages.md"), messagesPage(readEntries(ROOT).entries));
