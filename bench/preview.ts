@@ -83,7 +83,7 @@ export const preview: Section = {
     includes: [
         "The figure is the processor time of the program's own process in a preview, without the CLI and providers. Both programs are JavaScript, and run against the tests' engine.",
         "Quorum: the packed package plans new databases of three MySQL members. The component looks at a real API server.",
-        "Hand-written: the same resources with the same inputs, but no checks and no dependencies between them. Unlike Quorum, it pays for the stack traces that Pulumi's SDK takes for every property.",
+        "Hand-written: the same resources with the same inputs, but no checks and no dependencies between them.",
     ],
     run: async (options, atEnd) => {
         const folder = mkdtempSync(join(tmpdir(), "quorum-bench-"));

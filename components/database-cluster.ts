@@ -6,7 +6,6 @@ import type { Problem } from "./specification/problems";
 import { Refusal } from "./specification/refusal";
 import { type CompleteSpec, SPEC_KEYS } from "./specification/spec";
 import { inArguments, type Wording } from "./specification/wording";
-import { skipUnreadStacks } from "./running/stack-traces";
 import { beforeDeletions } from "./running/update";
 import { acceptSpec } from "./rules/accept";
 import { checkClusters, checkComponentName } from "./rules/component";
@@ -104,7 +103,6 @@ export class DatabaseCluster extends pulumi.ComponentResource {
         opts: pulumi.ComponentResourceOptions = {},
     ) {
         const { keys, wording, spec } = checkArguments(name, args, opts);
-        skipUnreadStacks();
         declareDatabase({ spec, wording });
         const kubernetes = args.kubernetes ?? inheritedPlatform(name, opts);
         // The resources behind outputs are dependencies too, so that they are deleted after the database.
