@@ -1,11 +1,11 @@
 // A model of servers with asynchronous replication, for the agent's real decisions. world.ts lists its assumptions. The membership job
 // follows jobs/async.ts: it moves leadership, and replaces a primary that has lost its disk. A primary that is told to stop hands over by itself.
-import type { decideAsync } from "../../../../components/engines/mysql/pod/agent/decide/async.js";
-import type { Server } from "../../../../components/engines/mysql/pod/state.js";
-import type { Step } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
-import type { Changes, ClusterRecord } from "../../../../components/pod/record.js";
+import { decideAsync } from "../../../components/engines/mysql/pod/agent/decide/async.js";
+import type { Server } from "../../../components/engines/mysql/pod/state.js";
+import type { Step } from "../../../components/engines/mysql/pod/agent/decide/steps.js";
+import type { Changes, ClusterRecord } from "../../../components/pod/record.js";
 import type { Model, Move } from "./explore.js";
-import { CHANNEL } from "./given.js";
+import { CHANNEL } from "../../unit/engines/mysql/given.js";
 import {
     Agents,
     endProcess,
@@ -201,73 +201,72 @@ function serverMoves(world: AsyncWorld, member: AsyncMember): Move<AsyncWorld>[]
     return moves;
 }
 
-export function asyncModel(decide: typeof decideAsync): Model<AsyncWorld> {
-    const agents = new Agents<AsyncMember, AsyncWorld>({
-        decide: (world, member, seen) =>
-            decide(
-                { ...seen, isStopping: member.isStopping, own: server(world, member) },
-                member.memory,
-            ),
-        serverOf: server,
-        mayBeUnaware: () => false,
-        perform,
-        // The server starts read-only. Its agent, a lost disk or a copy may have ended its replication.
-        kill: (_, member) => {
-            endProcess(member);
-            Object.assign(member, {
-                isReadOnly: true,
-                source: "",
-                replicates: false,
-                isStopping: false,
-            });
-        },
-    });
-    return {
-        copy: (world) => ({ ...world, members: world.members.map((member) => ({ ...member })) }),
-        key: (world) =>
-            world.members
-                .map(
-                    (m) =>
-                        `${keyOfMember(m)},${+m.isReadOnly}${+m.replicates}${+m.isStopping}${m.source}`,
-                )
-                .join(" ") +
-            ` ${idOf(world.record)} ${idOf(lateChanges(world))} ${world.acknowledged} ${world.job}`,
-        moves: (world) => [
-            ...jobMoves(world),
-            ...handoverMoves(world),
-            ...world.members.flatMap((member) => [
-                ...agents.moves(world, member),
-                ...serverMoves(world, member),
-            ]),
-        ],
-        broken: ({ members, acknowledged }) => {
-            const primaries = members.filter(({ isReadOnly }) => !isReadOnly);
-            if (primaries.length > 1) return TWO_PRIMARIES;
-            return primaries.every(({ log }) => hasAll(log, acknowledged)) ? undefined : LOST_WRITE;
-        },
-        heal: (world) => {
-            agents.mend(world);
-            for (const member of world.members)
-                Object.assign(member, { log: replicate(world, member), isStopping: false });
-            jobMoves(world)
-                .find(({ isFault }) => !isFault)
-                ?.make(world);
-            agents.runAll(world);
-        },
-        isWhole: ({ members, record, acknowledged, job }) =>
-            job === "none" &&
-            record.address === record.primary &&
-            record.handover + record.preferred === "" &&
-            members.every(
-                ({ name, log, isReadOnly, source, replicates }) =>
-                    record.members.includes(name) &&
-                    hasAll(log, acknowledged) &&
-                    (name === record.primary
-                        ? !isReadOnly && source === ""
-                        : source === record.primary && replicates),
-            ),
-    };
-}
+const agents = new Agents<AsyncMember, AsyncWorld>({
+    decide: (world, member, seen) =>
+        decideAsync(
+            { ...seen, isStopping: member.isStopping, own: server(world, member) },
+            member.memory,
+        ),
+    serverOf: server,
+    mayBeUnaware: () => false,
+    perform,
+    // The server starts read-only. Its agent, a lost disk or a copy may have ended its replication.
+    kill: (_, member) => {
+        endProcess(member);
+        Object.assign(member, {
+            isReadOnly: true,
+            source: "",
+            replicates: false,
+            isStopping: false,
+        });
+    },
+});
+
+export const MODEL: Model<AsyncWorld> = {
+    copy: (world) => ({ ...world, members: world.members.map((member) => ({ ...member })) }),
+    key: (world) =>
+        world.members
+            .map(
+                (m) =>
+                    `${keyOfMember(m)},${+m.isReadOnly}${+m.replicates}${+m.isStopping}${m.source}`,
+            )
+            .join(" ") +
+        ` ${idOf(world.record)} ${idOf(lateChanges(world))} ${world.acknowledged} ${world.job}`,
+    moves: (world) => [
+        ...jobMoves(world),
+        ...handoverMoves(world),
+        ...world.members.flatMap((member) => [
+            ...agents.moves(world, member),
+            ...serverMoves(world, member),
+        ]),
+    ],
+    broken: ({ members, acknowledged }) => {
+        const primaries = members.filter(({ isReadOnly }) => !isReadOnly);
+        if (primaries.length > 1) return TWO_PRIMARIES;
+        return primaries.every(({ log }) => hasAll(log, acknowledged)) ? undefined : LOST_WRITE;
+    },
+    heal: (world) => {
+        agents.mend(world);
+        for (const member of world.members)
+            Object.assign(member, { log: replicate(world, member), isStopping: false });
+        jobMoves(world)
+            .find(({ isFault }) => !isFault)
+            ?.make(world);
+        agents.runAll(world);
+    },
+    isWhole: ({ members, record, acknowledged, job }) =>
+        job === "none" &&
+        record.address === record.primary &&
+        record.handover + record.preferred === "" &&
+        members.every(
+            ({ name, log, isReadOnly, source, replicates }) =>
+                record.members.includes(name) &&
+                hasAll(log, acknowledged) &&
+                (name === record.primary
+                    ? !isReadOnly && source === ""
+                    : source === record.primary && replicates),
+        ),
+};
 
 /** A running cluster whose primary is `a`. The arguments have names of members, a letter each. */
 export const asyncWorld = (members: string, newcomers = "", isYoung = false): AsyncWorld => ({

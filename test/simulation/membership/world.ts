@@ -1,18 +1,26 @@
 // One history of a cluster: its updates, jobs, pods and faults. The real procedure, admission and turns run in it. The model lets one action
 // of one process happen at a time, in an order that depends on a seed.
-import type { DataVerbs } from "../../../../components/pod/agent/verbs.js";
-import type { MembershipJob, MembershipVerbs } from "../../../../components/pod/jobs/verbs.js";
-import type { Request, Response } from "../../../../components/pod/kubernetes.js";
-import { messageOf } from "../../../../components/pod/log.js";
-import { PATHS } from "../../../../components/pod/paths.js";
-import type { ClusterRecord } from "../../../../components/pod/record.js";
-import { TestApi } from "../api.js";
-import { membershipPlan, ORDERS } from "../scene.js";
+import { awaitAdmission } from "../../../components/pod/agent/admission.js";
+import { Member } from "../../../components/pod/agent/member.js";
+import { awaitTurn } from "../../../components/pod/agent/turns.js";
+import type { DataVerbs } from "../../../components/pod/agent/verbs.js";
+import { Job } from "../../../components/pod/jobs/job.js";
+import { runMembership } from "../../../components/pod/jobs/procedure.js";
+import type { MembershipJob, MembershipVerbs } from "../../../components/pod/jobs/verbs.js";
+import type { Request, Response } from "../../../components/pod/kubernetes.js";
+import { messageOf } from "../../../components/pod/log.js";
+import { PATHS } from "../../../components/pod/paths.js";
+import { Pod } from "../../../components/pod/pod.js";
+import type { ClusterRecord } from "../../../components/pod/record.js";
+import { TestApi } from "../../unit/pod/api.js";
+import { membershipPlan, ORDERS } from "../../unit/pod/scene.js";
+import type { History } from "../driver/history.js";
+import type { Random } from "../driver/random.js";
 import { Actor, SLEEP } from "./actor.js";
 import { Database, Disk } from "./database.js";
-import type * as code from "./subject.js";
 
-export type Subject = typeof code;
+/** The planned members of each update. */
+export type Updates = readonly (readonly string[])[];
 
 /** The faults in a history, each as a share of all steps. */
 export interface Faults {
@@ -37,26 +45,18 @@ const QUIET: Faults = { job: 0, crash: 0, stop: 0, disk: 0, api: 0 };
 /** The steps after which a job that waits in vain reaches its deadline, and after which any other one counts as stuck. */
 const STEPS = { inVain: 500, stuck: 5000 };
 
-/** Random numbers from 0 to 1, which are the same for the same seed (mulberry32). */
-export function randomFrom(seed: number): () => number {
-    let state = seed;
-    return () => {
-        state = (state + 0x6d2b79f5) | 0;
-        let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-        mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-        return ((mixed ^ (mixed >>> 14)) >>> 0) / 4294967296;
-    };
-}
+/** Two to four updates, each with some of five members. */
+const randomUpdates = (random: Random): Updates =>
+    Array.from({ length: random.between(2, 4) }, () => {
+        const members = ["a", "b", "c", "d", "e"].filter(() => random.chance(0.55));
+        return members.length > 0 ? members : ["a"];
+    });
 
 export class World {
-    public readonly trace: string[] = [];
-    public readonly counts = { updates: 0, steps: 0, turns: 0 };
-    private readonly database = new Database();
-    /** The promises that were broken. */
-    public readonly violations = this.database.violations;
+    private readonly database: Database;
     private readonly api = new TestApi();
     private record: ClusterRecord = this.api.record;
-    private readonly random: () => number;
+    private readonly random: Random;
     private faults = QUIET;
     private jobs: Actor[] = [];
     /** Member -> the process that admits it, or that waits for its turn. */
@@ -67,20 +67,20 @@ export class World {
     private isKnown = false;
 
     public constructor(
-        private readonly subject: Subject,
-        seed: number,
+        private readonly history: History,
         private readonly planned: Faults,
     ) {
-        this.random = randomFrom(seed);
+        this.random = history.random;
+        this.database = new Database(history);
     }
 
     /** Runs the updates in order, each until it succeeds or the next one begins. The last one has no faults. */
-    public async run(updates: readonly (readonly string[])[]): Promise<void> {
+    public async run(updates = randomUpdates(this.random)): Promise<void> {
         for (const [at, members] of updates.entries()) {
             const isLast = at === updates.length - 1;
             this.faults = isLast ? QUIET : this.planned;
             while (!(await this.pulumiUp(members, isLast))) {
-                if (this.random() < 0.5) break;
+                if (this.random.chance(0.5)) break;
             }
         }
         if (!this.planned.lastDisk) this.compare(updates.at(-1)!);
@@ -88,8 +88,8 @@ export class World {
 
     /** Acts like Pulumi: writes the plan into the record, creates pods, runs the job, and deletes removed members after its success. */
     private async pulumiUp(members: readonly string[], isLast: boolean): Promise<boolean> {
-        this.trace.push(`pulumi up ${members.join()}`);
-        this.counts.updates += 1;
+        this.history.note(`pulumi up ${members.join()}`);
+        this.history.count("updates");
         this.api.setRecord({ plan: members.join("+") });
         this.record = this.api.record;
         for (const member of members) if (!this.database.servers.has(member)) this.create(member);
@@ -100,14 +100,14 @@ export class World {
             await this.rest();
             if (job.hasEnded) break;
             if (steps > (waitsInVain ? STEPS.inVain : STEPS.stuck)) {
-                if (!waitsInVain) this.violations.push(`${job.name} does not come to its end`);
+                if (!waitsInVain) this.history.fail(`${job.name} does not come to its end`);
                 job.kill();
                 return isLast || !waitsInVain;
             }
-            if (this.random() < this.faults.job) {
-                const dies = this.random() < 0.5;
-                this.trace.push(`${job.name} ${dies ? "dies" : "is left behind"}`);
-                if (dies && this.random() < 0.5) job.act(true);
+            if (this.random.chance(this.faults.job)) {
+                const dies = this.random.chance(0.5);
+                this.history.note(`${job.name} ${dies ? "dies" : "is left behind"}`);
+                if (dies && this.random.chance(0.5)) job.act(true);
                 if (dies) job.kill();
                 return false;
             }
@@ -116,7 +116,7 @@ export class World {
             this.step();
         }
         if (job.failure === undefined) this.deleteOthers(members);
-        else if (isLast) this.violations.push(`${job.name} fails: ${messageOf(job.failure)}`);
+        else if (isLast) this.history.fail(`${job.name} fails: ${messageOf(job.failure)}`);
         return isLast || job.failure === undefined;
     }
 
@@ -135,9 +135,10 @@ export class World {
             if (actor.action!.label === SLEEP) actor.asleepSince ??= record.version;
         }
         const awake = actors.filter(({ asleepSince }) => asleepSince !== record.version);
-        const actor = this.oneOf(awake.length > 0 ? awake : actors)!;
-        this.counts.steps += 1;
-        if (actor.action!.label !== SLEEP) this.trace.push(`${actor.name}: ${actor.action!.label}`);
+        const actor = this.random.oneOf(awake.length > 0 ? awake : actors)!;
+        this.history.count("steps");
+        if (actor.action!.label !== SLEEP)
+            this.history.note(`${actor.name}: ${actor.action!.label}`);
         actor.act();
         for (const [member, hasStopped] of this.inTurn) {
             const isBack = hasStopped && this.database.isWhole(member);
@@ -145,19 +146,15 @@ export class World {
         }
     }
 
-    private oneOf<T>(all: readonly T[]): T | undefined {
-        return all[Math.floor(this.random() * all.length)];
-    }
-
     private disturb(): void {
         const { database, faults } = this;
         const strikes = (share: number) =>
-            this.random() < share ? this.oneOf([...database.servers.keys()]) : undefined;
+            this.random.chance(share) ? this.random.oneOf([...database.servers.keys()]) : undefined;
         const [crashed, stopped, emptied] = [faults.crash, faults.stop, faults.disk].map(strikes);
         if (stopped !== undefined) this.tellToStop(stopped);
         if (crashed !== undefined) {
             const agent = this.agents.get(crashed);
-            if (agent?.action && this.random() < 0.5) agent.act(true);
+            if (agent?.action && this.random.chance(0.5)) agent.act(true);
             this.restart(crashed, "crashes");
         }
         if (emptied === undefined) return;
@@ -173,11 +170,11 @@ export class World {
     // --- pods ---------------------------------------------------------------------------------------------------------------------------
 
     private podOf(actor: Actor) {
-        return new this.subject.Pod({
+        return new Pod({
             cluster: ORDERS,
             paths: PATHS,
-            // No wait reaches its time limit.
-            clock: { now: () => 0, sleep: () => actor.do(SLEEP, () => undefined) },
+            // A sleep is an action like any other, so the time stands still and no wait reaches its limit.
+            clock: { now: this.history.clock.now, sleep: () => actor.do(SLEEP, () => undefined) },
             log: () => undefined,
             local: (request) => {
                 const label = `${request.method} ${request.name} ${JSON.stringify(request.patch ?? "")}`;
@@ -190,7 +187,7 @@ export class World {
     private memberOf(actor: Actor) {
         const plan = { member: actor.name, role: "", zone: "", disk: "", graceSeconds: 0, own: {} };
         const { disk } = this.database.servers.get(actor.name)!;
-        return new this.subject.Member(this.podOf(actor), plan, "", disk, new Disk());
+        return new Member(this.podOf(actor), plan, "", disk, new Disk());
     }
 
     private create(member: string): void {
@@ -213,7 +210,7 @@ export class World {
                 }),
         };
         const start = async () => {
-            const { forms } = await this.subject.awaitAdmission(this.memberOf(actor), verbs);
+            const { forms } = await awaitAdmission(this.memberOf(actor), verbs);
             await actor.do("start", () => this.database.start(member, forms));
         };
         this.agents.set(member, actor.start(start()));
@@ -226,24 +223,24 @@ export class World {
         const takingPart = () => actor.do("who takes part?", () => this.database.whole);
         const stop = async () => {
             member.noteStopping();
-            if ((await this.subject.awaitTurn(member, { takingPart })) === "has it") {
+            if ((await awaitTurn(member, { takingPart })) === "has it") {
                 const others = [...this.inTurn.keys()].filter((other) => other !== name);
                 if (others.length > 0) {
-                    this.violations.push(`${name} takes the turn while ${others.join()} has it`);
+                    this.history.fail(`${name} takes the turn while ${others.join()} has it`);
                 }
                 this.inTurn.set(name, false);
-                this.counts.turns += 1;
+                this.history.count("turns");
             }
             await actor.do("stop", () => this.restart(name, "has stopped"));
         };
-        this.trace.push(`${name} is told to stop`);
+        this.history.note(`${name} is told to stop`);
         this.agents.set(name, actor.start(stop()));
     }
 
     private restart(member: string, why: string): void {
         const server = this.database.servers.get(member);
         if (!server) return;
-        this.trace.push(`${member} ${why}`);
+        this.history.note(`${member} ${why}`);
         this.agents.get(member)?.kill();
         if (this.inTurn.has(member)) this.inTurn.set(member, true);
         if (server.isClaimDeleted) server.disk = new Disk();
@@ -254,11 +251,11 @@ export class World {
     private deleteOthers(members: readonly string[]): void {
         for (const member of this.database.servers.keys()) {
             if (members.includes(member)) continue;
-            this.trace.push(`${member} is deleted`);
+            this.history.note(`${member} is deleted`);
             this.agents.get(member)?.kill();
             this.database.servers.delete(member);
             if (this.database.inside.has(member)) {
-                this.violations.push(`${member} is deleted while it takes part`);
+                this.history.fail(`${member} is deleted while it takes part`);
             }
         }
     }
@@ -270,9 +267,9 @@ export class World {
         const mayLeave = [...new Set([...this.record.members, ...this.database.servers.keys()])];
         const changes = { members, forms: members[0]!, mayLeave, deletesClaims: true };
         const update = { field: "plan", value: members.join("+") } as const;
-        const job = new this.subject.Job(this.podOf(actor), membershipPlan({}, changes), update);
+        const job = new Job(this.podOf(actor), membershipPlan({}, changes), update);
         this.jobs = [...this.jobs.filter(({ hasEnded }) => !hasEnded), actor];
-        return actor.start(this.subject.runMembership(job, this.verbsOf(actor, job)));
+        return actor.start(runMembership(job, this.verbsOf(actor, job)));
     }
 
     private verbsOf(actor: Actor, job: MembershipJob): MembershipVerbs {
@@ -311,9 +308,9 @@ export class World {
     // --- the API server -----------------------------------------------------------------------------------------------------------------
 
     private unreliably(request: Request): Response {
-        const isAway = this.random() < this.faults.api;
+        const isAway = this.random.chance(this.faults.api);
         // The API server may have carried out the request although it does not answer.
-        const response = isAway && this.random() < 0.5 ? undefined : this.answer(request);
+        const response = isAway && this.random.chance(0.5) ? undefined : this.answer(request);
         if (isAway) throw new Error("the API server does not answer");
         return response!;
     }
@@ -329,7 +326,7 @@ export class World {
         if (kind === "persistentvolumeclaims") {
             const server = this.database.servers.get(name);
             if (this.database.inside.has(name) || server?.runs) {
-                this.violations.push(`the claim of ${name} is deleted while it takes part`);
+                this.history.fail(`the claim of ${name} is deleted while it takes part`);
             }
             if (server) server.isClaimDeleted = true;
             this.checkData();
@@ -339,7 +336,7 @@ export class World {
         const { clusterId } = this.record;
         this.record = this.api.record;
         if (clusterId && clusterId !== this.record.clusterId) {
-            this.violations.push(`the record's cluster ${clusterId} became another one`);
+            this.history.fail(`the record's cluster ${clusterId} became another one`);
         }
         return response;
     }
@@ -349,7 +346,7 @@ export class World {
     /** Applications write as soon as the record has a cluster. */
     private checkData(): void {
         if (this.record.clusterId && !this.database.hasData) {
-            this.violations.push("no disk has the data any more");
+            this.history.fail("no disk has the data any more");
         }
     }
 
@@ -364,9 +361,9 @@ export class World {
         for (const [what, members] of Object.entries(found)) {
             const names = sorted(members);
             if (names !== sorted(planned))
-                this.violations.push(`${what}: ${names}, planned: ${sorted(planned)}`);
+                this.history.fail(`${what}: ${names}, planned: ${sorted(planned)}`);
         }
         const returning = sorted(Object.keys(record.returning));
-        if (returning !== "") this.violations.push(`still returning: ${returning}`);
+        if (returning !== "") this.history.fail(`still returning: ${returning}`);
     }
 }

@@ -6,24 +6,24 @@
 // - A step for a server is not taken if that server has restarted since the decision (rounds.ts checks that).
 // - The API server refuses a write if the record has changed. A write that changes nothing keeps the version, as in Kubernetes.
 // - A disk is lost only while another member has every acknowledged transaction.
-// Removal, retirement, full disks and passwords are not in the models. group.test.ts and async.test.ts have their rules.
+// Removal, retirement, full disks and passwords are not in the models. The tests in test/unit/engines/mysql have their rules.
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterRecord } from "../../../../components/pod/record.js";
+import type { ClusterRecord } from "../../../components/pod/record.js";
 import type {
     Marker,
     Memory,
     Seen,
-} from "../../../../components/engines/mysql/pod/agent/decide/seen.js";
-import type { Server } from "../../../../components/engines/mysql/pod/state.js";
+} from "../../../components/engines/mysql/pod/agent/decide/seen.js";
+import type { Server } from "../../../components/engines/mysql/pod/state.js";
 import {
     type Decision,
     NEEDS_SURVEY,
     type Outcome,
     type Step,
-} from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
-import type { Transactions } from "../../../../components/engines/mysql/pod/transactions.js";
+} from "../../../components/engines/mysql/pod/agent/decide/steps.js";
+import type { Transactions } from "../../../components/engines/mysql/pod/transactions.js";
 import type { Move } from "./explore.js";
-import { ID, RECORD, SEEN, SERVER } from "./given.js";
+import { ID, RECORD, SEEN, SERVER } from "../../unit/engines/mysql/given.js";
 
 export const TWO_PRIMARIES = "two primaries acknowledge writes";
 export const LOST_WRITE = "a primary lacks an acknowledged transaction";

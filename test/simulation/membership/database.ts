@@ -1,6 +1,7 @@
-// The database of the model: the simplest one that keeps its data on several members. It notes each promise that is broken. test/pods/engines
-// shows on pods what real engines do behind the verbs.
-import type { Markers } from "../../../../components/pod/agent/member.js";
+// The database of the model: the simplest one that keeps its data on several members. It reports each promise that is broken. The journeys
+// show on pods what real engines do behind the verbs.
+import type { Markers } from "../../../components/pod/agent/member.js";
+import type { History } from "../driver/history.js";
 
 export class Disk implements Markers {
     /** The cluster whose data is on the disk. */
@@ -21,12 +22,13 @@ export interface Server {
 }
 
 export class Database {
-    public readonly violations: string[] = [];
     /** Each member that has a pod. */
     public readonly servers = new Map<string, Server>();
     /** The members that take part, whether they run or not. */
     public readonly inside = new Set<string>();
     private formed = 0;
+
+    public constructor(private readonly history: History) {}
 
     /** Whether the member has every acknowledged write. A member that takes part has them all as soon as it runs. */
     public isWhole(member: string): boolean {
@@ -50,13 +52,13 @@ export class Database {
         server.runs = true;
         if (forms && server.disk.cluster === undefined) {
             if ([...this.servers.values()].some(({ disk }) => disk.cluster)) {
-                this.violations.push(`${member} forms a second cluster`);
+                this.history.fail(`${member} forms a second cluster`);
             }
             server.disk.cluster = `cluster-${(this.formed += 1)}`;
             this.inside.clear();
             this.inside.add(member);
         } else if (server.disk.cluster !== undefined && !this.inside.has(member)) {
-            this.violations.push(`${member} was retired, and comes back with its old data`);
+            this.history.fail(`${member} was retired, and comes back with its old data`);
         }
         this.copy();
     }

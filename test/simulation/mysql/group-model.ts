@@ -1,9 +1,9 @@
 // A model of servers in group replication, for the agent's real decisions. world.ts lists its assumptions. The group follows the manual
 // ("Group Membership", "Network Partitioning"): a majority of the view commits, expels and elects, and a member that leaves in order makes
 // the view smaller. A transaction is acknowledged when only the primary has it on its disk.
-import type { decideInGroup } from "../../../../components/engines/mysql/pod/agent/decide/group.js";
-import type { GroupState, Place } from "../../../../components/engines/mysql/pod/state.js";
-import type { Step } from "../../../../components/engines/mysql/pod/agent/decide/steps.js";
+import { decideInGroup } from "../../../components/engines/mysql/pod/agent/decide/group.js";
+import type { GroupState, Place } from "../../../components/engines/mysql/pod/state.js";
+import type { Step } from "../../../components/engines/mysql/pod/agent/decide/steps.js";
 import type { Model, Move } from "./explore.js";
 import {
     Agents,
@@ -176,68 +176,67 @@ function serverMoves(world: GroupWorld, member: GroupMember): Move<GroupWorld>[]
     return moves;
 }
 
-export function groupModel(decide: typeof decideInGroup): Model<GroupWorld> {
-    const agents = new Agents<GroupMember, GroupWorld>({
-        decide: (world, member, seen, isUnaware) =>
-            decide({ ...seen, place: placeOf(world, member, isUnaware) }, member.memory),
-        serverOf: (world, member) => ({
-            ...serverOf(world, member),
-            state: member.state,
-            view: member.view?.names.split("") ?? [],
-        }),
-        mayBeUnaware: missesOne,
-        perform,
-        kill: (_, member) => {
-            endProcess(member);
-            dropOut(member);
-        },
-    });
-    return {
-        copy: (world) => ({ ...world, members: world.members.map((member) => ({ ...member })) }),
-        key: ({ members, record, acknowledged }) =>
-            members
-                .map((member) => {
-                    // Two views can look the same and be different ones.
-                    const shared = members.findIndex(({ view }) => view === member.view);
-                    return `${keyOfMember(member)},${member.state},${idOf(member.view)},${shared}`;
-                })
-                .join(" ") + ` ${idOf(record)} ${acknowledged}`,
-        moves: (world) =>
-            world.members.flatMap((member) => [
-                ...agents.moves(world, member),
-                ...serverMoves(world, member),
-            ]),
-        broken: (world) => {
-            const primaries = world.members.filter((member) => acknowledges(world, member));
-            if (primaries.length > 1) return TWO_PRIMARIES;
-            return primaries.every(({ log }) => hasAll(log, world.acknowledged))
-                ? undefined
-                : LOST_WRITE;
-        },
-        heal: (world) => {
-            agents.mend(world);
-            for (const member of world.members) {
-                if (!member.view || !hasMajority(world, member)) continue;
-                if (missesOne(world, member)) install(withIt(world, member), member.view);
-                if (member.state !== "ERROR")
-                    Object.assign(member, { state: "ONLINE", log: member.view.log });
-            }
-            agents.runAll(world);
-        },
-        isWhole: ({ members, record }) =>
-            record.bootstrap === "" &&
-            record.address === record.primary &&
-            members.every(
-                ({ name, state, view, marker }) =>
-                    state === "ONLINE" &&
-                    view?.names.length === members.length &&
-                    view === members[0]!.view &&
-                    view.primary === record.primary &&
-                    record.members.includes(name) &&
-                    marker.is === "none",
-            ),
-    };
-}
+const agents = new Agents<GroupMember, GroupWorld>({
+    decide: (world, member, seen, isUnaware) =>
+        decideInGroup({ ...seen, place: placeOf(world, member, isUnaware) }, member.memory),
+    serverOf: (world, member) => ({
+        ...serverOf(world, member),
+        state: member.state,
+        view: member.view?.names.split("") ?? [],
+    }),
+    mayBeUnaware: missesOne,
+    perform,
+    kill: (_, member) => {
+        endProcess(member);
+        dropOut(member);
+    },
+});
+
+export const MODEL: Model<GroupWorld> = {
+    copy: (world) => ({ ...world, members: world.members.map((member) => ({ ...member })) }),
+    key: ({ members, record, acknowledged }) =>
+        members
+            .map((member) => {
+                // Two views can look the same and be different ones.
+                const shared = members.findIndex(({ view }) => view === member.view);
+                return `${keyOfMember(member)},${member.state},${idOf(member.view)},${shared}`;
+            })
+            .join(" ") + ` ${idOf(record)} ${acknowledged}`,
+    moves: (world) =>
+        world.members.flatMap((member) => [
+            ...agents.moves(world, member),
+            ...serverMoves(world, member),
+        ]),
+    broken: (world) => {
+        const primaries = world.members.filter((member) => acknowledges(world, member));
+        if (primaries.length > 1) return TWO_PRIMARIES;
+        return primaries.every(({ log }) => hasAll(log, world.acknowledged))
+            ? undefined
+            : LOST_WRITE;
+    },
+    heal: (world) => {
+        agents.mend(world);
+        for (const member of world.members) {
+            if (!member.view || !hasMajority(world, member)) continue;
+            if (missesOne(world, member)) install(withIt(world, member), member.view);
+            if (member.state !== "ERROR")
+                Object.assign(member, { state: "ONLINE", log: member.view.log });
+        }
+        agents.runAll(world);
+    },
+    isWhole: ({ members, record }) =>
+        record.bootstrap === "" &&
+        record.address === record.primary &&
+        members.every(
+            ({ name, state, view, marker }) =>
+                state === "ONLINE" &&
+                view?.names.length === members.length &&
+                view === members[0]!.view &&
+                view.primary === record.primary &&
+                record.members.includes(name) &&
+                marker.is === "none",
+        ),
+};
 
 /** A start of the model. Each field has the names of members, a letter each. `a` is the last primary. */
 export interface GroupStart {
