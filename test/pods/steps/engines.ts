@@ -1,13 +1,13 @@
 // The steps that only one engine has.
 import type { Step } from "../../harness/pods/journey.js";
-import type { FaultSubject } from "../../harness/pods/faults.js";
+import { fromOutside, staleMember } from "../mongodb/steps.js";
+import { failover, handoverWithXa } from "../mysql/async-steps.js";
+import { missingRow, scheduledEvents } from "../mysql/steps.js";
+import { lostSlot } from "../postgresql/steps.js";
 
-export const engineSteps: Record<
-    "postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb",
-    Step<FaultSubject>[]
-> = {
-    postgresql: [],
-    mysqlGroup: [],
-    mysqlAsync: [],
-    mongodb: [],
+export const engineSteps: Record<"postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb", Step[]> = {
+    postgresql: [lostSlot],
+    mysqlGroup: [scheduledEvents, missingRow],
+    mysqlAsync: [handoverWithXa, failover],
+    mongodb: [fromOutside, staleMember],
 };

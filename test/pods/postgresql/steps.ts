@@ -1,0 +1,51 @@
+// The steps that only PostgreSQL has.
+import { expect } from "vitest";
+import { ARCHIVE_SLOT } from "../../../components/engines/postgresql/pod/backup/slot.js";
+import { vendorFacts } from "../../../sandbox/images/vendor.js";
+import type { Step } from "../../harness/pods/journey.js";
+import { eventually } from "../../harness/pods/kubernetes.js";
+
+/** More than the 128 MB of WAL that Patroni keeps without a slot. */
+const SEGMENTS = 12;
+
+export const lostSlot: Step = {
+    title: "a replica whose slot has lost its WAL streams again after one copy",
+    run: async (journey) => {
+        const { namespace, subject } = journey;
+        const [leader, replica] = [await journey.leader(), (await journey.followers())[0]!];
+        const sql = (...statements: string[]) =>
+            journey.admin(leader, "-qAt", ...statements.flatMap((each) => ["-c", each]));
+        const isTrue = async (condition: string) => (await sql(`SELECT ${condition}`)) === "t";
+        const streams = `EXISTS (SELECT FROM pg_stat_replication WHERE application_name = '${replica}-0' AND state = 'streaming')`;
+        // Later releases than Spilo's repair the slot by themselves.
+        expect(await journey.inside(leader, "patroni", "--version")).toBe(
+            `patroni ${vendorFacts(subject.engine).versions.patroni!}`,
+        );
+
+        await eventually("the replica to stream", 60, () => isTrue(streams));
+        await namespace.kubectl("scale", "statefulset", replica, "--replicas=0");
+        await eventually(`${replica} to be down`, 120, async () => {
+            return !(await namespace.members()).has(replica);
+        });
+        const needed = await sql("SELECT pg_walfile_name(pg_current_wal_lsn())");
+        const segment = "SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()";
+        await sql(...Array<string>(SEGMENTS).fill(segment));
+        // The limit applies to all slots, and the archive must get no gap.
+        await eventually("the archive to catch up", 120, () =>
+            isTrue(
+                `NOT EXISTS (SELECT FROM pg_replication_slots WHERE (active OR slot_name = '${ARCHIVE_SLOT}') AND pg_current_wal_lsn() - restart_lsn > 64 * 2 ^ 20)`,
+            ),
+        );
+        await sql("ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'", "SELECT pg_reload_conf()");
+        await eventually("the replica's WAL to be removed", 60, async () => {
+            await sql("CHECKPOINT");
+            return isTrue(`NOT EXISTS (SELECT FROM pg_ls_waldir() WHERE name = '${needed}')`);
+        });
+        await sql("ALTER SYSTEM RESET max_slot_wal_keep_size", "SELECT pg_reload_conf()");
+
+        await namespace.bringBack([replica]);
+        await eventually("the replica to stream again", 240, () => isTrue(streams));
+        const log = await namespace.kubectl("logs", `${replica}-0`, "--container=agent");
+        expect(log.match(/it is copied again/g)).toHaveLength(1);
+    },
+};
