@@ -48,6 +48,61 @@ const WAIT_FOR_CONTROLLER = `\tif seen, _ := openapi.Pluck(statefulset.Object, "
 \t}
 `;
 
+/**
+ * Since 4.29, the provider creates an object with a POST, which fails if the object exists, unless `upsertExistingObjects` is set
+ * (https://github.com/pulumi/pulumi-kubernetes/issues/2926). It also has the setting `enablePatchForce`. A setting comes before its
+ * environment variable. 4.25 already hides "already exists" in a preview. Each provider is a process, so the settings can be global.
+ */
+const SETTINGS = `package await
+
+import "os"
+
+var upserts, forces bool
+
+func ReadSettings(settings map[string]string) {
+	isOn := func(key, variable string) bool {
+		value, isSet := settings["kubernetes:config:"+key]
+		return value == "true" || !isSet && os.Getenv(variable) == "true"
+	}
+	upserts = isOn("upsertExistingObjects", "PULUMI_K8S_UPSERT_EXISTING_OBJECTS")
+	forces = isOn("enablePatchForce", "PULUMI_K8S_ENABLE_PATCH_FORCE")
+}
+`;
+
+/** What 4.34.2 prints after Kubernetes' error. */
+const EXISTS = `
+
+The resource already exists in the cluster. This can happen when:
+
+  - Renaming a Pulumi resource: use an alias to preserve the identity,
+    or use deleteBeforeReplace if the resource needs replacement.
+  - Managing an existing resource: use a Patch resource (e.g. NamespacePatch)
+    to manage specific fields without owning the resource lifecycle.
+  - Adopting a resource into Pulumi: use \`pulumi import\`. Note that
+    protected resources (e.g. kube-system) cannot be deleted on destroy.
+  - Intentional upsert: set upsertExistingObjects on the provider to allow
+    server-side apply to update existing objects on create.`;
+
+function refuseExistingObjects(folder: string): void {
+    writeFileSync(join(folder, "pkg/await/settings.go"), SETTINGS);
+    const configure = "\tvars := req.GetVariables()\n";
+    replaceIn(
+        join(folder, "pkg/provider/provider.go"),
+        configure,
+        `${configure}\tawait.ReadSettings(vars)\n`,
+    );
+    const file = join(folder, "pkg/await/await.go");
+    const isPatch = "kinds.IsPatchResource(c.URN, c.Inputs.GetKind())";
+    replaceIn(file, "if c.ServerSideApply {", `if c.ServerSideApply && (upserts || ${isPatch}) {`);
+    // The first update hands the fields of this manager over to its own.
+    replaceIn(file, /(?<=CreateOptions\{\s+FieldManager: )c\.FieldManager/, '"pulumi-kubernetes"');
+    const created = "retrier.Do(apierrors.IsNotFound, meta.IsNoMatchError)\n";
+    const refusal = `return nil, fmt.Errorf(${JSON.stringify(`%w${EXISTS}`)}, err)`;
+    replaceIn(file, created, `${created}\tif apierrors.IsAlreadyExists(err) { ${refusal} }\n`);
+    replaceIn(file, /if enabled, exists := os\.LookupEnv\([^}]*\}/, "if forces { return true }");
+    replaceIn(file, '\t"os"\n', "");
+}
+
 /** The generator of SDKs for custom resources. It alone imports a large part of the API server. It now answers with an error. */
 const GENERATOR = { import: /^.*openapi\/builder"\n/m, calls: /(?<=:= )builder\..*/g };
 
@@ -68,6 +123,7 @@ export function prepareSource(
     dependencies: Readonly<Record<string, string>>,
 ): void {
     replaceIn(join(folder, "pkg/await/statefulset.go"), STATUS, WAIT_FOR_CONTROLLER + STATUS);
+    refuseExistingObjects(folder);
     replaceIn(join(folder, "pkg/provider/provider_construct.go"), COMPONENTS, "", 7);
     const generator = join(folder, "pkg/provider/provider_parameterize.go");
     replaceIn(generator, GENERATOR.import, "");

@@ -226,7 +226,7 @@ export const TOOLS: readonly Tool[] = [
         // Built only where the CLI cannot download the provider (pulumi/home.ts).
         name: "pulumi-kubernetes",
         version: kubernetesProvider.RELEASE,
-        recipe: 3,
+        recipe: 4,
         sources: [
             compiled({
                 seconds: 240,
