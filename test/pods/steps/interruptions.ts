@@ -1,0 +1,54 @@
+// Steps in which Pulumi stops halfway.
+import { expect } from "vitest";
+import {
+    isClosed,
+    lastMark,
+    parseTransactions,
+} from "../../../components/engines/mysql/pod/transactions.js";
+import type { Step } from "../../harness/pods/journey.js";
+import { MEMBERS } from "../../harness/pods/kubernetes.js";
+
+export const killedUpdate: Step = {
+    title: "the next update continues one that was killed after it had created a StatefulSet",
+    run: async (journey) => {
+        const { namespace, stack, subject } = journey;
+        const replicas = subject.scale.again;
+        const added = journey.member("a", 1);
+        // Pulumi stores a StatefulSet only when its pod is ready.
+        await journey.killed({ replicas }, async () =>
+            (await namespace.names("statefulsets", MEMBERS)).includes(added),
+        );
+        const stored = (await stack.state()).deployment
+            .resources!.filter(({ type }) => type.endsWith(":StatefulSet"))
+            .map(({ id }) => id);
+        expect(stored).toContain(`${namespace.name}/${journey.member("a")}`);
+        expect(stored).not.toContain(`${namespace.name}/${added}`);
+        const created = (await namespace.uids("statefulsets")).get(added);
+        await journey.scale(replicas);
+        expect((await namespace.uids("statefulsets")).get(added)).toBe(created);
+    },
+};
+
+/** kubectl makes the state that `pulumi destroy` leaves: the database is closed and its members are gone, but the record is still there. */
+export const interruptedDestroy: Step = {
+    title: "the update after an interrupted destroy opens MySQL on every member",
+    run: async (journey) => {
+        const { namespace } = journey;
+        await namespace.kubectl("delete", "cronjobs,jobs", "--all");
+        await namespace.kubectl("delete", "statefulsets", "-l", MEMBERS, "--cascade=foreground");
+        expect(await namespace.kubectl("get", "endpointslices", "-o", "yaml")).toContain(
+            "quorum.dev/closing",
+        );
+        expect((await journey.stack.refresh()).exitCode).toBe(0);
+        await journey.up();
+        await journey.ready();
+        await journey.check();
+        for (const member of (await namespace.members()).keys()) {
+            const query = ["--execute", "SELECT @@global.gtid_executed"];
+            const text = await journey.admin(member, "--skip-column-names", "--raw", ...query);
+            const executed = parseTransactions(text.trim());
+            expect(lastMark(executed)).toBeGreaterThan(0);
+            expect(isClosed(executed)).toBe(false);
+        }
+    },
+};
