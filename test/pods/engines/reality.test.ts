@@ -2,7 +2,7 @@
 // Kubernetes what runs before it plans anything. test/unit/rules/reality.test.ts shows its conclusion from each answer.
 import { afterAll, describe, expect, test } from "vitest";
 import { kubeconfigPath } from "../../../sandbox/index.js";
-import { changedByHand } from "../../harness/pods/by-hand.js";
+
 import { status } from "../../harness/pods/command.js";
 import { LOCAL_STORAGE, Stack, succeeded } from "../../harness/pods/stack.js";
 import { openConnection } from "../../harness/pods/mysql-client.js";
@@ -65,8 +65,6 @@ test("the agent's command show-passwords prints the Secret with the passwords", 
         data,
     });
 });
-
-changedByHand(trial);
 
 test("`--target` does not bypass a refusal", async () => {
     const older = { version: "8.4.10", image: "localhost/mysql:8.4" };

@@ -1,10 +1,11 @@
-// Tests of manual changes to a database cluster, for all engines: which updates are refused because of them, and what an update repairs.
+// Manual changes to a database cluster: which updates are refused because of them, and what an update repairs.
 import { expect, test } from "vitest";
-import { eventually } from "./kubernetes.js";
-import type { Trial } from "./trial.js";
+import { eventually } from "../../harness/pods/kubernetes.js";
+import type { Subject } from "../../harness/pods/subject.js";
+import { created } from "./shared.js";
 
-/** Registers the tests. They need a running database cluster with three members. */
-export function changedByHand(trial: Trial): void {
+export function changedByHand(subject: Subject): void {
+    const trial = created(subject, { ...subject.config, image: subject.image });
     const { namespace, name } = trial;
     const last = trial.member("c");
 
