@@ -1,11 +1,10 @@
 // The database cluster of the benchmarks: a stack of Quorum's program with three members, which is removed afterwards.
 import { kubectl, kubeconfigPath } from "../sandbox/index.js";
-import type { Version } from "../test/harness/pods/earlier.js";
 import { eventually, isReady, Namespace } from "../test/harness/pods/kubernetes.js";
 import { mysqlClient, primaryOfRecord } from "../test/harness/pods/mysql-client.js";
 import { primaryByLabel } from "../test/harness/pods/patroni.js";
 import { postgresqlClient } from "../test/harness/pods/postgresql-client.js";
-import { Stack, type Config, type Result } from "../test/harness/pods/stack.js";
+import { Stack, succeeded, type Config } from "../test/harness/pods/stack.js";
 import { mysqlGroup } from "../test/harness/pods/subjects.js";
 import { compare, type EngineClient } from "../test/harness/pods/workload.js";
 import type { Contender } from "./contender.js";
@@ -50,21 +49,11 @@ const OF_ENGINE = {
 /** Id of a row that every member must have. The ids of workloads begin at 1. */
 const ROW = 0;
 
-/** A cluster's name, and the version of the program that makes it. */
-interface Origin {
-    readonly name: string;
-    readonly version: Version;
-}
-
-const CURRENT: Origin = {
-    name: CLUSTER,
-    version: { folder: QUORUM, open: (stack, kubeconfig) => Stack.open(stack, kubeconfig) },
-};
-const stackOf = ({ name }: Origin): string => `${name}-quorum`;
+const STACK = `${CLUSTER}-quorum`;
 
 /** The cluster as a stack of Quorum's program. */
 export class BenchCluster {
-    public readonly namespace: Namespace;
+    public readonly namespace = new Namespace(CLUSTER);
 
     private config: Config;
 
@@ -72,12 +61,10 @@ export class BenchCluster {
         private readonly stack: Stack,
         private readonly engine: EngineName,
         replication: Replication,
-        private readonly origin: Origin,
     ) {
-        this.namespace = new Namespace(origin.name);
         this.config = {
             ...BASE,
-            name: origin.name,
+            name: CLUSTER,
             ...OF_ENGINE[engine].config,
             ...(engine === "mysql" && { replication }),
         };
@@ -87,11 +74,10 @@ export class BenchCluster {
     public static async open(
         replication: Replication,
         engine: EngineName = "mysql",
-        origin = CURRENT,
     ): Promise<BenchCluster> {
-        forgetSettings(origin.version.folder, stackOf(origin));
-        const stack = await origin.version.open(stackOf(origin), kubeconfigPath());
-        const cluster = new BenchCluster(stack, engine, replication, origin);
+        forgetSettings(QUORUM, STACK);
+        const stack = await Stack.open(STACK, kubeconfigPath());
+        const cluster = new BenchCluster(stack, engine, replication);
         await cluster.clear();
         return cluster;
     }
@@ -122,8 +108,8 @@ export class BenchCluster {
     /** Addresses of the Services. */
     public async hosts(): Promise<{ write: string; read: string }> {
         return {
-            write: await this.namespace.serviceIp(this.origin.name),
-            read: await this.namespace.serviceIp(`${this.origin.name}-read`),
+            write: await this.namespace.serviceIp(CLUSTER),
+            read: await this.namespace.serviceIp(`${CLUSTER}-read`),
         };
     }
 
@@ -157,9 +143,9 @@ export class BenchCluster {
         return JSON.stringify(await this.stack.state()).length;
     }
 
-    public asContender(name = "Quorum"): Contender {
+    public asContender(): Contender {
         return {
-            name,
+            name: "Quorum",
             isQuorum: true,
             client: () => this.client(),
             hosts: () => this.hosts(),
@@ -175,7 +161,7 @@ export class BenchCluster {
     public async password(key: string): Promise<string> {
         const secret = await this.namespace.get<{ data: Record<string, string> }>(
             "secret",
-            `${this.origin.name}-credentials`,
+            `${CLUSTER}-credentials`,
         );
         return Buffer.from(secret.data[key]!, "base64").toString();
     }
@@ -183,23 +169,17 @@ export class BenchCluster {
     /** Removes the cluster and its disks, even if an update was interrupted. */
     public async clear(): Promise<void> {
         // A killed update leaves its lock.
-        await pulumi(
-            this.origin.version.folder,
-            "cancel",
-            "--yes",
-            "--stack",
-            stackOf(this.origin),
-        ).catch(() => undefined);
+        await pulumi(QUORUM, "cancel", "--yes", "--stack", STACK).catch(() => undefined);
         await this.stack.destroy();
         await this.namespace.remove();
-        await volumesGone(this.origin.name);
+        await volumesGone(CLUSTER);
     }
 
     /** Removes the cluster and the stack. */
     public async remove(): Promise<void> {
         await this.clear();
         await this.stack.remove();
-        forgetSettings(this.origin.version.folder, stackOf(this.origin));
+        forgetSettings(QUORUM, STACK);
     }
 }
 
@@ -210,11 +190,4 @@ export async function volumesGone(namespace: string): Promise<void> {
         const claimed = await kubectl(["get", "persistentvolumes", "-o", `jsonpath=${path}`]);
         return !claimed.split("\n").includes(namespace);
     });
-}
-
-function succeeded(result: Result): Result {
-    if (result.exitCode !== 0) {
-        throw new Error(`exit code ${result.exitCode}\n${result.output}`);
-    }
-    return result;
 }

@@ -37,7 +37,8 @@ export interface Features {
     readonly images: readonly string[];
     /** Sets up what they need outside of the stack. Called each time before the cluster is formed. */
     readonly prepare?: () => Promise<void>;
-    readonly remove?: () => Promise<void>;
+    /** Creates the cluster. Default: an update. */
+    readonly create?: (trial: Trial) => Promise<void>;
 }
 
 export interface Route<S extends Subject> {
@@ -180,7 +181,6 @@ export class Journey<S extends Subject = Subject> extends Trial {
     public override async close(): Promise<void> {
         await this.giveUp();
         await super.close();
-        await this.features.remove?.();
     }
 
     private note(report: Report): Lap {
@@ -194,7 +194,7 @@ export class Journey<S extends Subject = Subject> extends Trial {
         if (this.sizes.length > 0) await this.reopen();
         [this.sizes, this.acknowledged] = [[3], []];
         await this.features.prepare?.();
-        await this.up();
+        await (this.features.create?.(this) ?? this.up());
         await this.connect();
         await this.client.prepare(this.hosts.write);
         this.writer = await this.client.start(this.hosts);

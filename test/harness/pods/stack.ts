@@ -140,6 +140,12 @@ export class Stack {
         return this.run(["up", "--yes", "--skip-preview", ...options]);
     }
 
+    /** Applies a configuration with the program in another folder, such as a checkout of an earlier release. */
+    public async upWith(program: string, config: Config): Promise<Result> {
+        this.configure(config);
+        return this.run(["up", "--yes", "--skip-preview", "--cwd", program]);
+    }
+
     /**
      * Starts an update, and kills all its processes when `isSo` resolves to true, as if the machine had failed. Then unlocks the stack.
      * What the update has created stays.
