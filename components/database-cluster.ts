@@ -242,7 +242,7 @@ function checkArguments(
                   {
                       path: "platform",
                       value: "gke",
-                      reason: "needs the argument kubernetes, from openPlatform",
+                      reason: "needs the argument kubernetes, from openPlatform (docs/library.md)",
                   },
               ]
             : [];

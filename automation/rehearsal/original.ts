@@ -67,7 +67,7 @@ export async function pendingChange(
     const [before, after] = [copy.before.spec, copy.after.spec];
     if (!changeBetween(before, after)) {
         throw refuse([
-            `${change.text} would act outside of the copy, so the copy does not take it`,
+            `${change.text} would act outside of the copy, so the copy does not take it: apply it without a rehearsal`,
         ]);
     }
     const refused = refusals(findChanges(before, after), after.allowChanges);

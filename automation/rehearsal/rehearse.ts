@@ -131,7 +131,11 @@ async function removeLeftovers(copies: Copies, say: Stage["say"], signal: AbortS
         say(`remove ${copy}, which an earlier rehearsal has left`);
         await copies
             .remove(copy)
-            .catch((error: unknown) => say(`${copy} stays: ${messageOf(error)}`));
+            .catch((error: unknown) =>
+                say(
+                    `${copy} stays: ${messageOf(error)}. Delete that namespace, or leave it to the next rehearsal`,
+                ),
+            );
     }
 }
 

@@ -29,7 +29,9 @@ export async function forwardPort(
     const { description } = await readSituation(kubernetes, cluster);
     const port = options.console ? description.consolePort : description.port;
     if (port === undefined)
-        throw new Failure(`${printable(description.title)} has no web console.`);
+        throw new Failure(
+            `${printable(description.title)} has no web console. Leave --console out.`,
+        );
     let previous = "";
     let reading: Promise<Described> | undefined;
     const connect = async (client: Socket) => {

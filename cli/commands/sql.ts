@@ -9,6 +9,7 @@ import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
 import { awaitPod, startJob } from "../jobs";
 import { type Kubernetes, pathOf } from "../kubernetes";
+import { quorum } from "../status/remedies";
 import { bestOf, reachable, readSituation } from "../target";
 
 export interface Streams {
@@ -50,7 +51,9 @@ export async function runAdminClient(
     const situation = await readSituation(kubernetes, cluster);
     const { name, report } = reachable(cluster, bestOf(situation), "runs");
     if (!report?.server?.acceptsWrites) {
-        streams.stderr.write(`No member says that it accepts writes. This is ${name}.\n`);
+        streams.stderr.write(
+            `No member says that it accepts writes. This is ${name}. For the cause: ${quorum(situation, "status")}\n`,
+        );
     }
     const target = { ...cluster, pod: podOf(name), container: situation.description.container };
     return exec(kubernetes, target, ["--admin", ...args], streams);

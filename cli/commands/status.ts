@@ -97,7 +97,10 @@ export async function showList(
         all.push(await readStatus(kubernetes, cluster));
     }
     if (json) print(JSON.stringify(all, undefined, 2));
-    else if (all.length === 0) print(`Found no cluster in the context ${kubernetes.context}.`);
+    else if (all.length === 0)
+        print(
+            `Found no cluster in the context ${kubernetes.context}. Choose another one with --context.`,
+        );
     else print(listOf(all, paint));
 }
 

@@ -32,7 +32,12 @@ export function backupOf(situation: Situation): Section<"backup"> {
     if (description?.lacksBackup) {
         return {
             ...NONE,
-            backup: [["Backups", `none: Quorum cannot back ${description.title} up`]],
+            backup: [
+                [
+                    "Backups",
+                    `none: Quorum cannot back ${description.title} up (docs/backup.md has the way by hand)`,
+                ],
+            ],
         };
     }
     if (!description?.backup) return NONE;

@@ -51,7 +51,7 @@ export function settingsProblems(input: unknown, settings: ExistingSettings): Pr
                   {
                       path: "clusters",
                       value: "...",
-                      reason: "belongs to layout cluster-per-zone on platform existing",
+                      reason: "belongs to layout cluster-per-zone on platform existing: remove the key",
                   },
               ];
     }
@@ -91,7 +91,7 @@ function clustersProblems(zones: readonly string[], text: string | undefined): P
         ...Object.keys(data.clusters)
             .filter((zone) => !zones.includes(zone))
             .map((zone): Problem => {
-                const reason = `is no zone of quorum:zones (${zones.join(", ")})`;
+                const reason = `is no zone of quorum:zones (${zones.join(", ")}): add the zone, or remove this entry`;
                 return { path: `clusters.${zone}`, value: "...", reason };
             }),
     ];

@@ -263,7 +263,7 @@ function limitProblems({ pod, resources }: CompleteSpec): Problem[] {
         .map(([what, cpu]) => ({
             path: "pod.cpuLimit",
             value: cpuLimit,
-            reason: `is less than ${what} ${cpu}`,
+            reason: `is less than ${what} ${cpu}: raise the limit, or remove it`,
         }));
 }
 
@@ -290,7 +290,7 @@ function nameProblems(spec: CompleteSpec, engine: Engine, plan: Plan): Problem[]
     if (longest!.length > MAX_ADDRESS_LENGTH) {
         const reason =
             `is too long: the address ${longest!} would have ${longest!.length} characters, ` +
-            `and DNS accepts ${MAX_ADDRESS_LENGTH}`;
+            `and DNS accepts ${MAX_ADDRESS_LENGTH}. If the domain is right, shorten quorum:name or quorum:namespace`;
         problems.push({ path: "clusterDomain", value: clusterDomain, reason });
     }
     const twice = members.filter((name, index) => members.indexOf(name) !== index);
@@ -424,7 +424,7 @@ function choiceProblems(spec: CompleteSpec, { title, choices }: Engine): Problem
         } else if (compareSeries(finalizeUpgrade, series) > 0) {
             refuse(
                 "finalizeUpgrade",
-                `is newer than quorum:version ${version}, whose series is ${series}`,
+                `is newer than quorum:version ${version}, whose series is ${series}: upgrade first`,
             );
         }
     }

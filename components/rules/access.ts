@@ -14,7 +14,16 @@ import {
 } from "../plan/outside";
 import { MAIN_ROLE, type Plan } from "../plan/topology";
 import { endpointName, type Engine } from "../engines/engine";
-import { announced, changeOf, found, type Maybe, type Rule, type RulesOf, type Side } from "./rule";
+import {
+    announced,
+    changeOf,
+    found,
+    type Maybe,
+    MOVE_DATA,
+    type Rule,
+    type RulesOf,
+    type Side,
+} from "./rule";
 
 const EVERYBODY = "0.0.0.0/0";
 const WRITE_EVERYBODY = `or write ${EVERYBODY}, which lets everybody in`;
@@ -145,7 +154,7 @@ function sharedAddresses(spec: CompleteSpec): Problem[] {
                   {
                       path: `access.${key}`,
                       value,
-                      reason: `is the address of ${lastOf(other[0])} too`,
+                      reason: `is the address of ${lastOf(other[0])} too: give each Service its own`,
                   },
               ]
             : [];
@@ -320,7 +329,7 @@ const addressesRule: Rule = (old, wanted) => {
 
 const domainRule: Rule = (old, wanted) => {
     if (wanted.layout === "cluster-per-zone") {
-        const reason = "members know one another by these names, which are in their data.";
+        const reason = `members know one another by these names, which are in their data. ${MOVE_DATA}`;
         return found(changeOf("names.domain", [old, wanted], { severity: "refused", reason }));
     }
     const example = (domain: string) => `${wanted.plan.primary.name}.${domain}`;

@@ -281,6 +281,9 @@ function versionRefusal(engine: Engine, from: string, to: string): string | unde
     );
 }
 
+const OLDER_VERSION =
+    "Set the version back, or start a new stack from a backup or an export of the older version.";
+
 /** An image without a digest whose tag is a word such as `latest`, or only the first number of a version. */
 const MOVING_TAG = /^[^@]*:(latest|lts|stable|innovation|\d)$/;
 
@@ -305,7 +308,7 @@ const versionRule: Rule = (old, wanted, circumstances) => {
         refusal !== undefined && {
             ...version,
             severity: "refused",
-            reason: `${refusal}.`,
+            reason: `${refusal}.${compareVersions(to, from) < 0 ? ` ${OLDER_VERSION}` : ""}`,
             override: allowance("version", `${from}->${to}`),
         },
         vendor !== otherVendor && {
@@ -369,7 +372,7 @@ const finalizeRule: Rule = (old, wanted, { completed }) => {
                 ...change,
                 severity: "refused",
                 reason: completed
-                    ? `cannot be taken back: the features of ${before} are switched on for good.`
+                    ? `cannot be taken back: the features of ${before} are switched on for good. Keep the key at ${before}.`
                     : "cannot be taken back if the job has done it. If the job refused it, nothing was switched on, and the job's " +
                       "log says so.",
                 ...(!completed && { override: allowance("unfinished", "finalizeUpgrade") }),

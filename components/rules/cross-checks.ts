@@ -118,7 +118,13 @@ function platformChecks(input: unknown): Problem[] {
             const value = at(input, [key]);
             return value === undefined
                 ? []
-                : [{ path: key, value, reason: `belongs to platform ${name}` }];
+                : [
+                      {
+                          path: key,
+                          value,
+                          reason: `belongs to platform ${name}: choose that platform, or remove the key`,
+                      },
+                  ];
         }),
     );
     return named === undefined ? [] : [...PLATFORMS[named].problems(input), ...foreign];
@@ -139,7 +145,13 @@ function storageChecks(input: unknown): Problem[] {
                 const value = at(input, ["storage", key]);
                 return value === undefined || value === schema.safeParse(undefined).data
                     ? []
-                    : [{ path: `storage.${key}`, value, reason: `belongs to driver ${name}` }];
+                    : [
+                          {
+                              path: `storage.${key}`,
+                              value,
+                              reason: `belongs to driver ${name}: choose that driver, or remove the key`,
+                          },
+                      ];
             }),
         );
     return [...STORAGE_DRIVERS[named].problems(input), ...foreign];

@@ -12,6 +12,7 @@ import {
     changeOf,
     type Finding,
     found,
+    MOVE_DATA,
     type Rule,
     type RulesOf,
     type Side,
@@ -19,7 +20,7 @@ import {
 import { STORAGE_DRIVERS } from "./storage";
 import { EMPTY_DISKS, unboundClaims } from "./storage/driver";
 
-const SHRINKS = "a disk cannot shrink.";
+const SHRINKS = `a disk cannot shrink. ${MOVE_DATA}`;
 const GROWS =
     "every member's disk grows in place; nothing is restarted, and it cannot shrink again.";
 
@@ -122,7 +123,7 @@ const sizeRule: Rule = (old, wanted, { isReached, running }) => {
     const { cannotGrow } = wanted.disks;
     return cannotGrow === undefined
         ? [finding("announced", unboundClaims(growthText(wanted, running))(old, isReached))]
-        : [finding("refused", cannotGrow)];
+        : [finding("refused", `${cannotGrow} Set the size back, and make room there.`)];
 };
 
 const maxSizeRule: Rule = (old, wanted, { running }) => {

@@ -10,7 +10,7 @@ import { changeOf, found, type Rule } from "./rule";
 export function layoutProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     const { access, layout, zones } = spec;
     if (layout !== "cluster-per-zone") {
-        const reason = "belongs to layout cluster-per-zone";
+        const reason = "belongs to layout cluster-per-zone: remove the key";
         return access.peerRanges.length > 0
             ? [{ path: "access.peerRanges", value: access.peerRanges, reason }]
             : [];

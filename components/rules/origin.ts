@@ -108,7 +108,9 @@ const PRICES = {
 };
 
 const priceOf = (tls: ServerOrigin["tls"]): string[] =>
-    tls === "verify" ? [] : [`with quorum:origin.server.tls ${tls}, ${PRICES[tls]}.`];
+    tls === "verify"
+        ? []
+        : [`with quorum:origin.server.tls ${tls}, ${PRICES[tls]}. The mode verify prevents that.`];
 
 const cutoverOf = ({ host, database }: Pick<ServerOrigin, "host" | "database">): string =>
     `Quorum compares both sides, closes database ${database} on ${host} to all of its clients, and ends the replication for good. A ` +

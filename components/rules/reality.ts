@@ -290,7 +290,7 @@ export function driftOf(running: Running, wanted: Side): string[] {
         return hasOnlyRecord(running, wanted)
             ? [
                   "the members and their claims were deleted, and the data with them; only the cluster record is left: the next " +
-                      "update forms a new, empty cluster.",
+                      "update forms a new, empty cluster. To get the data back instead, restore a backup into a new stack (docs/backup.md).",
               ]
             : [];
     }

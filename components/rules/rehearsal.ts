@@ -80,9 +80,10 @@ function answersIn({ queries }: Rehearsal): string[] {
     return [
         queries.length === 0 && "no query was compared (quorum:rehearsalQueries)",
         equal.length > 0 && `${counted(equal.length, "query", "queries")} gave the same answer`,
-        reordered.length > 0 && `the rows of ${reordered.join(", ")} came in another order`,
+        reordered.length > 0 &&
+            `the rows of ${reordered.join(", ")} came in another order (order them by a unique key)`,
         unstable.length > 0 &&
-            `${unstable.join(", ")} could not be compared, because the answer also changes by itself`,
+            `${unstable.join(", ")} could not be compared, because the answer also changes by itself (write a fixed date in place of the clock)`,
     ].filter((clause) => clause !== false);
 }
 

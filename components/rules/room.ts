@@ -344,7 +344,7 @@ export const usableNodes = (
 function policyShortage(running: Running, { storage: { maxSize } }: Side): Finding[] {
     const reason =
         "only an admission policy holds a member to this limit. That needs Kubernetes 1.30, and a login that may create one. Without it, " +
-        "a member that was taken over could enlarge its claim without a limit, or have it deleted.";
+        "a member that was taken over could enlarge its claim without a limit, or have it deleted. If you lack either, remove the key.";
     return maxSize === undefined || hasPolicy(running)
         ? []
         : [refuse("storage.maxSize", maxSize, reason, "policy")];
@@ -379,7 +379,7 @@ function classShortages({ classes, nodes }: Inventory, running: Running, wanted:
     if (used.missingDriver !== undefined && !hasDisks) {
         const reason =
             `the disks of StorageClass ${used.name} are made by the storage driver ${used.missingDriver}, which is not installed (on ` +
-            "EKS: aws eks create-addon --addon-name aws-ebs-csi-driver --cluster-name ...).";
+            "EKS: aws eks create-addon --addon-name aws-ebs-csi-driver --cluster-name ...). Install it, or name another class.";
         return [refuse(path, className, reason, `class-${used.name}`)];
     }
     const zones = unique((nodes ?? []).flatMap(({ zone }) => zone ?? []));

@@ -74,7 +74,10 @@ export function obstacleOf({ status }: { readonly status?: PodStatus }): string 
         ...(status?.containerStatuses ?? []),
     ];
     const unpulled = containers.find(({ state }) => /ImagePull/.test(state?.waiting?.reason ?? ""));
-    return unpulled && `the job's pod cannot pull image ${unpulled.image}`;
+    return (
+        unpulled &&
+        `the job's pod cannot pull image ${unpulled.image}: correct its name, or set quorum:pod.imagePullSecrets`
+    );
 }
 
 /** Reads the lines that the newest job in this phase has printed so far, and why a job's pod does not start. */

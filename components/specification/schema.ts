@@ -20,7 +20,7 @@ export const dnsLabel = (max: number) =>
 export const ownName = (max: number) =>
     dnsLabel(max).regex(
         /^(?!(default|kubernetes|kube-.*)$)/,
-        "belongs to Kubernetes itself: Quorum makes a namespace of its own, and may delete it",
+        "belongs to Kubernetes itself: Quorum makes a namespace of its own, and may delete it. Choose another name",
     );
 
 /** A name as defined by RFC 1123, which Kubernetes requires for most objects. */

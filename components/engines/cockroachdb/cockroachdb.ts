@@ -61,7 +61,7 @@ function versionProblems({ version }: CompleteSpec): Problem[] {
         return [{ path: "version", value: version, reason }];
     }
     const number = Number(version.split(".")[1]);
-    const reason = "is no release: a year has four series, .1 to .4";
+    const reason = "is no release: a year has four series, .1 to .4, as in 26.2.1";
     return number < 1 || number > 4 ? [{ path: "version", value: version, reason }] : [];
 }
 

@@ -79,16 +79,16 @@ const REFUSED: readonly (readonly [names: readonly string[], why: string])[] = [
             replication security setParameter.authenticationMechanisms setParameter.clusterAuthMode setParameter.enableLocalhostAuthBypass
             setParameter.sslMode setParameter.suppressNoTLSPeerCertificateWarning setParameter.tlsMode sharding storage.dbPath storage.engine
             systemLog.destination systemLog.path`),
-        "is Quorum's to set: its guarantees, or the start of a member, depend on it",
+        "is Quorum's to set: its guarantees, or the start of a member, depend on it. Remove it",
     ],
     [
         words("storage.directoryPerDB storage.wiredTiger.engineConfig.directoryForIndexes"),
-        "changes where the data is on the disk: no member would start on its data, or on a restored copy",
+        "changes where the data is on the disk: no member would start on its data, or on a restored copy. Remove it",
     ],
     [
         words(`setParameter.enableTestCommands setParameter.recoverFromOplogAsStandalone storage.journal.enabled storage.syncPeriodSecs
             storage.wiredTiger.engineConfig.configString`),
-        "can lose acknowledged writes, and is for MongoDB's own tests and repairs",
+        "can lose acknowledged writes, and is for MongoDB's own tests and repairs. Remove it",
     ],
 ];
 

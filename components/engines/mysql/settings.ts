@@ -113,7 +113,7 @@ const BOUND: Readonly<Record<string, readonly [taken: (value: string) => boolean
 const ROWS =
     "makes members hold other rows than the primary, and missing rows are lost when another member leads. Remove it " +
     "(docs/engines/mysql.md, Settings)";
-const BROKEN = "is for data that is lost already: members would go on with broken data";
+const BROKEN = "is for data that is lost already: members would go on with broken data. Remove it";
 
 /** Settings that are always refused. A name that ends with * stands for all names with this beginning. */
 const HARMFUL: readonly (readonly [names: string, why: string])[] = [
@@ -132,7 +132,8 @@ const OWN =
     initialize* innodb_data_* innodb_log_group_home_dir innodb_page_size innodb_undo_directory lc_messages_dir log_bin_index log_error
     max_binlog_size offline_mode persisted_globals_load plugin_* port read_only relay_log_index report_*
     server_id ssl_* upgrade user`);
-const QUORUMS = "is Quorum's to set: its guarantees, or the start of a member, depend on it";
+const QUORUMS =
+    "is Quorum's to set: its guarantees, or the start of a member, depend on it. Remove it";
 
 /** Prefixes that MySQL accepts before every name (https://dev.mysql.com/doc/refman/9.7/en/option-modifiers.html). */
 const MODIFIER = /^(loose|skip|disable|enable|maximum)_/;

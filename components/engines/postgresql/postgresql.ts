@@ -217,7 +217,7 @@ function settingRefusal(spec: CompleteSpec, name: string): string | undefined {
     const own = { ...memberParameters(spec), ...walSettings(spec.storage.size) };
     if (name === "wal_level") return "is Quorum's to set: quorum:logicalDecoding makes it logical";
     return PATRONI_SETTINGS.test(name) || Object.hasOwn(own, name)
-        ? "is Quorum's to set: durability, encryption or the start of a member depends on it"
+        ? "is Quorum's to set: durability, encryption or the start of a member depends on it. Remove it"
         : undefined;
 }
 

@@ -19,12 +19,12 @@ export const UNFINISHED = "quorum-forming";
 /** Why a member must not take part, whatever is on its disk, as a clause. `undefined` if there is no such reason. */
 export function exclusion(record: ClusterRecord, member: string): string | undefined {
     if (union(record.leaving, record.retired).includes(member)) {
-        return "was retired: its data is out of date, and it stays closed";
+        return "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it";
     }
     const wanted = union(record.planned, record.members, [record.forming]);
     return record.planned.length === 0 || wanted.includes(member)
         ? undefined
-        : "is not in the plan of the newest update: it stays closed";
+        : "is not in the plan of the newest update: it stays closed until pulumi up takes it back or removes it";
 }
 
 /** Resolves when the disk is this member's own, and can be written. A disk belongs to the first member that used it. */

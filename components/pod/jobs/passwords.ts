@@ -42,7 +42,9 @@ export class Passwords {
     public get current(): PasswordSet {
         const passwords = this.stored("servers.");
         if (!passwords)
-            throw new Error(`Secret ${this.job.pod.names.credentials} lacks a password`);
+            throw new Error(
+                `Secret ${this.job.pod.names.credentials} lacks a password: put it back from your copy of the Secret`,
+            );
         return passwords;
     }
 

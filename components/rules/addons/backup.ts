@@ -33,7 +33,7 @@ function problems(input: unknown, isNamed: boolean): Problem[] {
         const isOne = (text: string) =>
             periodOf(text) !== undefined && !/ \S*(?<!\/)7\S*$/.test(text);
         const reason =
-            "has a value that its field does not take, or never comes. The fields: minute, hour, day, month, weekday (0 to 6)";
+            "has a value that its field does not take, or never comes. The fields: minute, hour, day, month, weekday (0 to 6), as in 17 2 * * *";
         return schedule === undefined || isOne(schedule) ? [] : [{ path, value, reason }];
     });
 }

@@ -26,7 +26,7 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
         return [...engine.kine.validate(spec), ...imageProblems(spec, engine.kine)];
     }
     const able = ENGINE_NAMES.filter((name) => engineOf(name).kine);
-    const reason = `${engine.title} cannot carry Kine, which needs ${able.join(" or ")}`;
+    const reason = `${engine.title} cannot carry Kine, which needs ${able.join(" or ")}: remove the add-on`;
     return [{ path: `addons.${spec.addons.indexOf("kine")}`, value: "kine", reason }];
 }
 

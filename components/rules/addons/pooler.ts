@@ -39,7 +39,7 @@ function problems(input: unknown, isNamed: boolean): Problem[] {
 
 function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     const able = ENGINE_NAMES.filter((name) => engineOf(name).isPooled);
-    const reason = `${engine.title} has no pooler, which needs ${able.join(" or ")}`;
+    const reason = `${engine.title} has no pooler, which needs ${able.join(" or ")}: remove the add-on`;
     return engine.isPooled
         ? shareProblems(spec)
         : [{ path: `addons.${spec.addons.indexOf("pooler")}`, value: "pooler", reason }];

@@ -3,7 +3,16 @@
 import { CHANNELS } from "../../specification/keys/gke";
 import { disksOf, familyOf } from "../../specification/keys/machine-families";
 import { diskPlanOf, gkePlanOf, nodesOf, regionOf } from "../../plan/gke";
-import { announced, found, identity, type Rule, type RulesOf, immutable, type Side } from "../rule";
+import {
+    announced,
+    found,
+    identity,
+    MOVE_DATA,
+    type Rule,
+    type RulesOf,
+    immutable,
+    type Side,
+} from "../rule";
 
 /** The zones in the order in which their nodes are changed. */
 const inOrder = ({ zones }: Side): string => [...zones].sort().join(", then ");
@@ -80,7 +89,7 @@ const channelRule: Rule = (old, wanted) => {
               {
                   ...change,
                   severity: "refused",
-                  reason: `Kubernetes may be newer already than ${after} offers, and does not go back.`,
+                  reason: `Kubernetes may be newer already than ${after} offers, and does not go back. ${MOVE_DATA}`,
               },
           ]
         : [
@@ -124,7 +133,7 @@ const typeRule: Rule = (old, wanted) => {
     if (old.storage.driver === "gce-disk" && !disksOf(after).includes(type)) {
         const reason =
             `the members' disks are ${type}, and machines of family ${familyOf(after)} attach ${disksOf(after).join(", ")} only: ` +
-            "data cannot move from one type of disk to another.";
+            `data cannot move from one type of disk to another. ${MOVE_DATA}`;
         return [{ ...change, severity: "refused", reason }];
     }
     const how =

@@ -151,7 +151,7 @@ const diskProblems = (spec: CompleteSpec, plan: Plan): Problem[] =>
                 refuse(
                     `storage.disk.${key}`,
                     disk[key],
-                    `is for hyperdisks only, and the disks are ${type}, whose speed depends on their size`,
+                    `is for hyperdisks only, and the disks are ${type}, whose speed depends on their size: remove the key`,
                 );
             }
         }
@@ -188,7 +188,7 @@ function regionalProblems(spec: CompleteSpec, refuse: Refuse): void {
     if (spec.replicas > 1) {
         refuseIt(
             "is for a single member: several members have copies of the data already, and a second copy of each disk only " +
-                "doubles the price",
+                "doubles the price. Remove the key",
         );
     } else if (!takesRegionalDisks(spec.machines!.type)) {
         refuseIt(`machines of type ${spec.machines!.type} attach no regional disks`);
@@ -244,7 +244,7 @@ const networkProblems = ({ gke }: CompleteSpec): Problem[] =>
             refuse(
                 "gke.authorizedNetworks",
                 authorizedNetworks,
-                "belong to the endpoints public and private: with dns, IAM checks the access",
+                "belong to the endpoints public and private: with dns, IAM checks the access. Remove the key",
             );
         }
     });
@@ -318,7 +318,7 @@ const maintenanceProblems = ({ gke, layout, zones }: CompleteSpec): Problem[] =>
                 "gke.window",
                 window,
                 `Google requires ${WINDOW_HOURS} h in any 32 days, in blocks of at least ${WINDOW_BLOCK_HOURS} h; these are ` +
-                    `${starts.length} a week of ${hours} h`,
+                    `${starts.length} a week of ${hours} h. Add days or hours`,
             );
         } else if (
             layout === "cluster-per-zone" &&

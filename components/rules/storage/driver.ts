@@ -4,6 +4,7 @@ import type { z } from "zod";
 import type { Problem } from "../../specification/problems";
 import type { ClusterSpec, CompleteSpec } from "../../specification/spec";
 import type { Plan } from "../../plan/topology";
+import { MOVE_DATA } from "../rule";
 
 /** The keys below `storage` that only one driver has. */
 export type DriverKey = Exclude<
@@ -34,8 +35,7 @@ export interface StorageDriver {
     readonly leavesClaims: (spec: ClusterSpec) => boolean;
 }
 
-export const EMPTY_DISKS =
-    "cannot change in a running cluster: existing disks stay as they are, and new members would get different ones.";
+export const EMPTY_DISKS = `cannot change in a running cluster: existing disks stay as they are, and new members would get different ones. ${MOVE_DATA}`;
 
 /** The old specification, as far as claims depend on it. */
 type Unbound = Pick<ClusterSpec, "namespace"> & {

@@ -40,7 +40,10 @@ const annotations = z.record(
     z
         .string()
         .regex(QUALIFIED_NAME, "must be the key of an annotation, such as example.com/type")
-        .regex(/^(?!pulumi\.com\/)/, "is set by Quorum itself, to tell Pulumi what to wait for"),
+        .regex(
+            /^(?!pulumi\.com\/)/,
+            "is set by Quorum itself, to tell Pulumi what to wait for: remove it",
+        ),
     mapValue(z.string()),
 );
 

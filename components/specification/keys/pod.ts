@@ -125,7 +125,7 @@ export const podSchema = z.strictObject({
             z
                 .string()
                 .regex(QUALIFIED_NAME, "must be the key of a label")
-                .regex(NOT_OWN_LABELS, "is set by Quorum itself, from zones and disks"),
+                .regex(NOT_OWN_LABELS, "is set by Quorum itself, from zones and disks: remove it"),
             mapValue(labelValue),
         )
         .default({}),

@@ -94,7 +94,7 @@ describe("sql", () => {
         api.scene.of(C).hasPod = false;
         api.scene.of(A).observes({ unready: "it is behind" });
         expect((await api.quorum("sql --admin")).stderr).toBe(
-            `No member says that it accepts writes. This is ${B}.\n`,
+            `No member says that it accepts writes. This is ${B}. For the cause: quorum status orders --namespace shop\n`,
         );
         expect(api.changes).toEqual([]);
     });

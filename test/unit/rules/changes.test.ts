@@ -82,12 +82,12 @@ describe("an update that would harm the data is refused", () => {
     });
     test("a smaller disk", () => {
         expect(refused({}, { storage: { size: "5Gi" } })).toBe(
-            'quorum:storage.size "10Gi" -> "5Gi": a disk cannot shrink.',
+            'quorum:storage.size "10Gi" -> "5Gi": a disk cannot shrink. Set the key back, or move the data to a second cluster in a stack of its own (docs/import.md).',
         );
     });
     test("an older version, unless allowed", () => {
         expect(refused({ version: "9.7.4" }, { version: "8.4.10" })).toBe(
-            'quorum:version "9.7.4" -> "8.4.10": MySQL cannot go back from 9.7.4 to 8.4.10: the data dictionary was upgraded. To do it anyway: quorum:allowChanges ["version:9.7.4->8.4.10"].',
+            'quorum:version "9.7.4" -> "8.4.10": MySQL cannot go back from 9.7.4 to 8.4.10: the data dictionary was upgraded. Set the version back, or start a new stack from a backup or an export of the older version. To do it anyway: quorum:allowChanges ["version:9.7.4->8.4.10"].',
         );
         const allowChanges = ["version:9.7.4->8.4.10"];
         expect(refused({ version: "9.7.4" }, { version: "8.4.10", allowChanges })).toBe("");

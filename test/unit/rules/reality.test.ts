@@ -119,7 +119,7 @@ describe("the cluster record", () => {
         expect(now.wasFormed).toBe(false);
         const wanted = specOf(base);
         expect(texts(remarksOnDrift(wanted, { running: hollow }))).toEqual([
-            "warning: orders: the members and their claims were deleted, and the data with them; only the cluster record is left: the next update forms a new, empty cluster.",
+            "warning: orders: the members and their claims were deleted, and the data with them; only the cluster record is left: the next update forms a new, empty cluster. To get the data back instead, restore a backup into a new stack (docs/backup.md).",
         ]);
     });
     test("stays if the disks outlive their claims", () => {

@@ -34,7 +34,7 @@ test("a job's pod that does not start is explained, and one that is starting is 
         "no node takes the job's pod: 1 Insufficient memory",
     );
     expect(obstacleOf(waiting("ImagePullBackOff"))).toBe(
-        "the job's pod cannot pull image rclone:none",
+        "the job's pod cannot pull image rclone:none: correct its name, or set quorum:pod.imagePullSecrets",
     );
     expect(obstacleOf(waiting("PodInitializing"))).toBeUndefined();
 });
