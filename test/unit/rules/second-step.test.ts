@@ -89,7 +89,8 @@ describe("finalizeUpgrade", () => {
         ]);
     });
     test("cannot be taken back", () => {
-        const message = "cannot be taken back: the features of 9.7 are switched on for good. Keep the key at 9.7.";
+        const message =
+            "cannot be taken back: the features of 9.7 are switched on for good. Keep the key at 9.7.";
         expect(refused({ finalizeUpgrade: "9.7" }, {})).toBe(
             `quorum:finalizeUpgrade "9.7" -> undefined: ${message}`,
         );

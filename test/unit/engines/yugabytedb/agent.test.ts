@@ -76,8 +76,14 @@ describe("a member that starts", () => {
         expect(readFileSync(`${member.plan.disk}/quorum-member`, "utf8")).toBe(`1111 ${A}\n`);
     });
     test.each<[RecordValues, string]>([
-        [{ leaving: [A] }, "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it"],
-        [{ retired: [A] }, "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it"],
+        [
+            { leaving: [A] },
+            "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it",
+        ],
+        [
+            { retired: [A] },
+            "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it",
+        ],
         [{ token: "" }, "waits for the membership job"],
     ])("stays closed with the record %j", async (values, reason) => {
         const { member, start } = agent(A, { record: { ...RECORD, ...values } });
