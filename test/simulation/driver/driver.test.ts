@@ -1,7 +1,7 @@
 // The driver itself. The last test runs this file again with FAILS_ON_PURPOSE, to see a failure as a user does.
 import { execa } from "execa";
 import path from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { IS_LONG } from "../../harness/depth.js";
 import { ROOT } from "../../lists.js";
 import type * as model from "../membership/world.js";
@@ -51,6 +51,14 @@ test.each<[string, () => unknown]>([
     expect((await new History(1).play(run)).broken).toMatch(/^Error: lost\n +at /);
 });
 
+test("a history that never ends fails after a minute", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const playing = new History(1).play(() => new Promise(() => undefined));
+    vi.advanceTimersByTime(60_000);
+    expect((await playing).broken).toContain("no answer within 60 s");
+});
+
 test("a defect is refused if its text is not in the source exactly once", async () => {
     await expect(compile(MODEL, ["pod/wait.ts", "no such text", ""])).rejects.toThrow(
         'pod/wait.ts must contain "no such text" once, not 0 times.',
@@ -73,13 +81,16 @@ async function failureOf(command: string, depth: string) {
     return { report, ran: Number(/(\d+) histories ran/.exec(all)![1]) };
 }
 
-test.runIf(IS_LONG)("the printed command repeats a failure of the soak at each other depth", async () => {
-    const file = path.relative(ROOT, import.meta.filename);
-    const { report, ran } = await failureOf(`SEED=8 npx vitest run ${file} -t rare`, "soak");
-    expect(ran).toBeGreaterThan(HISTORIES);
-    expect(report).toMatch(/\nFailure: on purpose\nThe last of \d+ events:\n.*job /s);
-    const command = report.split("\n")[1]!;
-    for (const depth of ["short", ""]) {
-        expect(await failureOf(command, depth)).toEqual({ report, ran: 1 });
-    }
-});
+test.runIf(IS_LONG)(
+    "the printed command repeats a failure of the soak at each other depth",
+    async () => {
+        const file = path.relative(ROOT, import.meta.filename);
+        const { report, ran } = await failureOf(`SEED=8 npx vitest run ${file} -t rare`, "soak");
+        expect(ran).toBeGreaterThan(HISTORIES);
+        expect(report).toMatch(/\nFailure: on purpose\nThe last of \d+ events:\n.*job /s);
+        const command = report.split("\n")[1]!;
+        for (const depth of ["short", ""]) {
+            expect(await failureOf(command, depth)).toEqual({ report, ran: 1 });
+        }
+    },
+);

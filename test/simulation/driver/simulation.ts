@@ -31,7 +31,8 @@ export class Simulation<Model> {
 
     /** Adds a test: no history breaks a promise. The first history has the seed SEED, so that it repeats a failure at any depth. */
     public holds(title: string, { histories, run, reaches = {} }: Scenario<Model>): void {
-        test(title, async ({ task }) => {
+        // Each history has its own time limit.
+        test(title, { timeout: 0 }, async ({ task }) => {
             const model = (await compile(this.file))() as Model;
             const isSeeded = histories !== "exhaustive";
             const planned = isSeeded ? Math.ceil(histories * SHARE) : 1;

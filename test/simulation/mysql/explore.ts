@@ -28,8 +28,8 @@ export const NO_WAY_BACK = "no way back to all members online";
 /** A scenario for a file that exports its model. */
 type Search<World> = Scenario<{ readonly MODEL: Model<World> }>;
 
-/** The moves that a search adds at this depth of the run. Each one makes it about three times as long. */
-export const MORE_MOVES = IS_SOAK ? 2 : IS_LONG ? 0 : -1;
+/** The moves that a search adds at this depth of the run. Each one makes it three to six times as long. */
+export const MORE_MOVES = IS_SOAK ? 1 : IS_LONG ? 0 : -2;
 
 interface Visit<World> {
     readonly world: World;

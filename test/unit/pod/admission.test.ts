@@ -1,4 +1,4 @@
-// What a member checks before its database starts, with the messages. model.test.ts tries the orders of events.
+// What a member checks before its database starts, with the messages. test/simulation/membership tries the orders of events.
 import { rmSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
 import { awaitAdmission, checkOwner } from "../../../components/pod/agent/admission.js";

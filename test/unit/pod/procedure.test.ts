@@ -1,5 +1,5 @@
 // Single cases of the membership procedure and of adoption, with their messages. The database is an imitation that agrees with everything.
-// model.test.ts tries the orders of events.
+// test/simulation/membership tries the orders of events.
 import { describe, expect, test, vi } from "vitest";
 import { findOnDisks, refuseUnlessAdopted } from "../../../components/pod/jobs/adoption.js";
 import { awaitRoom, checkLeavers, runMembership } from "../../../components/pod/jobs/procedure.js";

@@ -1,4 +1,4 @@
-// The decisions of an agent with group replication, one rule at a time. model.test.ts tries them in every order.
+// The decisions of an agent with group replication, one rule at a time. test/simulation/mysql tries them in every order.
 import { describe, expect, test } from "vitest";
 import {
     decideInGroup,
