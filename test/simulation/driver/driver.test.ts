@@ -6,7 +6,7 @@ import { IS_LONG } from "../../harness/depth.js";
 import { ROOT } from "../../lists.js";
 import type * as model from "../membership/world.js";
 import { compile } from "./compile.js";
-import { History } from "./history.js";
+import { endOf, History } from "./history.js";
 import { Simulation } from "./simulation.js";
 
 const MODEL = path.join(import.meta.dirname, "../membership/world.ts");
@@ -57,6 +57,17 @@ test("a history that never ends fails after a minute", async () => {
     const playing = new History(1).play(() => new Promise(() => undefined));
     vi.advanceTimersByTime(60_000);
     expect((await playing).broken).toContain("no answer within 60 s");
+});
+
+test("a report shows what happened before a loop", () => {
+    const steps = Array.from({ length: 300 }, (_, at) => `step ${at}`);
+    const loop = Array.from({ length: 1000 }, (_, at) => `${at}.0 s: waits`);
+    expect(endOf(steps)).toEqual(["The last of 300 events:", ...steps.slice(100)]);
+    expect(endOf([...steps, ...loop])).toEqual([
+        "Events 187 to 386 of 1300. The later ones are a loop:",
+        ...steps.slice(186),
+        ...loop.slice(0, 86),
+    ]);
 });
 
 test("a defect is refused if its text is not in the source exactly once", async () => {

@@ -7,6 +7,8 @@ import { Random } from "./random.js";
 
 /** Real seconds after which a history counts as stuck. A usual one takes milliseconds. */
 const STUCK_SECONDS = 60;
+/** A report has so many of the last events. A loop has at most so many different ones. */
+const EVENTS = { shown: 200, inLoop: 15 };
 
 /** A model takes all chance and time from here, and never asks for the depth of the run. Then the seed alone decides what happens. */
 export class History {
@@ -49,4 +51,19 @@ export class History {
         process.off("unhandledRejection", failWith);
         return this;
     }
+}
+
+/** The last events, as lines of a report. A history that is stuck ends in a long loop, whose cause is in the events before it. */
+export function endOf(events: readonly string[]): string[] {
+    const seen = new Set<string>();
+    const withoutTime = (event: string) => event.replace(/^[\d.]+ s: /, "");
+    const loop = events.findLastIndex((event) => seen.add(withoutTime(event)).size > EVENTS.inLoop);
+    const end = Math.min(events.length, loop + 1 + EVENTS.shown / 2);
+    const start = Math.max(0, end - EVENTS.shown);
+    const isLoop = events.length - end > EVENTS.shown;
+    if (!isLoop) return [`The last of ${events.length} events:`, ...events.slice(-EVENTS.shown)];
+    return [
+        `Events ${start + 1} to ${end} of ${events.length}. The later ones are a loop:`,
+        ...events.slice(start, end),
+    ];
 }

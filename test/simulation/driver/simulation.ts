@@ -4,13 +4,11 @@ import { afterAll, expect, test, type TestContext } from "vitest";
 import { IS_LONG, IS_SOAK, SEED } from "../../harness/depth.js";
 import { ROOT } from "../../lists.js";
 import { compile, type Defect } from "./compile.js";
-import { History } from "./history.js";
+import { endOf, History } from "./history.js";
 import { seedAfter } from "./random.js";
 
 /** The share of a scenario's histories that runs at this depth. */
 const SHARE = IS_SOAK ? 20 : IS_LONG ? 1 : 0.1;
-/** A report has so many of the last events. */
-const EVENTS = 80;
 
 export interface Scenario<Model> {
     /** The number of histories in a whole run. An exhaustive search runs once, needs no seed, and is not counted as a history. */
@@ -94,7 +92,6 @@ function reportOf({ seed, broken, events }: History, isSeeded: boolean, task: Te
         `${isSeeded ? `The history with seed ${seed}` : "The search"} fails. To repeat it:`,
         `${setting}npx vitest run ${file} -t '${pattern}$'`,
         `Failure: ${broken}`,
-        `The last of ${events.length} events:`,
-        ...events.slice(-EVENTS),
+        ...endOf(events),
     ].join("\n");
 }
