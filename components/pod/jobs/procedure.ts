@@ -2,7 +2,7 @@
 // planned. It decides the order of these steps and writes the members' state into the record. The engine's verbs do the work on the
 // database. Every step first checks the real state, so a job that died at any point can run again.
 //
-// test/simulation/membership/membership.test.ts runs it with admission and turns through thousands of histories. Jobs die at any point, two jobs run at once,
+// test/simulation/membership runs it with admission and turns through thousands of histories. Jobs die at any point, two jobs run at once,
 // members restart or lose their disks, and the API server does not answer.
 
 import { podOf } from "../../plan/names";

@@ -40,10 +40,11 @@ export class Database {
         return [...this.inside].filter((member) => this.isWhole(member));
     }
 
-    public get hasData(): boolean {
-        return [...this.servers.values()].some(
-            ({ disk, isClaimDeleted }) => disk.cluster !== undefined && !isClaimDeleted,
-        );
+    /** The members that have data on a disk that they keep. */
+    public get holders(): string[] {
+        return [...this.servers]
+            .filter(([, { disk, isClaimDeleted }]) => disk.cluster !== undefined && !isClaimDeleted)
+            .map(([member]) => member);
     }
 
     /** The server starts with the data on its disk. */

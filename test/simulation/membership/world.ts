@@ -30,7 +30,7 @@ export interface Faults {
     readonly crash: number;
     /** A member is told to stop, and waits for its turn. */
     readonly stop: number;
-    /** A member loses its disk while others that stay have theirs. */
+    /** A member loses its disk while another one that was not told to leave has the data. */
     readonly disk: number;
     /** The API server does not answer, before or after it has done what was asked. */
     readonly api: number;
@@ -65,6 +65,8 @@ export class World {
     private readonly inTurn = new Map<string, boolean>();
     /** Whether a job has learnt the cluster's identity. Before that, any disk may be lost. */
     private isKnown = false;
+    /** Whether a disk was lost while no member had the data that is both in the record and in the newest plan. */
+    private hasLostLastStayer = false;
 
     public constructor(
         private readonly history: History,
@@ -83,7 +85,18 @@ export class World {
                 if (this.random.chance(0.5)) break;
             }
         }
-        if (!this.planned.lastDisk) this.compare(updates.at(-1)!);
+        if (this.isStranded) this.history.count("ends with the last copy closed");
+        else if (!this.planned.lastDisk) this.compare(updates.at(-1)!);
+    }
+
+    /**
+     * Whether the last copy is on a member that was told to leave just after such a loss, and has restarted since. That member stays closed
+     * and keeps its data, and no update ends (docs/architecture.md).
+     */
+    private get isStranded(): boolean {
+        const { whole, holders } = this.database;
+        const areLeaving = holders.every((member) => this.record.leaving.includes(member));
+        return this.hasLostLastStayer && whole.length === 0 && holders.length > 0 && areLeaving;
     }
 
     /** Acts like Pulumi: writes the plan into the record, creates pods, runs the job, and deletes removed members after its success. */
@@ -100,7 +113,9 @@ export class World {
             await this.rest();
             if (job.hasEnded) break;
             if (steps > (waitsInVain ? STEPS.inVain : STEPS.stuck)) {
-                if (!waitsInVain) this.history.fail(`${job.name} does not come to its end`);
+                if (!waitsInVain && !this.isStranded) {
+                    this.history.fail(`${job.name} does not come to its end`);
+                }
                 job.kill();
                 return isLast || !waitsInVain;
             }
@@ -163,6 +178,8 @@ export class World {
                 member !== emptied && (faults.lastDisk ?? !this.record.leaving.includes(member)),
         );
         if (others.length === 0 && this.isKnown) return;
+        const stayers = this.record.members.filter((member) => this.record.plan.includes(member));
+        this.hasLostLastStayer ||= this.isKnown && !others.some((other) => stayers.includes(other));
         database.servers.get(emptied)!.disk = new Disk();
         this.restart(emptied, "loses its disk");
     }
@@ -345,7 +362,7 @@ export class World {
 
     /** Applications write as soon as the record has a cluster. */
     private checkData(): void {
-        if (this.record.clusterId && !this.database.hasData) {
+        if (this.record.clusterId && this.database.holders.length === 0) {
             this.history.fail("no disk has the data any more");
         }
     }
