@@ -94,6 +94,26 @@ const RESERVED = {
     },
 };
 
+const BACKUP_PROGRAM = "components/{pod,engines/*/pod}/backup/**/*.ts";
+
+/** The backup program knows time only by the pod's clock, so that a simulation can run it. */
+const REAL_TIME = [
+    "MemberExpression[object.name=/^(Date|performance)$/][property.name='now']",
+    "MemberExpression[object.name='AbortSignal'][property.name='timeout']",
+    "NewExpression[callee.name='Date'][arguments.length=0]",
+    "Identifier[name=/^(setTimeout|setInterval|hrtime|SYSTEM_CLOCK)$/]",
+    "ImportDeclaration[source.value=/timers/]",
+    "ImportDeclaration[source.value=/(wait|time)$/] > ImportSpecifier[imported.name=/^(sleep|within|now)$/]",
+    "CallExpression[callee.name='waitFor'] > ObjectExpression:first-child:not(:has(Property[key.name='clock']))",
+].map((selector) => ({ selector, message: "Use the pod's clock." }));
+
+const onlyThePodsClock = {
+    files: [BACKUP_PROGRAM],
+    // Code outside of pods takes `now` from there.
+    ignores: ["components/pod/backup/time.ts"],
+    rules: { "no-restricted-syntax": ["error", ...Object.values(RESERVED), ...REAL_TIME] },
+};
+
 const restrictedSyntax = ["components/**/*.ts", ...Object.keys(RESERVED)].map((files) => ({
     files: [files],
     rules: {
@@ -129,6 +149,7 @@ export default tseslint.config(
         },
     },
     ...restrictedSyntax,
+    onlyThePodsClock,
     ...noImportsUpwards,
     ...podsKnowNoDefinitions,
     commandLoadsNoDefinitions,

@@ -5,10 +5,11 @@ import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
-import { partBytes } from "../pod/backup/store";
+import { partBytes } from "../pod/backup/rclone";
 import { FOLDERS, readerRole, type Reference, type Role, type Task } from "../pod/backup/task";
 import { asVariable, METRICS, running } from "../engines/containers";
 import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
+import { clusterEnvironment } from "../engines/shared";
 import { resources, SMALL } from "../engines/requests";
 import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
@@ -194,7 +195,11 @@ export function archiveContainers(
         own: {
             name: PROGRAM,
             ...running(facts, "backup", role),
-            env: { HOME: FOLDERS.rclone, SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt` },
+            env: {
+                ...clusterEnvironment(facts),
+                HOME: FOLDERS.rclone,
+                SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt`,
+            },
             api: true,
             ...(["receive", "watch"].includes(role) && { ports: [METRICS] }),
             // The origin job prepares the first member's disk with the members' settings.

@@ -92,14 +92,37 @@ export const isConflict = (error: unknown): boolean =>
 /** One namespace of one Kubernetes cluster. Every method rejects if the API server refuses or does not answer. */
 export class Kubernetes {
     private skew = 0;
+    private readonly neighbours = new Map<string, Kubernetes>();
+    /** KIND/NAME -> the last answer to {@link getOrLast}. */
+    private readonly answers = new Map<string, unknown>();
 
     public constructor(
         private readonly transport: Transport,
         public readonly namespace: string,
     ) {}
 
+    /** A namespace of the same Kubernetes cluster. */
+    public in(namespace: string): Kubernetes {
+        if (namespace === this.namespace) return this;
+        const neighbour =
+            this.neighbours.get(namespace) ?? new Kubernetes(this.transport, namespace);
+        this.neighbours.set(namespace, neighbour);
+        return neighbour;
+    }
+
     public get<K extends Kind>(kind: K, name: string): Promise<KubernetesObject<K>> {
         return this.send({ method: "GET", kind, name });
+    }
+
+    /** While the API server fails, its last answer counts. So work that needs only a password goes on. A missing object still rejects. */
+    public async getOrLast<K extends Kind>(kind: K, name: string): Promise<KubernetesObject<K>> {
+        const key = `${kind}/${name}`;
+        try {
+            this.answers.set(key, await this.get(kind, name));
+        } catch (error) {
+            if (isMissing(error) || !this.answers.has(key)) throw error;
+        }
+        return this.answers.get(key) as KubernetesObject<K>;
     }
 
     /** Resolves to `undefined` only if the API server says that there is no such object. */

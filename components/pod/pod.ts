@@ -99,10 +99,10 @@ export function variable(name: string): string {
     return value;
 }
 
-/** The pod that this process runs in. */
-function openPod(): Pod {
+/** The pod that this process runs in. `requests` applies to each of its ways to Kubernetes. */
+export function openPod(requests: Pick<Login, "seconds" | "isRare"> = {}): Pod {
     const { api, recordAccess, remotes, run } = PATHS;
-    const at = (files: string, more?: Partial<Login>) => overHttps({ files, ...more });
+    const at = (files: string, more?: Partial<Login>) => overHttps({ files, ...requests, ...more });
     const zones = (existsSync(remotes) ? readdirSync(remotes) : []).flatMap(
         (file) => /^(.+)\.server$/.exec(file)?.[1] ?? [],
     );

@@ -7,10 +7,16 @@ export const sleep = (seconds: number): Promise<void> => setTimeout(seconds * 10
 export interface Clock {
     /** The time in seconds since any moment. It is never set back. */
     readonly now: () => number;
+    /** The machine's time in milliseconds since 1970, for times that are stored or shown. It may be wrong, and may be set back. */
+    readonly date: () => number;
     readonly sleep: (seconds: number) => Promise<void>;
 }
 
-export const SYSTEM_CLOCK: Clock = { now: () => performance.now() / 1000, sleep };
+export const SYSTEM_CLOCK: Clock = {
+    now: () => performance.now() / 1000,
+    date: () => Date.now(),
+    sleep,
+};
 
 interface Patience {
     readonly seconds: number;

@@ -1,10 +1,6 @@
 // One archive in the store: reads and writes its objects, and checks each one that it reads. catalogue.ts has the layout.
 
-import { createReadStream, existsSync, mkdirSync, rmSync } from "node:fs";
-import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { finished, pipeline } from "node:stream/promises";
-import { createGunzip, createGzip } from "node:zlib";
 import {
     type Base,
     dataOf,
@@ -18,11 +14,9 @@ import {
 } from "./catalogue";
 import { Damaged, Digest, sealed, unsealed, WRONG_CHECKSUM } from "./checksums";
 import type { Cut, Position } from "./database";
-import { sizeOfPlainFolder } from "../shared-files";
-import { succeeded, tarIn } from "../tar";
 import { messageOf } from "../log";
-import { FAST, readPiece, writePiece } from "./pieces";
-import type { Store } from "./store";
+import type { Files } from "./files";
+import type { Content, Store } from "./store";
 import {
     type BaseIndex,
     type Damage,
@@ -34,8 +28,6 @@ import {
 import { FOLDERS } from "./task";
 import { formatTime, HOUR, type Time } from "./time";
 
-type Content = AsyncIterable<Buffer>;
-
 /** One run of rclone fetches small pieces up to these bounds. The database's container does not mount their folder. */
 const BATCH = { pieces: 1000, bytes: 64 * 1024 * 1024, folder: `${FOLDERS.rclone}/pieces` };
 
@@ -43,7 +35,10 @@ export class Archive {
     /** The listing of a manifest -> its content. */
     private readonly known = new Map<string, Base>();
 
-    public constructor(public readonly store: Store) {}
+    public constructor(
+        public readonly store: Store,
+        private readonly files: Files,
+    ) {}
 
     /** All objects but the indexes. In this order, the pieces that a base backup names are in the list. */
     public async objects(): Promise<Stored[]> {
@@ -127,39 +122,25 @@ export class Archive {
 
     /** Stores a data directory. Without a manifest, it is no base backup yet. */
     public async putData(id: string, data: string) {
-        const size = sizeOfPlainFolder(data);
         const digest = new Digest(await this.store.checksumKey());
-        const tar = tarIn(data, "--create", "--hard-dereference", ".");
-        const packed = digest.of(tar.stdout!.pipe(createGzip(FAST)));
-        try {
-            await Promise.all([succeeded(tar), this.store.putStream(dataOf(id), packed, size)]);
-        } finally {
-            tar.kill();
-        }
+        const size = await this.files.pack(data, (packed, bytes) =>
+            this.store.putStream(dataOf(id), digest.of(packed), bytes),
+        );
         const { modified } = await this.listed(dataOf(id));
         return { size, bytes: digest.bytes, sha256: digest.sha256(), modified };
     }
 
     /** Unpacks a base backup into a new directory. @throws Damaged */
     public async fetchData({ id, sha256 }: Base, data: string): Promise<void> {
-        mkdirSync(data, { mode: 0o700 });
-        // Without --ignore-zeros, tar ends before it has read the last bytes.
-        const tar = tarIn(data, "--extract", "--ignore-zeros");
-        const ended = succeeded(tar);
-        ended.catch(() => undefined);
-        const unpack = (content: Content) => pipeline(content, createGunzip(FAST), tar.stdin!);
         try {
-            await this.readChecked({ path: dataOf(id), sha256 }, unpack);
-            await ended;
-            sizeOfPlainFolder(data);
-        } catch (first) {
-            tar.stdin!.destroy();
-            const ofTar = await ended.catch((cause: unknown) => cause);
-            if (first instanceof Damaged) throw first;
-            // A broken pipe only says that tar has ended. Its own message says why.
-            const isPipe = /EPIPE|Premature close/.test(messageOf(first));
-            const reason = messageOf((isPipe ? ofTar : undefined) ?? first);
-            throw new Error(`${dataOf(id)} cannot be unpacked: ${reason}`, { cause: first });
+            await this.files.unpack(data, (use) =>
+                this.readChecked({ path: dataOf(id), sha256 }, use),
+            );
+        } catch (error) {
+            if (error instanceof Damaged) throw error;
+            throw new Error(`${dataOf(id)} cannot be unpacked: ${messageOf(error)}`, {
+                cause: error,
+            });
         }
     }
 
@@ -171,18 +152,18 @@ export class Archive {
     /** Stores the log from a position on. Without a cut, the piece is empty. */
     public async putPiece(place: Place, from: Position, cut?: Cut): Promise<Piece> {
         const file = `${FOLDERS.rclone}/piece.gz`;
-        await writePiece(file, { from, to: cut?.to ?? from, parts: cut?.parts ?? [] });
+        await this.files.writePiece(file, { from, to: cut?.to ?? from, parts: cut?.parts ?? [] });
         const digest = new Digest(await this.store.checksumKey(), stemOf(place));
-        await discard(digest.of(createReadStream(file)));
+        await discard(digest.of(this.files.read(file)));
         const piece = { ...place, bytes: digest.bytes, sha256: digest.sha256() };
         await this.store.put(piecePath(piece), file);
         return { ...piece, path: piecePath(piece) };
     }
 
-    /** Yields the pieces in their order. `read` is as {@link readPiece}, and throws Damaged. */
+    /** Yields the pieces in their order. `read` is as {@link Files.readPiece}, and throws Damaged. */
     public async *fetchPieces(pieces: readonly Piece[]) {
         for (const batch of batchesOf(pieces)) {
-            rmSync(BATCH.folder, { recursive: true, force: true });
+            this.files.remove(BATCH.folder);
             const key = this.store.checksumKey();
             await key;
             const paths = batch.map(({ path }) => path);
@@ -196,7 +177,11 @@ export class Archive {
                     file: `${BATCH.folder}/${piece.path}`,
                 };
                 const read = (folder?: string) =>
-                    this.readChecked(object, (content) => readPiece(content, folder), key);
+                    this.readChecked(
+                        object,
+                        (content) => this.files.readPiece(content, folder),
+                        key,
+                    );
                 yield { piece, read };
             }
         }
@@ -208,7 +193,10 @@ export class Archive {
         if (logIndex?.ends.at(-1)?.path === end?.path) return logIndex?.position;
         const last = pieces.findLast(({ path }) => path === end?.path);
         try {
-            return last && (await this.readChecked({ ...last, name: stemOf(last) }, readPiece)).to;
+            return (
+                last &&
+                (await this.readChecked({ ...last, name: stemOf(last) }, this.files.readPiece)).to
+            );
         } catch (error) {
             if (!(error instanceof Damaged)) throw error;
             return undefined;
@@ -224,8 +212,8 @@ export class Archive {
         const { path, sha256, name, file } = object;
         const pass = async <Result>(each: (content: Content) => Promise<Result>) => {
             const digest = new Digest(await key, name);
-            const result = await (file !== undefined && existsSync(file)
-                ? each(digest.of(createReadStream(file)))
+            const result = await (file !== undefined && this.files.exists(file)
+                ? each(digest.of(this.files.read(file)))
                 : this.store.read(path, (content) => each(digest.of(content))));
             if (digest.sha256() !== sha256) throw new Damaged(path, WRONG_CHECKSUM);
             return result;
@@ -251,7 +239,7 @@ export class Archive {
 
     private async putRecord(path: string, record: object): Promise<void> {
         const content = Buffer.from(sealed(path, record, await this.store.checksumKey()));
-        return this.store.putStream(path, Readable.from([content]), content.length);
+        return this.store.putStream(path, content, content.length);
     }
 
     private async listed(path: string): Promise<Stored> {
@@ -262,7 +250,10 @@ export class Archive {
     }
 }
 
-const discard = (content: Content): Promise<void> => finished(Readable.from(content).resume());
+async function discard(content: Content): Promise<void> {
+    const chunks = content[Symbol.asyncIterator]();
+    while (!(await chunks.next()).done);
+}
 
 /** A piece that is larger than a batch is alone in its own. */
 function batchesOf(pieces: readonly Piece[]): Piece[][] {

@@ -6,7 +6,7 @@ import { dataOf } from "./catalogue";
 import { Damaged, Digest } from "./checksums";
 import { type DamageReport, LISTED_DAMAGE, type Status } from "./status";
 import { type Damage, type Stored, type Survey, surveyOf } from "./survey";
-import { MINUTE, now, SECOND, type Time } from "./time";
+import { MINUTE, SECOND, type Time } from "./time";
 
 /** An object appears in listings when its upload ends, but has the time at which that began. So audits overlap. */
 const OVERLAP = 10 * MINUTE;
@@ -46,6 +46,7 @@ export class Auditor {
 
     /** The status only says what need not be read again. Without it, all pieces are read. */
     public constructor(
+        private readonly now: () => Time,
         private readonly archive: Archive,
         { receiver }: Status,
     ) {
@@ -89,8 +90,8 @@ export class Auditor {
         this.read = new Map(watched.map((object) => [object.path, stampOf(object)]));
         this.until = objects.reduce((last, { modified }) => Math.max(last, modified), 0);
         const survey = surveyOf({ ...listed.evidence, damage: [...ofListing, ...this.damage] });
-        this.report = reportOn(survey.damage, this.report, now());
-        [this.checkedAt, this.verifiedAt] = [now(), verification?.at];
+        this.report = reportOn(survey.damage, this.report, this.now());
+        [this.checkedAt, this.verifiedAt] = [this.now(), verification?.at];
         return survey;
     }
 

@@ -1,42 +1,55 @@
 // Takes a base backup, and deletes what has expired.
 
-import { rmSync } from "node:fs";
 import type { Archive } from "./archive";
 import { Auditor } from "./audit";
 import { formatBytes, type Manifest, type Place } from "./catalogue";
 import type { Cluster } from "./cluster";
 import type { Position } from "./database";
 import { expire } from "./expiry";
-import { log, messageOf } from "../log";
-import { currentStatus, ownArchive, type Pod, writeStatus } from "./pod";
+import { messageOf } from "../log";
+import {
+    currentStatus,
+    type DatabaseContext,
+    ownArchive,
+    ownCluster,
+    type TaskContext,
+    writeStatus,
+} from "./context";
 import type { Task } from "./task";
-import { formatTime, now, secondBefore, type Time } from "./time";
+import { formatTime, secondBefore, type Time } from "./time";
 import { waitFor } from "../wait";
 
 /** How long a base waits for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
 const PATIENCE = { member: 30, log: 120 };
 
 /** A member that has everything up to a position. A replica is preferred, to spare the primary. */
-export async function findDonor({ database }: Pod, cluster: Cluster, position: Position) {
+export async function findDonor(
+    { pod: { clock }, database }: DatabaseContext,
+    cluster: Cluster,
+    position: Position,
+) {
     let primary: string | undefined;
     const hosts = await cluster.memberHosts();
-    const replica = await waitFor({ seconds: hosts.length > 1 ? PATIENCE.member : 0 }, async () => {
-        for (const host of hosts) {
-            const mark = await database.mark(cluster, host).catch(() => undefined);
-            if (!mark || !database.includes(mark.position, position)) continue;
-            if (!mark.isPrimary) return host;
-            primary = host;
-        }
-        return undefined;
-    });
+    const replica = await waitFor(
+        { seconds: hosts.length > 1 ? PATIENCE.member : 0, clock },
+        async () => {
+            for (const host of hosts) {
+                const mark = await database.mark(cluster, host).catch(() => undefined);
+                if (!mark || !database.includes(mark.position, position)) continue;
+                if (!mark.isPrimary) return host;
+                primary = host;
+            }
+            return undefined;
+        },
+    );
     return { replica, primary, isAlone: hosts.length === 1 };
 }
 
-export const takeBase = (pod: Pod): Promise<void> =>
-    addToArchive(pod.task, (archive) => storeBase(pod, archive));
+export const takeBase = (context: DatabaseContext): Promise<void> =>
+    addToArchive(context, (archive) => storeBase(context, archive));
 
-/** The name of a base that begins now. */
-export const newId = (): string => secondBefore(now()).replaceAll(":", "");
+/** The name of a base that begins at this time. */
+export const idAt = (time: Time): string => secondBefore(time).replaceAll(":", "");
 
 /** The part of a manifest that says which cluster has made the backup, and which clusters can use it. */
 export function kindOf({ namespace, engine, version, database, settings }: Task["cluster"]) {
@@ -48,28 +61,30 @@ export function kindOf({ namespace, engine, version, database, settings }: Task[
  * to the time by the store's clock.
  */
 export async function addToArchive(
-    task: Task,
+    context: TaskContext,
     store: (archive: Archive) => Promise<Time>,
 ): Promise<void> {
-    const archive = ownArchive(task);
+    const { pod, now } = context;
+    const archive = ownArchive(context);
     const clock = await store(archive).catch(async (error: unknown) => {
-        await writeStatus(task, "base", { failure: { since: now(), reason: messageOf(error) } });
+        await writeStatus(context, "base", { failure: { since: now(), reason: messageOf(error) } });
         throw error;
     });
     let undeleted: string | undefined;
     try {
-        const survey = await new Auditor(archive, await currentStatus(task)).audit();
-        await expire(archive, survey, task.backup!.keepDays, clock);
+        const survey = await new Auditor(now, archive, await currentStatus(context)).audit();
+        await expire(context, archive, survey, clock);
     } catch (error) {
         undeleted = messageOf(error);
-        log(`expired objects stay: ${undeleted}`);
+        pod.log(`expired objects stay: ${undeleted}`);
     }
-    await writeStatus(task, "base", { undeleted });
+    await writeStatus(context, "base", { undeleted });
 }
 
-async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
-    const { cluster, database, folder, task } = pod;
-    const id = newId();
+async function storeBase(context: DatabaseContext, archive: Archive): Promise<Time> {
+    const { pod, database, files, folder, task } = context;
+    const cluster = ownCluster(context);
+    const id = idAt(context.now());
     const data = `${folder}/data`;
     const index = await archive.logIndex();
     const current = await database.mark(cluster, cluster.writeHost);
@@ -77,15 +92,15 @@ async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
     const isLinked = index !== undefined && database.includes(current.position, index.position);
     const head = isLinked ? index.ends.at(-1) : undefined;
     const least = isLinked ? index.position : current.position;
-    const { replica, primary } = await findDonor(pod, cluster, least);
+    const { replica, primary } = await findDonor(context, cluster, least);
     const donor = replica ?? primary;
     if (donor === undefined) throw new Error("no member that answers has caught up");
-    log(`copy the data of ${donor.split(".")[0]!}`);
-    const position = await copyFrom(pod, donor, data, least);
+    pod.log(`copy the data of ${donor.split(".")[0]!}`);
+    const position = await copyFrom(context, donor, data, least);
     const { time } = await database.mark(cluster, donor);
     const stored = await archive.putData(id, data);
-    rmSync(data, { recursive: true });
-    const link = head && (await linkTo(pod, archive, head, position));
+    files.remove(data);
+    const link = head && (await linkTo(context, archive, head, position));
     const since =
         head && !database.includes(position, current.position) ? head.until : current.time;
     const clock = await archive.putManifest(id, {
@@ -93,7 +108,9 @@ async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
         ...stored,
         ...(link && { log: link }),
     });
-    log(`base backup ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`);
+    pod.log(
+        `base backup ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`,
+    );
     if (link) return clock;
     throw new Error("the base backup is stored, but the archive's log does not continue it");
 }
@@ -102,23 +119,24 @@ async function storeBase(pod: Pod, archive: Archive): Promise<Time> {
 const COPIES = 2;
 
 /** Copies a member's data, and resolves to its position, which includes `least`. */
-async function copyFrom({ cluster, database }: Pod, donor: string, data: string, least: Position) {
+async function copyFrom(context: DatabaseContext, donor: string, data: string, least: Position) {
+    const { database, files } = context;
     for (let left = COPIES; left > 0; left--) {
-        const position = await database.copy(cluster, donor, data);
+        const position = await database.copy(ownCluster(context), donor, data);
         if (database.includes(position, least)) return position;
-        rmSync(data, { recursive: true });
+        files.remove(data);
     }
     throw new Error("the copy lacks writes that the member had before it");
 }
 
 /** Waits until the log has passed the base backup. That shows that both have one history, whatever failovers there were. */
 async function linkTo(
-    { database }: Pod,
+    { pod: { clock }, database }: DatabaseContext,
     archive: Archive,
     { chain, number }: Place,
     position: Position,
 ): Promise<Manifest["log"]> {
-    const hasPassed = await waitFor({ seconds: PATIENCE.log, every: 3 }, async () => {
+    const hasPassed = await waitFor({ seconds: PATIENCE.log, every: 3, clock }, async () => {
         const index = await archive.logIndex();
         return index?.ends.at(-1)!.chain === chain && database.includes(index.position, position);
     });

@@ -2,9 +2,10 @@
 // copy.
 
 import { objectNames } from "../../plan/names";
+import { decoded, type Kubernetes } from "../kubernetes";
+import type { Pod } from "../pod";
 import { type ClusterRecord, recordOf } from "../record";
 import type { Report } from "../report";
-import { read, readSecret } from "./objects";
 import type { Reference } from "./task";
 
 /** The parts of a cluster's specification that are used here. */
@@ -17,14 +18,23 @@ export interface Specification {
     readonly settings?: Readonly<Record<string, string>>;
 }
 
+/** Secrets are read and not mounted. So a changed one is used at once, and a missing one gives a message and not a pod that never starts. */
+export const readSecret = async (kubernetes: Kubernetes, { namespace, name }: Reference) =>
+    decoded(await kubernetes.in(namespace).getOrLast("secrets", name));
+
+/** While the API server does not answer, its last answers count, so that the log is still archived. */
 export class Cluster {
     private readonly domain: string;
+    private readonly kubernetes: Kubernetes;
+    private readonly names: Pod["names"];
 
     public constructor(
+        pod: Pod,
         private readonly reference: Reference,
-        clusterDomain: string,
     ) {
-        this.domain = `${reference.namespace}.svc.${clusterDomain}`;
+        this.domain = `${reference.namespace}.svc.${pod.cluster.clusterDomain}`;
+        this.kubernetes = pod.local.in(reference.namespace);
+        this.names = objectNames(reference);
     }
 
     /** The host of the Service for writes. */
@@ -33,12 +43,12 @@ export class Cluster {
     }
 
     public async record(): Promise<ClusterRecord> {
-        return recordOf(await read("endpointslices", this.object("record")));
+        return recordOf(await this.kubernetes.getOrLast("endpointslices", this.names.record));
     }
 
     /** The specification that the last update has reached. */
     public async specification(): Promise<Specification> {
-        const { data } = await read("configmaps", this.object("reached"));
+        const { data } = await this.kubernetes.getOrLast("configmaps", this.names.reached);
         return JSON.parse(data!["specification.json"]!) as Specification;
     }
 
@@ -51,7 +61,7 @@ export class Cluster {
 
     /** Returns the passwords that the servers have now, by account: `admin`, `app`, or MongoDB's `keyfile` (objects/credentials.ts). */
     public async passwords(): Promise<(account: string) => string> {
-        const secret = await readSecret(this.object("credentials"));
+        const secret = decoded(await this.kubernetes.getOrLast("secrets", this.names.credentials));
         return (account) =>
             secret[`servers.${account}-password`] ??
             secret[`${account}-password`] ??
@@ -60,7 +70,7 @@ export class Cluster {
 
     /** How much of its disk a member uses, by its own report. */
     public async usedBytes(member: string): Promise<number> {
-        const { data } = await read("configmaps", this.object("reports"));
+        const { data } = await this.kubernetes.getOrLast("configmaps", this.names.reports);
         const { disk } = JSON.parse(data?.[member] ?? "{}") as Partial<Report>;
         if (!disk) throw new Error(`${member} has not reported its disk`);
         return disk.size - disk.free;
@@ -68,10 +78,8 @@ export class Cluster {
 
     /** The certificate of the members' CA. */
     public async authority(): Promise<string> {
-        return (await read("configmaps", this.object("certificates"))).data!["ca.crt"]!;
-    }
-
-    private object(kind: keyof ReturnType<typeof objectNames>): Reference {
-        return { namespace: this.reference.namespace, name: objectNames(this.reference)[kind] };
+        return (await this.kubernetes.getOrLast("configmaps", this.names.certificates)).data![
+            "ca.crt"
+        ]!;
     }
 }

@@ -1,4 +1,4 @@
-// What the program needs of a database. Each engine has it in its own folder `archive`.
+// What the program needs of a database. Each engine has it in its own folder `pod/backup`.
 
 import type { Cluster } from "./cluster";
 import type { Runner } from "../runner";
@@ -6,6 +6,7 @@ import type { Migration } from "./migration/link";
 import type { Opened } from "./opened";
 import type { DataKind } from "./task";
 import type { Time } from "./time";
+import type { Clock } from "../wait";
 
 /** A point in a database's log, as text that only the engine reads. */
 export type Position = string;
@@ -88,13 +89,14 @@ export interface Database {
     readonly migration?: Migration;
 }
 
-/** Makes an engine's {@link Database}. `folder` is on a disk, for its own files. */
-export type OpenDatabase = (runner: Runner, kind: DataKind, folder: string) => Database;
+export type OpenDatabase = (context: BackupContext) => Database;
 
 /** What an engine's part of the program works with. */
 export interface BackupContext {
+    /** The pod's clock. */
+    readonly clock: Clock;
     readonly runner: Runner;
     readonly kind: DataKind;
-    /** A folder on a disk. */
+    /** A folder on a disk, for the engine's own files. */
     readonly folder: string;
 }

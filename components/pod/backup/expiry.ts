@@ -2,9 +2,9 @@
 
 import type { Archive } from "./archive";
 import { type Base, inOrder, piecesIn } from "./catalogue";
-import { log } from "../log";
+import type { TaskContext } from "./context";
 import type { Stored, Survey } from "./survey";
-import { DAY, now, type Time } from "./time";
+import { DAY, type Time } from "./time";
 
 /** The number of base backups that stay, whatever their age. */
 const LEAST_BASES = 2;
@@ -37,14 +37,19 @@ export function expiredPaths(objects: readonly Stored[], kept: readonly Base[]):
 }
 
 /** Deletes what has expired. Manifests go first, so that no base backup is ever listed without its data. */
-export async function expire(archive: Archive, survey: Survey, keepDays: number, storeTime: Time) {
+export async function expire(
+    { pod, task, now }: TaskContext,
+    archive: Archive,
+    survey: Survey,
+    storeTime: Time,
+) {
     // One clock that is ahead must not move the recovery window.
-    const kept = keptBases(survey.bases, keepDays, Math.min(storeTime, now()));
+    const kept = keptBases(survey.bases, task.backup!.keepDays, Math.min(storeTime, now()));
     const paths = kept ? expiredPaths(survey.evidence.objects, kept) : [];
     if (!kept || paths.length === 0) return;
     const isManifest = (path: string) => /^base\/.*\/manifest\.json$/.test(path);
     await archive.indexBases((id) => isOlder(id, kept));
     await archive.store.delete(paths.filter(isManifest));
     await archive.store.delete(paths.filter((path) => !isManifest(path)));
-    log(`expired: ${paths.length} objects before ${kept[0]!.id}`);
+    pod.log(`expired: ${paths.length} objects before ${kept[0]!.id}`);
 }

@@ -11,32 +11,36 @@
 //   node backup.js await-follower   waits until that replication runs, or asks for the cutover and waits for it
 
 import { takeBase } from "./base";
+import type { DatabaseContext, TaskContext } from "./context";
 import type { OpenDatabase } from "./database";
 import { serveMetrics } from "./metrics";
 import { follow } from "./migration/follower";
 import { awaitFollower } from "./migration/update";
 import { fillDisk } from "./origin";
-import { openTask, type Pod, taskOf } from "./pod";
-import { baseRoles, runRole, statusRoles } from "./program";
+import { baseRoles, beginWork, runRole, statusRoles } from "./program";
 import { Receiver } from "./receiver";
 import { verify } from "./restore";
 import { alarmsOf, rowsOf } from "./status";
 
 export function main(open: OpenDatabase): void {
-    const openPod = async (): Promise<Pod> => {
-        const context = await openTask();
-        return { ...context, database: open(context.runner, context.task.cluster, context.folder) };
+    const withDatabase = async (context: TaskContext): Promise<DatabaseContext> => {
+        const work = await beginWork(context);
+        const { pod, task, runner, folder } = work;
+        return {
+            ...work,
+            database: open({ clock: pod.clock, runner, kind: task.cluster, folder }),
+        };
     };
     runRole({
         ...statusRoles({ alarmsOf, rowsOf }),
-        ...baseRoles(async () => takeBase(await openPod())),
-        receive: async (isStopping) => {
-            serveMetrics(taskOf(), alarmsOf);
-            await new Receiver(await openPod()).run(isStopping);
+        ...baseRoles(async (context) => takeBase(await withDatabase(context))),
+        receive: async (context, isStopping) => {
+            serveMetrics(context, alarmsOf);
+            await new Receiver(await withDatabase(context)).run(isStopping);
         },
-        verify: async () => verify(await openPod()),
-        origin: async () => fillDisk(await openPod()),
-        follow: async () => follow(await openPod()),
-        "await-follower": (isStopping) => awaitFollower(taskOf(), isStopping),
+        verify: async (context) => verify(await withDatabase(context)),
+        origin: async (context) => fillDisk(await withDatabase(context)),
+        follow: async (context) => follow(await withDatabase(context)),
+        "await-follower": awaitFollower,
     });
 }

@@ -1,24 +1,22 @@
 // The archive's metrics: its status as numbers (../metrics.ts). The pod that always runs serves them: the receiver, or the watcher of dumps.
 
-import { log } from "../log";
 import { answerScrapes, metricsServer, type Sample } from "../metrics";
-import { SYSTEM_CLOCK } from "../wait";
-import { currentStatus } from "./pod";
+import { currentStatus, type TaskContext } from "./context";
 import { type Circumstances, overdueFrom, type Status } from "./status";
-import type { Task } from "./task";
-import { now, SECOND, type Time } from "./time";
+import { SECOND, type Time } from "./time";
 
 type AlarmsOf = (status: Status, circumstances: Circumstances) => string[];
 
 /** Each scrape reads the status, because other pods write parts of it. */
-export function serveMetrics(task: Task, alarmsOf: AlarmsOf): void {
-    const answer = answerScrapes({ clock: SYSTEM_CLOCK, log }, async () => {
+export function serveMetrics(context: TaskContext, alarmsOf: AlarmsOf): void {
+    const { pod, task, now } = context;
+    const answer = answerScrapes(pod, async () => {
         const circumstances = { cluster: task.cluster, periods: task.backup!.periods, now: now() };
-        return samplesOf(await currentStatus(task), circumstances, alarmsOf);
+        return samplesOf(await currentStatus(context), circumstances, alarmsOf);
     });
     metricsServer(answer)
         // The log must be archived also without metrics.
-        .on("error", (error) => log(`no metrics: ${error.message}`))
+        .on("error", (error) => pod.log(`no metrics: ${error.message}`))
         .unref();
 }
 

@@ -2,7 +2,6 @@
 
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, rmSync } from "node:fs";
-import { Archive } from "./archive";
 import { findDonor } from "./base";
 import { formatRange, rangesOf, type Way, wayTo } from "./catalogue";
 import { Damaged } from "./checksums";
@@ -10,34 +9,33 @@ import { Cluster } from "./cluster";
 import type { Database } from "./database";
 import type { Opened } from "./opened";
 import { readTextIfAny, writeShared } from "../shared-files";
-import { deleteObject } from "./objects";
-import { log, Refused } from "../log";
-import type { Pod } from "./pod";
+import { Refused } from "../log";
+import { archiveAt, type DatabaseContext, ownCluster, type TaskContext } from "./context";
 import { restore, restoredIn, roomFor } from "./restore";
 import { makeRoom } from "./room";
 import { sourceOf } from "./migration/source";
-import { Store } from "./store";
 import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
 import {
-    recordId,
     type DataKind,
     FOLDERS,
     readerRole,
     type OriginTask,
     type Reference,
     type Task,
+    urlOf,
 } from "./task";
-import { formatDuration, formatTime, now, parseTime } from "./time";
+import { formatDuration, formatTime, parseTime } from "./time";
 
 /** This file says where the data on the disk came from. */
 const MARK = `${FOLDERS.work}/quorum-origin`;
 
-export async function fillDisk(pod: Pod): Promise<void> {
-    const { task, cluster, database } = pod;
+export async function fillDisk(context: DatabaseContext): Promise<void> {
+    const { task, database, recordId, now } = context;
+    const cluster = ownCluster(context);
     const [origin, start] = [task.origin!, now()];
     const target = `${FOLDERS.work}/${database.dataFolder}`;
     const mark = JSON.stringify([
-        recordId(),
+        recordId,
         {
             ...origin,
             cutover: undefined,
@@ -49,46 +47,46 @@ export async function fillDisk(pod: Pod): Promise<void> {
     ]);
     const hasThisOrigin = existsSync(target) && readTextIfAny(MARK) === mark;
     if (hasThisOrigin || (await cluster.record()).clusterId !== "") {
-        log("the cluster has its data already");
+        context.pod.log("the cluster has its data already");
     } else if (existsSync(target) || (await cluster.record()).forming !== "") {
         throw new Refused(
             "the first member's disk has other data already, and it is never overwritten. Destroy this stack, and choose another " +
                 "quorum:name. The same name works again if the disk is gone; with the storage driver local, delete the member's directory on its node",
         );
     } else {
-        const server = await openOrigin(pod, origin);
+        const server = await openOrigin(context, origin);
         await server.renew(await cluster.passwords());
         await server.stop();
         writeShared(MARK, mark);
         // The data appears only when all of it is on the disk. After an interruption the job begins again.
         execFileSync("sync", ["--file-system", MARK]);
-        renameSync(restoredIn(pod), target);
+        renameSync(restoredIn(context), target);
         execFileSync("sync", ["--file-system", MARK]);
         const reached = server.reached === undefined ? "" : `: ${server.reached}`;
         // Only the job's last line stays in the update's output.
         const notes = (server.surprises ?? []).map((note) => `. NOTE: ${note}`).join("");
-        log(
+        context.pod.log(
             `the first member has its data, after ${formatDuration(now() - start)}${reached}${notes}`,
         );
     }
-    rmSync(pod.folder, { recursive: true });
-    if (origin.from === "cluster") await giveUpAccess(task.cluster, origin.cluster);
+    rmSync(context.folder, { recursive: true });
+    if (origin.from === "cluster") await giveUpAccess(context, origin.cluster);
 }
 
 /** `reached` says which writes the data has, and `surprises` are its notes. */
 type OpenedOrigin = Opened & { readonly reached?: string; readonly surprises?: readonly string[] };
 
-async function openOrigin(pod: Pod, origin: OriginTask): Promise<OpenedOrigin> {
+async function openOrigin(context: DatabaseContext, origin: OriginTask): Promise<OpenedOrigin> {
     switch (origin.from) {
         case "archive":
-            return fromArchive(pod, origin);
+            return fromArchive(context, origin);
         case "cluster":
-            return fromCluster(pod, origin.cluster);
+            return fromCluster(context, origin.cluster);
         case "server":
-            return pod.database.migration!.copy(
-                await sourceOf(pod.task),
-                restoredIn(pod),
-                await pod.cluster.passwords(),
+            return context.database.migration!.copy(
+                await sourceOf(context),
+                restoredIn(context),
+                await ownCluster(context).passwords(),
             );
     }
 }
@@ -132,15 +130,15 @@ export function refuseOtherKind(
 }
 
 /** Each object that turns out to be damaged leads to a new plan: an older base backup may reach the same time. */
-async function fromArchive(
-    pod: Pod,
+export async function fromArchive(
+    context: DatabaseContext,
     origin: OriginTask & { from: "archive" },
 ): Promise<OpenedOrigin> {
-    const { archive, survey: first } = await findArchive(origin);
+    const { archive, survey: first } = await findArchive(context, origin);
     // Positions of another engine cannot be compared.
-    const foreign = first.bases.find(({ engine }) => engine !== pod.task.cluster.engine);
-    if (foreign) refuseOtherKind(pod, archive.store.url, foreign);
-    const [{ url }, { includes }] = [archive.store, pod.database];
+    const foreign = first.bases.find(({ engine }) => engine !== context.task.cluster.engine);
+    if (foreign) refuseOtherKind(context, archive.store.url, foreign);
+    const [{ url }, { includes }] = [archive.store, context.database];
     const until = origin.time === undefined ? undefined : parseTime(origin.time);
     for (let survey = first; ;) {
         const way =
@@ -148,17 +146,17 @@ async function fromArchive(
                 ? wayToEnd(survey, { position: await archive.endOfLog(survey), includes })
                 : wayTo(survey, until);
         if (!way) throw new Refused(whyNoWay(url, survey, origin.time));
-        refuseOtherKind(pod, url, way.base);
+        refuseOtherKind(context, url, way.base);
         if (survey.damage.length > 0) {
-            log(
+            context.pod.log(
                 `this restore does not need the archive's damaged objects: ${describeDamage(survey.damage)}`,
             );
         }
-        await makeRoom(pod, () => roomFor(way));
-        log(`restore ${url} to ${formatTime(way.time)}`);
+        await makeRoom(context, () => roomFor(way));
+        context.pod.log(`restore ${url} to ${formatTime(way.time)}`);
         try {
             const how = { ...way, until, isTrusted: origin.trustOwners };
-            const server = await restore(pod, archive, how, "quorum:storage.size");
+            const server = await restore(context, archive, how, "quorum:storage.size");
             return { ...(await withNotes(server)), reached: reachedBy(way) };
         } catch (error) {
             if (!(error instanceof Damaged)) throw error;
@@ -194,12 +192,15 @@ const withNotes = async (server: Opened): Promise<OpenedOrigin> => ({
 });
 
 /** A name without a UID is enough if only one archive of that name has a backup. A damaged one counts, and one with another key too. */
-export async function findArchive({ store, archive: wanted }: OriginTask & { from: "archive" }) {
+export async function findArchive(
+    context: TaskContext,
+    { store, archive: wanted }: OriginTask & { from: "archive" },
+) {
     const [name, uid] = wanted.split("/") as [string, string?];
-    const ofName = new Store(store, name);
+    const ofName = context.storeAt(store, name);
     const found = [];
     for (const each of uid === undefined ? await ofName.folders() : [uid]) {
-        const archive = new Archive(new Store(store, `${name}/${each}`));
+        const archive = archiveAt(context, store, `${name}/${each}`);
         const survey = await archive.survey().catch((error: unknown) => {
             if (error instanceof Refused) return error;
             throw error;
@@ -216,7 +217,7 @@ export async function findArchive({ store, archive: wanted }: OriginTask & { fro
     const described = found.map(({ id, survey }) => `${id} (${describeArchive(survey)})`);
     throw new Refused(
         found.length === 0
-            ? `${new Store(store, wanted).url} has no backup: check quorum:origin.archive and the store's bucket and prefix`
+            ? `${urlOf(store, wanted)} has no backup: check quorum:origin.archive and the store's bucket and prefix`
             : `${ofName.url} has several archives. Set quorum:origin.archive to one of them: ${described.join("; ")}`,
     );
 }
@@ -229,14 +230,14 @@ function describeArchive(survey: Survey | Refused): string {
     return `of namespace ${base.namespace}, ${window}`;
 }
 
-async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
-    const { database, task } = pod;
+async function fromCluster(context: DatabaseContext, reference: Reference): Promise<Opened> {
+    const { database } = context;
     const what = `cluster ${reference.namespace}/${reference.name}`;
-    const source = new Cluster(reference, task.cluster.clusterDomain);
+    const source = new Cluster(context.pod, reference);
     const specification = await source.specification();
-    refuseOtherKind(pod, what, { ...specification, settings: specification.settings ?? {} });
+    refuseOtherKind(context, what, { ...specification, settings: specification.settings ?? {} });
     const { position } = await database.mark(source, source.writeHost);
-    const { replica, primary, isAlone } = await findDonor(pod, source, position);
+    const { replica, primary, isAlone } = await findDonor(context, source, position);
     const donor = replica ?? (isAlone ? primary : undefined);
     if (donor === undefined) {
         throw new Refused(
@@ -244,15 +245,21 @@ async function fromCluster(pod: Pod, reference: Reference): Promise<Opened> {
         );
     }
     const member = donor.split(".")[0]!;
-    await makeRoom(pod, () => source.usedBytes(member));
-    log(`copy the data of ${member}, ${isAlone ? "the only member" : "a replica"} of ${what}`);
-    await database.copy(source, donor, restoredIn(pod));
-    return withNotes(await database.open(restoredIn(pod)));
+    await makeRoom(context, () => source.usedBytes(member));
+    context.pod.log(
+        `copy the data of ${member}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
+    );
+    await database.copy(source, donor, restoredIn(context));
+    return withNotes(await database.open(restoredIn(context)));
 }
 
 /** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */
-async function giveUpAccess(own: Reference, { namespace }: Reference): Promise<void> {
+async function giveUpAccess({ pod }: TaskContext, { namespace }: Reference): Promise<void> {
+    const own = pod.cluster;
     const name = readerRole({ namespace: own.namespace, name: `${own.name}-origin` });
     // An earlier run may have deleted it, and with it the right to ask.
-    await deleteObject("rolebindings", { namespace, name }).catch(() => undefined);
+    await pod.local
+        .in(namespace)
+        .delete("rolebindings", name)
+        .catch(() => undefined);
 }

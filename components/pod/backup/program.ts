@@ -1,15 +1,45 @@
 // What the programs for a log (main.ts) and for dumps (dumps/main.ts) have in common: how a role is run, and the roles that both have.
 
-import { log, messageOf, Refused } from "../log";
+import { isMissing } from "../kubernetes";
+import { messageOf, Refused } from "../log";
+import { openPod, variable } from "../pod";
 import { commandIn, runProcess } from "../process";
-import { currentStatus, taskOf } from "./pod";
+import { Runner } from "../runner";
+import { currentStatus, type TaskContext, type WorkContext } from "./context";
+import { emptied, LOCAL_FILES } from "./files";
+import { RcloneStore } from "./rclone";
 import type { Circumstances, Row, Status } from "./status";
-import type { Role, Task } from "./task";
-import { MINUTE, now, type Time } from "./time";
-import { sleep, waitFor } from "../wait";
+import { FOLDERS, type Role, type Task } from "./task";
+import { MINUTE, type Time, timeOn } from "./time";
+import { waitFor } from "../wait";
 
 /** Role -> its work. The receiver, and the job that asks for a cutover, are asked to stop; a signal ends every other role at once. */
-type Roles = Partial<Record<Role, (isStopping: () => boolean) => Promise<unknown>>>;
+type Roles = Partial<
+    Record<Role, (context: TaskContext, isStopping: () => boolean) => Promise<unknown>>
+>;
+
+/** Each request to Kubernetes has its own connection, because hours may pass between two. */
+const REQUESTS = { seconds: 10, isRare: true };
+
+function openContext(): TaskContext {
+    const pod = openPod(REQUESTS);
+    return {
+        pod,
+        task: JSON.parse(variable("QUORUM_TASK")) as Task,
+        // Pulumi knows it only during the update, so it has a variable of its own.
+        recordId: variable("QUORUM_ARCHIVE"),
+        now: () => timeOn(pod.clock),
+        storeAt: (settings, folder) => new RcloneStore(pod.local, settings, folder),
+        files: LOCAL_FILES,
+    };
+}
+
+/** Waits for the database's container, and removes what an earlier run has left there and on the disk. */
+export async function beginWork(context: TaskContext): Promise<WorkContext> {
+    const runner = await Runner.open(context.pod.paths.run);
+    await runner.endAll();
+    return { ...context, runner, folder: emptied(`${FOLDERS.work}/quorum-work`) };
+}
 
 /** Runs the role that the command line names, and ends the process. */
 export function runRole(roles: Roles): void {
@@ -19,17 +49,18 @@ export function runRole(roles: Roles): void {
         ["receive", "await-follower"].includes(role) ? (isStopping = true) : process.exit(143),
     );
     runProcess(
-        async () => commandIn(roles, role)(() => isStopping),
-        (error) => `${error instanceof Refused ? "REFUSED" : "FAILED"}: ${messageOf(error)}.`,
+        async () => commandIn(roles, role)(openContext(), () => isStopping),
+        (error) =>
+            `${error instanceof Refused || isMissing(error) ? "REFUSED" : "FAILED"}: ${messageOf(error)}.`,
     );
 }
 
 /** How long an extra base waits until it is noticed, in seconds. After that, its container restarts and takes another. */
 const NOTICED_SECONDS = 600;
 
-export const baseRoles = (take: () => Promise<void>): Roles => ({
+export const baseRoles = (take: (context: TaskContext) => Promise<void>): Roles => ({
     base: take,
-    "extra-base": () => take().then(() => sleep(NOTICED_SECONDS)),
+    "extra-base": (context) => take(context).then(() => context.pod.clock.sleep(NOTICED_SECONDS)),
 });
 
 interface StatusTexts {
@@ -38,15 +69,16 @@ interface StatusTexts {
 }
 
 export const statusRoles = (texts: StatusTexts): Roles => ({
-    check: async () => {
-        if ((await report(taskOf(), texts)).length > 0) process.exit(1);
+    check: async (context) => {
+        if ((await report(context, texts)).length > 0) process.exit(1);
     },
-    "first-check": () => awaitArchive(taskOf(), texts),
+    "first-check": (context) => awaitArchive(context, texts),
 });
 
 /** Prints the status, and resolves to its alarms. */
-async function report(task: Task, { alarmsOf, rowsOf }: StatusTexts): Promise<string[]> {
-    const status = await currentStatus(task);
+async function report(context: TaskContext, { alarmsOf, rowsOf }: StatusTexts): Promise<string[]> {
+    const { task, now } = context;
+    const status = await currentStatus(context);
     const circumstances = { cluster: task.cluster, periods: task.backup!.periods, now: now() };
     const alarms = alarmsOf(status, circumstances);
     for (const [label, text] of rowsOf(status, circumstances.now))
@@ -58,11 +90,12 @@ async function report(task: Task, { alarmsOf, rowsOf }: StatusTexts): Promise<st
 /** How long `pulumi up` waits for a receiver that does not report, and for one that fails. */
 const PATIENCE = { silent: 10 * MINUTE, failing: MINUTE };
 
-async function awaitArchive(task: Task, texts: StatusTexts): Promise<void> {
+async function awaitArchive(context: TaskContext, texts: StatusTexts): Promise<void> {
+    const [{ clock, log }, { now }] = [context.pod, context];
     const start = now();
     log("wait until the archive can be restored");
-    await waitFor({ seconds: Infinity }, async () => {
-        const { receiver, base } = await currentStatus(task).catch((): Status => ({}));
+    await waitFor({ seconds: Infinity, clock }, async () => {
+        const { receiver, base } = await currentStatus(context).catch((): Status => ({}));
         const isNews = receiver !== undefined && receiver.at > start;
         if (isNews && receiver.isAnchored && !receiver.failure) return true;
         const failure = receiver?.failure ?? base?.failure;
@@ -75,7 +108,7 @@ async function awaitArchive(task: Task, texts: StatusTexts): Promise<void> {
             );
         }
         if (now() - Math.max(start, receiver?.at ?? 0) > PATIENCE.silent) {
-            throw new Refused((await report(task, texts))[0]);
+            throw new Refused((await report(context, texts))[0]);
         }
         return false;
     });

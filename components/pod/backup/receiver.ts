@@ -15,12 +15,20 @@ import {
     rangesOf,
 } from "./catalogue";
 import { type Cut, Gap, type LogStream, type Mark, type Position } from "./database";
-import { log, messageOf } from "../log";
-import { currentStatus, emptied, ownArchive, type Pod, wantExtraBase, writeStatus } from "./pod";
+import { type Log, messageOf } from "../log";
+import type { Cluster } from "./cluster";
+import {
+    currentStatus,
+    type DatabaseContext,
+    ownArchive,
+    ownCluster,
+    wantExtraBase,
+    writeStatus,
+} from "./context";
 import { isRepaired, type Trouble } from "./status";
 import { describeDamage, type LogIndex, type Survey } from "./survey";
-import { MINUTE, now, SECOND, type Time } from "./time";
-import { sleep, waitFor } from "../wait";
+import { MINUTE, SECOND, type Time } from "./time";
+import { type Clock, waitFor } from "../wait";
 
 /** The seconds between two pieces while the database is written to, and between two looks at the bases while one is missing. */
 const ROUND_SECONDS = 10;
@@ -42,6 +50,10 @@ interface Head {
 }
 
 export class Receiver {
+    private readonly clock: Clock;
+    private readonly now: () => Time;
+    private readonly log: Log;
+    private readonly cluster: Cluster;
     private readonly archive: Archive;
     private auditor!: Auditor;
     private auditFailure: string | undefined;
@@ -54,36 +66,45 @@ export class Receiver {
     private stream: LogStream | undefined;
     /** The primary's marks that the archive has not reached. */
     private marks: Mark[] = [];
-    private movedAt = now();
+    private movedAt: Time = 0;
     private isStoreAway = false;
     private failure: Trouble | undefined;
     private lastGap: Trouble | undefined;
-    private began = now();
+    private began: Time;
     private hasExtraBase: boolean | undefined;
 
-    public constructor(private readonly pod: Pod) {
-        this.archive = ownArchive(pod.task);
+    public constructor(private readonly context: DatabaseContext) {
+        ({ clock: this.clock, log: this.log } = context.pod);
+        this.now = context.now;
+        this.cluster = ownCluster(context);
+        this.archive = ownArchive(context);
+        this.began = this.now();
     }
 
     /** Runs until `isStopping`, and stores a last piece then. */
     public async run(isStopping: () => boolean): Promise<void> {
-        const status = await currentStatus(this.pod.task);
+        const status = await currentStatus(this.context);
         const { receiver } = status;
-        this.auditor = new Auditor(this.archive, status);
+        this.auditor = new Auditor(this.now, this.archive, status);
         this.lastGap = receiver?.lastGap;
         this.began = receiver?.began ?? this.began;
         for (let isLast = false; !isLast;) {
             isLast = isStopping();
-            const start = now();
+            const start = this.now();
             await this.round().catch((error: unknown) => this.fail(error));
-            await this.report().catch((error: unknown) => log(`no status: ${messageOf(error)}`));
+            await this.report().catch((error: unknown) =>
+                this.log(`no status: ${messageOf(error)}`),
+            );
             const period = this.stream && !this.hasExtraBase ? ROUND_SECONDS : HURRY_SECONDS;
-            await waitFor({ seconds: period - (now() - start) / SECOND, every: 0.5 }, isStopping);
+            await waitFor(
+                { seconds: period - (this.now() - start) / SECOND, every: 0.5, clock: this.clock },
+                isStopping,
+            );
         }
     }
 
     private async round(): Promise<void> {
-        const { cluster, database, folder } = this.pod;
+        const [{ cluster }, { database, files, folder }] = [this, this.context];
         if (!this.survey) await this.begin();
         this.refuseOlderRelease();
         const mark = await database.mark(cluster, cluster.writeHost);
@@ -91,19 +112,19 @@ export class Receiver {
         if (!this.head) {
             const chain = Math.max(mark.time, (this.ends.at(-1)?.chain ?? 0) + 1);
             await this.store({ chain, number: 0, until: mark.time }, mark.position);
-            log(`the log in ${this.archive.store.url} begins here`);
+            this.log(`the log in ${this.archive.store.url} begins here`);
         } else if (this.isStoreAway) {
             // The primary sends nothing until the store takes an empty piece.
             await this.append(this.head.piece.until);
         }
         if (!this.stream) {
             const from = this.head!.position;
-            this.stream = await database.receive(cluster, from, emptied(`${folder}/log`));
+            this.stream = await database.receive(cluster, from, files.emptied(`${folder}/log`));
             this.marks = [];
-            this.movedAt = now();
+            this.movedAt = this.now();
         }
         await this.storeCut(await this.stream.cut(mark), mark);
-        if (this.failure) log("the log is archived again");
+        if (this.failure) this.log("the log is archived again");
         this.failure = undefined;
     }
 
@@ -111,13 +132,14 @@ export class Receiver {
         const { until } = this.head!.piece;
         this.marks.push(mark);
         const reached = this.marks.findLastIndex(({ position }) =>
-            this.pod.database.includes(cut.to, position),
+            this.context.database.includes(cut.to, position),
         );
         const time = Math.max(until, this.marks[reached]?.time ?? 0);
         this.marks = this.marks.slice(reached + 1);
         const hasNews = cut.to !== this.head!.position;
-        if (hasNews || this.marks.length === 0) this.movedAt = now();
-        if (now() - this.movedAt > STALLED) throw new Error("the primary's log does not arrive");
+        if (hasNews || this.marks.length === 0) this.movedAt = this.now();
+        if (this.now() - this.movedAt > STALLED)
+            throw new Error("the primary's log does not arrive");
         // Until the log has passed a new base, the status would show a gap before that base.
         const isBehindBase = until < (this.survey!.bases.at(-1)?.time ?? 0);
         if (hasNews || isBehindBase || time - until >= QUIET) await this.append(time, cut);
@@ -161,26 +183,29 @@ export class Receiver {
         for (let due = 0; ;) {
             try {
                 const seen = ids(this.survey!.evidence.manifests);
-                if (now() >= due || ids(await this.archive.manifests()) !== seen) {
+                if (this.now() >= due || ids(await this.archive.manifests()) !== seen) {
                     await this.audit();
-                    due = now() + pauseAfter(this.survey!);
+                    due = this.now() + pauseAfter(this.survey!);
                 }
             } catch (error) {
                 this.auditFailure = messageOf(error);
             }
-            await sleep(HURRY_SECONDS);
-            await waitFor({ seconds: LOOK_SECONDS - HURRY_SECONDS }, () => this.hasExtraBase);
+            await this.clock.sleep(HURRY_SECONDS);
+            await waitFor(
+                { seconds: LOOK_SECONDS - HURRY_SECONDS, clock: this.clock },
+                () => this.hasExtraBase,
+            );
         }
     }
 
     private async audit(): Promise<void> {
         const [stored, before] = [this.recent.length, this.auditor.summary.damage?.since];
-        const status = await currentStatus(this.pod.task).catch(() => ({}));
+        const status = await currentStatus(this.context).catch(() => ({}));
         this.survey = await this.auditor.audit(status);
         this.recent = this.recent.slice(stored);
         this.auditFailure = undefined;
         if ((this.auditor.summary.damage?.since ?? before) !== before) {
-            log(`DAMAGE in the archive: ${describeDamage(this.survey.damage)}`);
+            this.log(`DAMAGE in the archive: ${describeDamage(this.survey.damage)}`);
         }
     }
 
@@ -194,7 +219,7 @@ export class Receiver {
     private refuseOlderRelease(): void {
         const { bases } = this.survey!;
         const base = bases.findLast(({ log }) => log && log.chain === this.head?.piece.chain);
-        if (base && this.pod.database.cannotOpen(base.version) !== undefined) {
+        if (base && this.context.database.cannotOpen(base.version) !== undefined) {
             throw new Gap(
                 `the database was upgraded, and a server of ${base.version} could not replay its new log`,
             );
@@ -202,15 +227,17 @@ export class Receiver {
     }
 
     private async fail(error: unknown): Promise<void> {
-        if (this.pod.runner.isLost) throw error;
+        if (this.context.runner.isLost) throw error;
         const reason = messageOf(error);
         if (error instanceof Gap) {
-            log(`GAP in the log: ${reason}. The log begins again, and a new base backup is taken`);
-            this.lastGap = { since: now(), reason };
+            this.log(
+                `GAP in the log: ${reason}. The log begins again, and a new base backup is taken`,
+            );
+            this.lastGap = { since: this.now(), reason };
             this.head = undefined;
         } else {
-            if (reason !== this.failure?.reason) log(`the log is not archived: ${reason}`);
-            this.failure = { since: this.failure?.since ?? now(), reason };
+            if (reason !== this.failure?.reason) this.log(`the log is not archived: ${reason}`);
+            this.failure = { since: this.failure?.since ?? this.now(), reason };
         }
         await this.stream?.close();
         this.stream = undefined;
@@ -218,7 +245,7 @@ export class Receiver {
 
     /** Writes the status, and has a base backup taken while the log has none, and after damage. */
     private async report(): Promise<void> {
-        const { task } = this.pod;
+        const { context } = this;
         const { failure, lastGap, began, auditFailure } = this;
         const { bases, pieces } = this.catalogue;
         const isKnown = this.survey !== undefined;
@@ -232,20 +259,20 @@ export class Receiver {
             ...this.auditor.summary,
         };
         // While the store cannot be listed, the previous receiver's summary is the best there is.
-        const previous = isKnown ? undefined : (await currentStatus(task)).receiver;
+        const previous = isKnown ? undefined : (await currentStatus(context)).receiver;
         const status = {
             ...summary,
             ...previous,
-            at: now(),
+            at: this.now(),
             began,
             failure,
             lastGap,
             auditFailure,
         };
-        await writeStatus(task, "receiver", status);
+        await writeStatus(context, "receiver", status);
         const needsBase = this.head !== undefined && !(summary.isAnchored && isRepaired(summary));
         if (!isKnown || (!needsBase && this.hasExtraBase === false)) return;
-        await wantExtraBase(task, needsBase);
+        await wantExtraBase(context, needsBase);
         this.hasExtraBase = needsBase;
     }
 }

@@ -1,22 +1,27 @@
 // Restores an archive into a folder, for a new cluster or for a verification.
 
-import { rmSync } from "node:fs";
 import type { Archive } from "./archive";
 import { Auditor } from "./audit";
 import { bytesOf, formatBytes, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
 import { Damaged } from "./checksums";
 import type { Replay } from "./database";
 import type { Opened } from "./opened";
-import { log, messageOf, Refused } from "../log";
-import { currentStatus, emptied, ownArchive, type Pod, writeStatus } from "./pod";
+import { messageOf, Refused } from "../log";
+import {
+    currentStatus,
+    type DatabaseContext,
+    ownArchive,
+    type TaskContext,
+    type WorkContext,
+    writeStatus,
+} from "./context";
 import { needRoom } from "./room";
 import { damageIn, isAlarming, type Verification } from "./status";
 import type { Survey } from "./survey";
-import type { Task } from "./task";
-import { formatTime, now, SECOND } from "./time";
+import { formatTime, SECOND } from "./time";
 
 /** The folder in which {@link restore} leaves the data. */
-export const restoredIn = ({ folder }: Pod): string => `${folder}/data`;
+export const restoredIn = ({ folder }: WorkContext): string => `${folder}/data`;
 
 /** The bytes that a restore needs. */
 export const roomFor = ({ base, pieces }: Pick<Way, "base" | "pieces">): number =>
@@ -28,7 +33,7 @@ export const roomFor = ({ base, pieces }: Pick<Way, "base" | "pieces">): number 
  * @throws Damaged, before any server has started.
  */
 export async function restore(
-    pod: Pod,
+    context: DatabaseContext,
     archive: Archive,
     {
         base,
@@ -38,16 +43,20 @@ export async function restore(
     }: Pick<Way, "base" | "pieces"> & Pick<Replay, "until" | "isTrusted">,
     sizeKey: string,
 ): Promise<Opened> {
-    for (const folder of [restoredIn(pod), `${pod.folder}/log`])
-        rmSync(folder, { recursive: true, force: true });
-    await needRoom(pod.folder, roomFor({ base, pieces }), sizeKey);
+    for (const folder of [restoredIn(context), `${context.folder}/log`])
+        context.files.remove(folder);
+    await needRoom(context, roomFor({ base, pieces }), sizeKey);
     // The log comes first: it is the smaller part, and the more likely one to have a hole.
-    const replay = pieces.length > 0 ? await fetchLog(pod, archive, { base, pieces }) : undefined;
-    log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
-    await archive.fetchData(base, restoredIn(pod));
-    if (replay) log(`replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`);
-    return pod.database
-        .open(restoredIn(pod), replay && { ...replay, until, isTrusted })
+    const replay =
+        pieces.length > 0 ? await fetchLog(context, archive, { base, pieces }) : undefined;
+    context.pod.log(`unpack base backup ${base.id}, ${formatBytes(base.size)}`);
+    await archive.fetchData(base, restoredIn(context));
+    if (replay)
+        context.pod.log(
+            `replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`,
+        );
+    return context.database
+        .open(restoredIn(context), replay && { ...replay, until, isTrusted })
         .catch((error: unknown) => {
             if (!replay || error instanceof Refused || error instanceof Damaged) throw error;
             const remedy =
@@ -56,9 +65,13 @@ export async function restore(
         });
 }
 
-async function fetchLog(pod: Pod, archive: Archive, way: Omit<Way, "time">): Promise<Replay> {
-    const { includes } = pod.database;
-    const folder = emptied(`${pod.folder}/log`);
+async function fetchLog(
+    context: DatabaseContext,
+    archive: Archive,
+    way: Omit<Way, "time">,
+): Promise<Replay> {
+    const { includes } = context.database;
+    const folder = context.files.emptied(`${context.folder}/log`);
     const files = new Set<string>();
     const starts = new Map<number, string[]>();
     let position: string | undefined;
@@ -85,18 +98,19 @@ const FALSE = ["", "0", "f", "NULL"];
 
 /** Audits the archive, runs a verification, and writes the result into the status. `work` fills the result in, so that a failure keeps it. */
 export async function verifying(
-    task: Task,
+    context: TaskContext,
     work: (
         archive: Archive,
         survey: Survey,
         result: Pick<Mutable<Verification>, "restoredTo" | "how" | "notes">,
     ) => Promise<void>,
 ): Promise<void> {
+    const { now } = context;
     const start = now();
     const result: Partial<Mutable<Verification>> = {};
     try {
-        const [archive, status] = [ownArchive(task), await currentStatus(task)];
-        const auditor = new Auditor(archive, status);
+        const [archive, status] = [ownArchive(context), await currentStatus(context)];
+        const auditor = new Auditor(now, archive, status);
         const survey = await auditor.audit(status);
         const { damage } = auditor.summary;
         if (isAlarming({ damage, lastBase: survey.bases.at(-1) }, now())) {
@@ -109,28 +123,28 @@ export async function verifying(
         throw error;
     } finally {
         const seconds = Math.ceil((now() - start) / SECOND);
-        await writeStatus(task, "verification", { ...result, at: now(), seconds });
+        await writeStatus(context, "verification", { ...result, at: now(), seconds });
     }
 }
 
 type Mutable<Fixed> = { -readonly [Key in keyof Fixed]: Fixed[Key] };
 
-/** Restores a random time of the recovery window, and checks the result. */
-export const verify = (pod: Pod): Promise<void> =>
-    verifying(pod.task, async (archive, { bases, pieces }, result) => {
-        const { query } = pod.task.backup!;
+/** Restores the time at a share (0 to 1) of the recovery window, and checks the result. */
+export const verify = (context: DatabaseContext, share = Math.random()): Promise<void> =>
+    verifying(context, async (archive, { bases, pieces }, result) => {
+        const { query } = context.task.backup!;
         // After an upgrade, older bases need the previous release.
         const catalogue = {
-            bases: bases.filter(({ version }) => !pod.database.cannotOpen(version)),
+            bases: bases.filter(({ version }) => !context.database.cannotOpen(version)),
             pieces,
         };
-        const until = (result.restoredTo = timeAt(rangesOf(catalogue), Math.random()));
+        const until = (result.restoredTo = timeAt(rangesOf(catalogue), share));
         if (until === undefined) throw new Error("the archive has no base backup of this release");
-        log(`restore ${archive.store.url} to ${formatTime(until)}`);
+        context.pod.log(`restore ${archive.store.url} to ${formatTime(until)}`);
         const way = { ...wayTo(catalogue, until)!, until };
-        const server = await restore(pod, archive, way, "quorum:backup.scratch.size");
+        const server = await restore(context, archive, way, "quorum:backup.scratch.size");
         result.notes = await server.notes();
-        log("check all tables");
+        context.pod.log("check all tables");
         await server.check();
         const answer = query === undefined ? undefined : await server.query(query);
         if (answer !== undefined && FALSE.includes(answer)) {

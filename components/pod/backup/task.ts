@@ -69,9 +69,6 @@ export interface Task {
     readonly claim?: string;
 }
 
-/** The UID of the cluster record. Pulumi knows it only during the update, so it has a variable of its own. */
-export const recordId = (): string => process.env["QUORUM_ARCHIVE"]!;
-
 /** What a pod does. main.ts and dumps/main.ts describe each. */
 export type Role =
     | "receive"

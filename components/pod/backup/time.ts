@@ -1,5 +1,7 @@
 // Points in time. Both databases note a commit to the microsecond, so times are microseconds since 1970.
 
+import { type Clock, SYSTEM_CLOCK } from "../wait";
+
 export type Time = number;
 
 export const SECOND = 1_000_000;
@@ -7,7 +9,10 @@ export const MINUTE = 60 * SECOND;
 export const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
 
-export const now = (): Time => Date.now() * 1000;
+export const timeOn = (clock: Clock): Time => clock.date() * 1000;
+
+/** The time outside of pods. Code in pods asks the pod's clock. */
+export const now = (): Time => timeOn(SYSTEM_CLOCK);
 
 /** Reads a time in RFC 3339. Digits below a microsecond are dropped. */
 export function parseTime(text: string): Time {

@@ -23,6 +23,7 @@ import { annotationsOf } from "../../../components/pod/record.js";
 import { objectNames } from "../../../components/plan/names.js";
 import { bundleOf } from "../../../components/engines/bundle.js";
 import { scriptsOf, sourceOf } from "../../../components/engines/files.js";
+import { clusterEnvironment } from "../../../components/engines/shared.js";
 import { backup } from "../../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
@@ -193,6 +194,7 @@ export class LocalCluster {
             },
             env: {
                 ...api.env,
+                ...clusterEnvironment(this.facts),
                 HOME: FOLDERS.rclone,
                 QUORUM_TASK: JSON.stringify({
                     cluster: { ...cluster, engine: engine.name },

@@ -5,7 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { spaceOf } from "../../../components/pod/agent/disk.js";
+import type { WorkContext } from "../../../components/pod/backup/context.js";
+import { LOCAL_FILES } from "../../../components/pod/backup/files.js";
 import { hasRoom, needRoom } from "../../../components/pod/backup/room.js";
+import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 import { MIB } from "../../../components/specification/quantity.js";
 import { ensurePackages } from "../../../sandbox/packages.js";
 
@@ -14,6 +17,7 @@ const FILES = 200;
 const folder = mkdtempSync(join(tmpdir(), "quorum-xfs-"));
 const [image, disk] = [join(folder, "image"), join(folder, "disk")];
 const attempt = join(disk, "attempt");
+const context = { pod: { clock: SYSTEM_CLOCK }, files: LOCAL_FILES, folder: disk } as WorkContext;
 /** Nearly all bytes of the empty disk. */
 let whole: number;
 
@@ -42,20 +46,20 @@ afterAll(async () => {
 test("a restore that needs the whole disk is accepted after an earlier attempt", async () => {
     for (let round = 0; round < ROUNDS; round++) {
         await abandonAttempt();
-        await needRoom(disk, whole, "quorum:storage.size");
+        await needRoom(context, whole, "quorum:storage.size");
     }
 });
 
 test("a migration has the whole disk after an earlier attempt, and no more", async () => {
     for (let round = 0; round < ROUNDS; round++) {
         await abandonAttempt();
-        expect(await hasRoom(disk, whole)).toBe(true);
+        expect(await hasRoom(SYSTEM_CLOCK, disk, whole)).toBe(true);
     }
-    expect(await hasRoom(disk, whole + 2 * MIB)).toBe(false);
+    expect(await hasRoom(SYSTEM_CLOCK, disk, whole + 2 * MIB)).toBe(false);
 });
 
 test("a restore that is larger than the disk is refused, with the key", async () => {
-    await expect(needRoom(disk, 500 * MIB, "quorum:storage.size")).rejects.toThrow(
+    await expect(needRoom(context, 500 * MIB, "quorum:storage.size")).rejects.toThrow(
         /^the restore needs at least 5\d\d.* and the disk has 3\d\d.*: raise quorum:storage.size$/,
     );
 });

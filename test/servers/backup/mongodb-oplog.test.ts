@@ -34,6 +34,7 @@ import { unless } from "../../harness/pods/skipped.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { IS_LONG } from "../../harness/depth.js";
 import { given } from "../../unit/given.js";
+import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 
 const awaitWrite = (client: MongoClient) =>
     eventually("a primary", 60, () =>
@@ -86,6 +87,7 @@ async function openServer(release: string, settings: Record<string, string> = {}
     const [admin, app] = [client.db("admin"), client.db()];
     await initiate(client, "old", port);
     const context = {
+        clock: SYSTEM_CLOCK,
         runner,
         folder,
         kind: { database: "app", version: release, settings },

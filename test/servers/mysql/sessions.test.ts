@@ -16,6 +16,7 @@ import {
 import { sleep } from "../../harness/pods/workload.js";
 import { Bench } from "../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../harness/servers/servers.js";
+import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 
 const bench = new Bench();
 afterAll(() => bench.close());
@@ -85,9 +86,9 @@ const users = async (): Promise<string[]> =>
 async function closeShop(): Promise<void> {
     const open = () => Session.open(loginOf("root"), "shop");
     const [session, helper] = [await open(), await open()];
-    await setClosed(session, helper, true);
+    await setClosed(SYSTEM_CLOCK, session, helper, true);
     expect(await isClosed(helper)).toBe(true);
-    await setClosed(session, helper, false);
+    await setClosed(SYSTEM_CLOCK, session, helper, false);
     for (const each of [session, helper]) each.close();
 }
 

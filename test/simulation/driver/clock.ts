@@ -1,6 +1,9 @@
 // A virtual clock for the code in pods: a wait takes no real time.
 import type { Clock } from "../../../components/pod/wait.js";
 
+/** The date at which each clock begins. */
+const START = Date.parse("2027-01-01T00:00:00Z");
+
 /**
  * Time passes only while no promise can go on, and then jumps to the end of the earliest wait. Waits with the same end keep their order.
  * The clock does not wait for real files, sockets or timers, so a history that uses them does not repeat.
@@ -12,6 +15,8 @@ export class VirtualClock implements Clock {
     private isStopped = false;
 
     public readonly now = (): number => this.time;
+
+    public readonly date = (): number => START + Math.round(this.time * 1000);
 
     public readonly sleep = (seconds: number): Promise<void> =>
         new Promise((end) => {

@@ -97,6 +97,7 @@ test("the writer measures the gap, repeats a failed write, and counts each attem
     let time = 0;
     const clock = {
         now: () => time,
+        date: () => time * 1000,
         sleep: (seconds: number) => Promise.resolve(void (time += seconds)),
     };
     const written: number[] = [];

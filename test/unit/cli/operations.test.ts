@@ -154,6 +154,7 @@ describe("restart", () => {
         let [time, waits] = [0, 0];
         const clock: Clock = {
             now: () => time,
+            date: () => time * 1000,
             sleep: (seconds) => {
                 time += seconds;
                 if (++waits % 2 === 0) comeBack(deleted().at(-1)!);

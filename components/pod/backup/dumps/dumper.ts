@@ -4,9 +4,12 @@ import type { Cluster } from "../cluster";
 import type { Runner } from "../../runner";
 import type { Login } from "../store";
 import type { DataKind, Reference } from "../task";
+import type { Clock } from "../../wait";
 
 /** One dump, and the cluster that makes, checks or loads it. */
 export interface Dump {
+    /** The pod's clock. */
+    readonly clock: Clock;
     readonly runner: Pick<Runner, "run" | "start" | "file">;
     readonly cluster: Reference & DataKind & Pick<Cluster, "writeHost" | "passwords" | "authority">;
     /** The dump's folder on the scratch disk. The tool may make further folders beside it. */

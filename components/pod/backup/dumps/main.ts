@@ -8,8 +8,7 @@
 // The roles base, extra-base, verify, check and first-check are as in ../main.ts.
 
 import { serveMetrics } from "../metrics";
-import { openTask, taskOf } from "../pod";
-import { baseRoles, runRole, statusRoles } from "../program";
+import { baseRoles, beginWork, runRole, statusRoles } from "../program";
 import type { Dumper } from "./dumper";
 import { checkOrigin, loadOrigin } from "./origin";
 import { alarmsOf, rowsOf } from "./status";
@@ -19,13 +18,13 @@ import { watch } from "./watcher";
 export function main(dumper: Dumper): void {
     runRole({
         ...statusRoles({ alarmsOf, rowsOf }),
-        ...baseRoles(async () => takeDump(await openTask(), dumper)),
-        watch: () => {
-            serveMetrics(taskOf(), alarmsOf);
-            return watch(taskOf());
+        ...baseRoles(async (context) => takeDump(await beginWork(context), dumper)),
+        watch: (context) => {
+            serveMetrics(context, alarmsOf);
+            return watch(context);
         },
-        verify: async () => verifyDump(await openTask(), dumper),
-        find: () => checkOrigin(taskOf()),
-        load: async () => loadOrigin(await openTask(), dumper),
+        verify: async (context) => verifyDump(await beginWork(context), dumper),
+        find: checkOrigin,
+        load: async (context) => loadOrigin(await beginWork(context), dumper),
     });
 }

@@ -2,18 +2,14 @@
 // cluster is formed, and one loads it after. Loading replaces databases. So the jobs keep its state in a ConfigMap, and a cluster that was
 // formed without that state is never touched.
 
-import { Archive } from "../archive";
 import type { Base } from "../catalogue";
 import { Damaged } from "../checksums";
-import { Cluster } from "../cluster";
-import { getObject, patchObject } from "../objects";
-import { log, Refused } from "../../log";
+import { Refused } from "../../log";
 import { findArchive, refuseOtherKind } from "../origin";
-import type { TaskContext } from "../pod";
+import { archiveAt, ownCluster, type TaskContext, type WorkContext } from "../context";
 import { describeDamage, type Survey } from "../survey";
-import { Store } from "../store";
-import { recordId, originStatus, type OriginTask, type Task, urlOf } from "../task";
-import { formatDuration, formatTime, now, parseTime, secondAfter } from "../time";
+import { originStatus, type OriginTask, type Task, urlOf } from "../task";
+import { formatDuration, formatTime, parseTime, secondAfter } from "../time";
 import type { Dumper } from "./dumper";
 import { fetchDump, isSameSeries } from "./take";
 
@@ -67,25 +63,27 @@ export function mustChoose(load: Load | undefined, asked: string, isFormed: bool
     );
 }
 
-async function readLoad({ cluster }: Task): Promise<Load | undefined> {
-    const { data } = await getObject("configmaps", originStatus(cluster));
+async function readLoad({ pod, recordId }: TaskContext): Promise<Load | undefined> {
+    const { data } = await pod.local.get("configmaps", originStatus(pod.cluster).name);
     const load = JSON.parse(data?.["load"] ?? "{}") as Load;
-    return load.cluster === recordId() ? load : undefined;
+    return load.cluster === recordId ? load : undefined;
 }
 
-const writeLoad = ({ cluster }: Task, load: Load) =>
-    patchObject("configmaps", originStatus(cluster), { data: { load: JSON.stringify(load) } });
+const writeLoad = ({ pod }: TaskContext, load: Load) =>
+    pod.local.patch("configmaps", originStatus(pod.cluster).name, {
+        data: { load: JSON.stringify(load) },
+    });
 
 const originOf = ({ origin }: Task) => origin as OriginTask & { from: "archive" };
 
 /** Chooses the dump, and refuses an origin that cannot be loaded. */
-export async function checkOrigin(task: Task): Promise<void> {
+export async function checkOrigin(context: TaskContext): Promise<void> {
+    const { pod, task, recordId } = context;
     const origin = originOf(task);
     const asked = `${urlOf(origin.store, origin.archive)}${origin.time ? ` at ${origin.time}` : ""}`;
-    const cluster = new Cluster(task.cluster, task.cluster.clusterDomain);
-    const isFormed = (await cluster.record()).clusterId !== "";
-    if (!mustChoose(await readLoad(task), asked, isFormed)) return;
-    const { id, archive, survey } = await findArchive(origin);
+    const isFormed = (await ownCluster(context).record()).clusterId !== "";
+    if (!mustChoose(await readLoad(context), asked, isFormed)) return;
+    const { id, archive, survey } = await findArchive(context, origin);
     const base = chooseDump(survey, origin.time);
     const cannotOpen = (version: string) =>
         isSameSeries(version, task.cluster.version)
@@ -96,25 +94,25 @@ export async function checkOrigin(task: Task): Promise<void> {
         archive.store.url,
         base,
     );
-    await writeLoad(task, {
-        cluster: recordId(),
+    await writeLoad(context, {
+        cluster: recordId,
         asked,
         archive: id,
         dump: base.id,
         stage: "chosen",
     });
-    log(`the cluster starts from dump ${base.id} in ${archive.store.url}`);
+    pod.log(`the cluster starts from dump ${base.id} in ${archive.store.url}`);
 }
 
-export async function loadOrigin(context: TaskContext, dumper: Dumper): Promise<void> {
-    const { task } = context;
-    const load = await readLoad(task);
+export async function loadOrigin(context: WorkContext, dumper: Dumper): Promise<void> {
+    const { pod, task, now } = context;
+    const load = await readLoad(context);
     if (!load || load.stage === "done") {
-        log("the cluster has its data already");
+        pod.log("the cluster has its data already");
         return;
     }
     const start = now();
-    const archive = new Archive(new Store(originOf(task).store, load.archive));
+    const archive = archiveAt(context, originOf(task).store, load.archive);
     const base = (await archive.manifests()).find(({ id }) => id === load.dump);
     if (!base) {
         throw new Refused(
@@ -127,11 +125,11 @@ export async function loadOrigin(context: TaskContext, dumper: Dumper): Promise<
             `${error.message}. Restore that object, or set a quorum:origin.time before ${base.id} for an older dump`,
         );
     });
-    await writeLoad(task, { ...load, stage: "begun" });
-    log("load the dump");
+    await writeLoad(context, { ...load, stage: "begun" });
+    pod.log("load the dump");
     await dumper.load(dump);
-    await writeLoad(task, { ...load, stage: "done" });
-    log(
+    await writeLoad(context, { ...load, stage: "done" });
+    pod.log(
         `the cluster has the data of dump ${base.id}, which ended at ${formatTime(base.time)}, after ${formatDuration(now() - start)}`,
     );
 }

@@ -2,23 +2,21 @@
 
 import { seriesOf } from "../../../specification/series";
 import type { Archive } from "../archive";
-import { addToArchive, kindOf, newId } from "../base";
+import { addToArchive, idAt, kindOf } from "../base";
 import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
-import { log, Refused } from "../../log";
-import { emptied, type TaskContext } from "../pod";
+import { Refused } from "../../log";
+import { ownCluster, type WorkContext } from "../context";
 import { verifying } from "../restore";
 import { needRoom } from "../room";
 import { ENCRYPTION_KEY } from "../store";
-import { now } from "../time";
 import type { Dump, Dumper } from "./dumper";
 
-export function dumpOf(
-    { task, cluster, runner, folder }: TaskContext,
-    { store }: Archive,
-    id: string,
-): Dump {
+export function dumpOf(context: WorkContext, { store }: Archive, id: string): Dump {
+    const { pod, task, runner, folder } = context;
+    const cluster = ownCluster(context);
     const { writeHost } = cluster;
     return {
+        clock: pod.clock,
         runner,
         cluster: {
             ...task.cluster,
@@ -39,14 +37,15 @@ export function dumpOf(
     };
 }
 
-export function takeDump(context: TaskContext, dumper: Dumper): Promise<void> {
+export function takeDump(context: WorkContext, dumper: Dumper): Promise<void> {
     const store = async (archive: Archive) => {
-        const [id, since] = [newId(), now()];
+        const since = context.now();
+        const id = idAt(since);
         const dump = dumpOf(context, archive, id);
-        emptied(dump.folder);
-        log(`make dump ${id}`);
+        context.files.emptied(dump.folder);
+        context.pod.log(`make dump ${id}`);
         await dumper.make(dump);
-        const time = now();
+        const time = context.now();
         const stored = await archive.putData(id, dump.folder);
         const fileBytes = bytesOf(await archive.store.list(filesOf(id)));
         const bytes = stored.bytes + fileBytes;
@@ -59,21 +58,17 @@ export function takeDump(context: TaskContext, dumper: Dumper): Promise<void> {
             fileBytes,
         };
         const clock = await archive.putManifest(id, manifest);
-        log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
+        context.pod.log(`dump ${id} is stored, in ${formatBytes(bytes)}`);
         return clock;
     };
-    return addToArchive(context.task, store);
+    return addToArchive(context, store);
 }
 
 /** Unpacks a dump on the scratch disk, and compares it with its checksum. */
-export async function fetchDump(context: TaskContext, archive: Archive, base: Base): Promise<Dump> {
+export async function fetchDump(context: WorkContext, archive: Archive, base: Base): Promise<Dump> {
     const dump = dumpOf(context, archive, base.id);
-    await needRoom(
-        context.folder,
-        base.size,
-        "quorum:backup.scratch.size, or else quorum:storage.size",
-    );
-    log(`fetch dump ${base.id} from ${archive.store.url}`);
+    await needRoom(context, base.size, "quorum:backup.scratch.size, or else quorum:storage.size");
+    context.pod.log(`fetch dump ${base.id} from ${archive.store.url}`);
     await archive.fetchData(base, dump.folder);
     return dump;
 }
@@ -83,8 +78,8 @@ export const isSameSeries = (one: string, other: string): boolean =>
     seriesOf(one) === seriesOf(other);
 
 /** Checks a random dump of this release series. */
-export const verifyDump = (context: TaskContext, dumper: Dumper): Promise<void> =>
-    verifying(context.task, async (archive, { bases }, result) => {
+export const verifyDump = (context: WorkContext, dumper: Dumper): Promise<void> =>
+    verifying(context, async (archive, { bases }, result) => {
         const own = context.task.cluster.version;
         const usable = bases.filter(({ version }) => isSameSeries(version, own));
         const base = usable[Math.floor(Math.random() * usable.length)];

@@ -2,12 +2,15 @@
 
 import { Auditor } from "../audit";
 import { type Base, bytesOf } from "../catalogue";
-import { log, messageOf } from "../../log";
-import { currentStatus, ownArchive, wantExtraBase, writeStatus } from "../pod";
+import { messageOf } from "../../log";
+import {
+    currentStatus,
+    ownArchive,
+    type TaskContext,
+    wantExtraBase,
+    writeStatus,
+} from "../context";
 import { isRepaired, type Status } from "../status";
-import type { Task } from "../task";
-import { now } from "../time";
-import { sleep } from "../../wait";
 
 /** The seconds between two looks at the store, and between two of them while a dump is awaited. */
 const ROUND_SECONDS = 30;
@@ -23,9 +26,10 @@ const summaryOf = (bases: readonly Base[]) => ({
     auditFailure: undefined,
 });
 
-export async function watch(task: Task): Promise<never> {
-    const first = await currentStatus(task);
-    const auditor = new Auditor(ownArchive(task), first);
+export async function watch(context: TaskContext): Promise<never> {
+    const { pod, now } = context;
+    const first = await currentStatus(context);
+    const auditor = new Auditor(now, ownArchive(context), first);
     let status: Omit<NonNullable<Status["receiver"]>, "archive"> = first.receiver ?? {
         ...summaryOf([]),
         began: now(),
@@ -34,17 +38,17 @@ export async function watch(task: Task): Promise<never> {
     const needsDump = () => !status.isAnchored || !isRepaired(status);
     for (;;) {
         try {
-            const { bases } = await auditor.audit(await currentStatus(task));
+            const { bases } = await auditor.audit(await currentStatus(context));
             status = { ...status, ...summaryOf(bases), ...auditor.summary };
-            await wantExtraBase(task, needsDump());
+            await wantExtraBase(context, needsDump());
         } catch (error) {
             const since = status.failure?.since ?? now();
             const reason = messageOf(error);
             status = { ...status, failure: { since, reason }, auditFailure: reason };
         }
-        await writeStatus(task, "receiver", { ...status, at: now() }).catch((error: unknown) =>
-            log(`no status: ${messageOf(error)}`),
+        await writeStatus(context, "receiver", { ...status, at: now() }).catch((error: unknown) =>
+            pod.log(`no status: ${messageOf(error)}`),
         );
-        await sleep(needsDump() ? HURRY_SECONDS : ROUND_SECONDS);
+        await pod.clock.sleep(needsDump() ? HURRY_SECONDS : ROUND_SECONDS);
     }
 }

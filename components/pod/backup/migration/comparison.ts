@@ -1,7 +1,8 @@
 // Compares the old server with the new cluster while clients write: first all definitions, and then the rows of every table.
 
-import { log } from "../../log";
-import { now, SECOND, type Time } from "../time";
+import type { Pod } from "../../pod";
+import type { Clock } from "../../wait";
+import { SECOND, type Time, timeOn } from "../time";
 import { type Difference, differencesIn, rowDifferences } from "./differences";
 import type { Link, Table } from "./link";
 
@@ -26,7 +27,7 @@ export interface Comparison {
     readonly notes: readonly string[];
 }
 
-export interface Observer {
+export interface Observer extends Pick<Pod, "clock" | "log"> {
     /** Called before each table, with the share of all bytes that is done. An error ends the comparison. */
     readonly onTable: (name: string, share: number) => Promise<void>;
 }
@@ -41,8 +42,8 @@ export async function compareDefinitions(link: Link) {
     return { differences: differencesIn(both), notes: both.notes };
 }
 
-export async function compare(link: Link, { onTable }: Observer): Promise<Comparison> {
-    const began = now();
+export async function compare(link: Link, { onTable, clock, log }: Observer): Promise<Comparison> {
+    const began = timeOn(clock);
     const { differences, notes } = await compareDefinitions(link);
     const tables = await link.tables();
     const total = tables.reduce((sum, { bytes }) => sum + bytes, 1);
@@ -50,23 +51,23 @@ export async function compare(link: Link, { onTable }: Observer): Promise<Compar
     let done = 0;
     for (const table of tables) {
         await onTable(table.name, done / total);
-        const found = await compareInUse(link, table);
+        const found = await compareInUse(link, table, clock);
         readings.push(found.reading);
         differences.push(...found.differences);
         done += table.bytes;
     }
     for (const { text } of differences) log(`DIFFERENCE: ${text}`);
-    return { began, ended: now(), readings, differences, notes };
+    return { began, ended: timeOn(clock), readings, differences, notes };
 }
 
-async function compareInUse(link: Link, table: Table) {
+async function compareInUse(link: Link, table: Table, clock: Clock) {
     for (let attempt = 0; ; attempt++) {
-        const [start, isPaused] = [now(), attempt < PAUSES];
+        const [start, isPaused] = [timeOn(clock), attempt < PAUSES];
         const both = await link.checksums(table, isPaused);
         if (both) {
             const differences = rowDifferences(table.name, both);
             const isSettled = isPaused || differences.length === 0;
-            const seconds = (now() - start) / SECOND;
+            const seconds = (timeOn(clock) - start) / SECOND;
             return {
                 reading: { ...table, rows: both.old.rows, seconds, isSettled },
                 differences: isSettled ? differences : [],

@@ -9,8 +9,8 @@
 //
 // The caller opens both sides again after an error.
 
-import { log, messageOf, Refused } from "../../log";
-import { now, SECOND, type Time } from "../time";
+import { messageOf, Refused } from "../../log";
+import { SECOND, type Time, timeOn } from "../time";
 import { catchUp, compare, compareDefinitions, type Observer, type Reading } from "./comparison";
 import {
     asObstacles,
@@ -55,15 +55,15 @@ function refuse(differences: readonly Difference[]): void {
 }
 
 /** The follower carries some definitions itself, such as partitions and accounts, but only while the new cluster is not behind. */
-async function lastingDifferences(link: Link): Promise<Difference[]> {
+async function lastingDifferences(link: Link, { clock, log }: Observer): Promise<Difference[]> {
     const look = async () => {
         const { differences } = await compareDefinitions(link);
         return [...asObstacles(await link.obstacles()), ...differences];
     };
     let found = await look();
     let [isLevel, isFailed] = [false, false];
-    const end = now() + PATIENCE.open * SECOND;
-    while (found.length > 0 && !isLevel && !isFailed && now() < end) {
+    const end = timeOn(clock) + PATIENCE.open * SECOND;
+    while (found.length > 0 && !isLevel && !isFailed && timeOn(clock) < end) {
         try {
             isLevel = await link.catchUp(PATIENCE.round);
             await link.follow();
@@ -78,7 +78,8 @@ async function lastingDifferences(link: Link): Promise<Difference[]> {
 
 /** Resolves when the new cluster takes writes. */
 export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
-    refuse(await lastingDifferences(link));
+    const { clock } = journal;
+    refuse(await lastingDifferences(link, journal));
     await catchUp(link, PATIENCE.open);
     await journal.enter({ name: "comparing" });
     await link.closeNew();
@@ -87,24 +88,24 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
     await catchUp(link, PATIENCE.open);
 
     await journal.enter({ name: "closing" });
-    const closedAt = now();
+    const closedAt = timeOn(clock);
     await link.closeOld();
     await catchUp(link, PATIENCE.closed);
     const definitions = await link.describe();
     refuse([...asObstacles(await link.obstacles()), ...differencesIn(definitions)]);
-    const { tables, rows, again, note } = await compareAgain(link, readings);
+    const { tables, rows, again, note } = await compareAgain(link, readings, journal);
     refuse(differencesIn(await link.carrySequences()));
     refuse(asObstacles(await link.laterWrites()));
 
     const notes = [...(note === undefined ? [] : [note]), ...definitions.notes];
     const proof = { began, ended, tables, rows, closedAt, again, notes };
-    await journal.enter({ name: "finishing", at: now(), proof });
+    await journal.enter({ name: "finishing", at: timeOn(clock), proof });
     await link.finish();
     return proof;
 }
 
 /** Reads tables again, now that nobody writes. */
-async function compareAgain(link: Link, readings: readonly Reading[]) {
+async function compareAgain(link: Link, readings: readonly Reading[], { clock, log }: Observer) {
     const earlier = new Map(readings.map((reading) => [reading.name, reading]));
     const tables = (await link.tables()).map((table) => {
         const { isSettled, stamp, seconds = 0, rows = 0 } = earlier.get(table.name) ?? {};
@@ -124,13 +125,13 @@ async function compareAgain(link: Link, readings: readonly Reading[]) {
             (a, b) =>
                 Number(b.table.isDoubtful) - Number(a.table.isDoubtful) || a.seconds - b.seconds,
         );
-    const [start, left] = [now(), [] as string[]];
+    const [start, left] = [timeOn(clock), [] as string[]];
     const differences: Difference[] = [];
     let again = 0;
     let rows = tables.reduce((sum, reading) => sum + reading.rows, 0);
     for (const { table, seconds, isNeeded, rows: before } of [...needed, ...spare]) {
         const end = start + (table.isDoubtful ? BUDGET.doubtful : BUDGET.spare) * SECOND;
-        if (!isNeeded && now() + seconds * SECOND > end) {
+        if (!isNeeded && timeOn(clock) + seconds * SECOND > end) {
             if (table.isDoubtful) left.push(table.name);
             continue;
         }

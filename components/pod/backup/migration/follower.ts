@@ -1,10 +1,11 @@
 // The follower: while a cluster replicates from its origin, it keeps that running, compares both sides from time to time, and attempts a
 // cutover when `pulumi up` asks for one.
 
-import { log, messageOf } from "../../log";
-import type { Pod } from "../pod";
-import { formatDuration, MINUTE, now, SECOND, type Time } from "../time";
-import { sleep, waitFor } from "../../wait";
+import { messageOf } from "../../log";
+import type { Pod } from "../../pod";
+import { type DatabaseContext, ownCluster } from "../context";
+import { formatDuration, MINUTE, SECOND, type Time } from "../time";
+import { waitFor } from "../../wait";
 import { compare } from "./comparison";
 import { cutOver, type Stage } from "./cutover";
 import { asObstacles, differencesIn, formatDifferences } from "./differences";
@@ -25,31 +26,38 @@ const FINISHING = 20 * SECOND;
 /** Ends a regular comparison, because a cutover makes its own. */
 class Superseded extends Error {}
 
-export async function follow(pod: Pod): Promise<never> {
-    const writer = await ProgressWriter.takeOver(pod.task);
-    void keepWriting(writer);
-    const follower = new Follower(pod, writer);
+export async function follow(context: DatabaseContext): Promise<never> {
+    const { pod } = context;
+    const writer = await ProgressWriter.takeOver(pod);
+    void keepWriting(pod, writer);
+    const follower = new Follower(context, writer);
     for (;;) {
         await follower.round();
         const asked = writer.waiting;
-        await waitFor({ seconds: ROUND_SECONDS, every: 0.1 }, () => writer.waiting !== asked);
+        await waitFor(
+            { seconds: ROUND_SECONDS, every: 0.1, clock: pod.clock },
+            () => writer.waiting !== asked,
+        );
     }
 }
 
-async function keepWriting(writer: ProgressWriter): Promise<never> {
+async function keepWriting({ clock, log }: Pod, writer: ProgressWriter): Promise<never> {
     for (;;) {
         await writer.save().catch((error: unknown) => log(`no status: ${messageOf(error)}`));
-        await sleep(STATUS_SECONDS);
+        await clock.sleep(STATUS_SECONDS);
     }
 }
 
 class Follower {
+    private readonly pod: Pod;
     private followedAt: Time = 0;
 
     public constructor(
-        private readonly pod: Pod,
+        private readonly context: DatabaseContext,
         private readonly writer: ProgressWriter,
-    ) {}
+    ) {
+        this.pod = context.pod;
+    }
 
     /** Each round has a new link, so it uses the Secret's newest login and the newest primary. */
     public async round(): Promise<void> {
@@ -61,21 +69,22 @@ class Follower {
             if (writer.progress.stage) await this.withLink((link) => this.recover(link));
             writer.note({ failure: undefined });
         } catch (error) {
-            if (this.pod.runner.isLost) throw error;
+            if (this.context.runner.isLost) throw error;
             const { failure, done } = writer.progress;
             const reason = messageOf(error);
             if (reason !== failure?.reason)
-                log(`${done ? "no cleanup" : "not followed"}: ${reason}`);
-            writer.note({ failure: { since: failure?.since ?? now(), reason } });
+                this.pod.log(`${done ? "no cleanup" : "not followed"}: ${reason}`);
+            writer.note({ failure: { since: failure?.since ?? this.context.now(), reason } });
         }
         writer.note({ comparing: undefined });
     }
 
     private async withLink(work: (link: Link, source: Source) => Promise<void>): Promise<void> {
-        const { task, database, cluster } = this.pod;
-        const source = await sourceOf(task);
+        const { context } = this;
+        const { database } = context;
+        const source = await sourceOf(context);
         this.writer.note({ reopening: database.migration!.reopening(source) });
-        const link = database.migration!.link(source, cluster);
+        const link = database.migration!.link(source, ownCluster(context));
         await work(link, source).finally(link.end);
     }
 
@@ -83,8 +92,10 @@ class Follower {
         const { writer } = this;
         if (writer.progress.stage) return;
         if (!writer.progress.done && !(await link.isFollowing())) {
-            log(`the cluster does not follow ${source.host}`);
-            await writer.save({ done: { at: now(), isResumed: true, isWithdrawn: false } });
+            this.pod.log(`the cluster does not follow ${source.host}`);
+            await writer.save({
+                done: { at: this.context.now(), isResumed: true, isWithdrawn: false },
+            });
         }
         if (writer.progress.done) return this.withdraw(link);
         await this.keepFollowing(link).catch((error: unknown) => this.explain(link, error));
@@ -95,7 +106,7 @@ class Follower {
 
     private async keepFollowing(link: Link): Promise<void> {
         this.writer.note({ lag: await link.follow(), isFollowed: true, failure: undefined });
-        this.followedAt = now();
+        this.followedAt = this.context.now();
     }
 
     /** A replication often stops because a definition has changed on one side. */
@@ -107,7 +118,8 @@ class Follower {
         const cause = differences.length > 0 ? `. Also: ${formatDifferences(differences)}` : "";
         const reason = `${messageOf(error)}${cause}`;
         const { waiting, progress } = this.writer;
-        const isLasting = now() - (progress.failure?.since ?? now()) > FAILING;
+        const isLasting =
+            this.context.now() - (progress.failure?.since ?? this.context.now()) > FAILING;
         if (waiting !== undefined && isLasting)
             this.writer.note({ refusal: { request: waiting, reason } });
         throw new Error(reason);
@@ -116,17 +128,23 @@ class Follower {
     private get isComparisonDue(): boolean {
         const { at = 0, seconds = 0, differences } = this.writer.progress.compared ?? {};
         const least = differences === undefined ? COMPARING.apart : MINUTE;
-        return now() - at > Math.max(least, (seconds * SECOND) / COMPARING.share);
+        return this.context.now() - at > Math.max(least, (seconds * SECOND) / COMPARING.share);
     }
 
     private async compare(link: Link): Promise<void> {
         const onTable = async (table: string, share: number) => {
             if (this.writer.waiting !== undefined) throw new Superseded();
             this.writer.note({ comparing: { table, share } });
-            if (now() - this.followedAt > ROUND_SECONDS * SECOND) await this.keepFollowing(link);
+            if (this.context.now() - this.followedAt > ROUND_SECONDS * SECOND)
+                await this.keepFollowing(link);
         };
+        const { clock, log } = this.pod;
         try {
-            const { began, ended, readings, differences, notes } = await compare(link, { onTable });
+            const { began, ended, readings, differences, notes } = await compare(link, {
+                clock,
+                log,
+                onTable,
+            });
             const all = [...asObstacles(await link.obstacles()), ...differences];
             const settled = readings.filter(({ isSettled }) => isSettled);
             const others = readings.filter(({ isSettled }) => !isSettled).map(({ name }) => name);
@@ -164,11 +182,12 @@ class Follower {
             await writer.save({ stage });
             if (stage.name === "closing") stayWanted();
         };
+        const { clock, log } = this.pod;
         try {
-            const proof = await cutOver(link, { onTable, enter });
+            const proof = await cutOver(link, { clock, log, onTable, enter });
             writer.note({
                 stage: undefined,
-                done: { at: now(), proof, isResumed: false, isWithdrawn: false },
+                done: { at: this.context.now(), proof, isResumed: false, isWithdrawn: false },
             });
         } catch (error) {
             log(`no cutover: ${messageOf(error)}`);
@@ -186,10 +205,17 @@ class Follower {
         const { writer } = this;
         const stage = writer.progress.stage!;
         if (stage.name === "finishing") {
-            await sleep(Math.max(0, stage.at + FINISHING - now()) / SECOND);
+            await this.pod.clock.sleep(
+                Math.max(0, stage.at + FINISHING - this.context.now()) / SECOND,
+            );
             if (!(await link.isFollowing())) {
                 await link.finish();
-                const done = { at: now(), proof: stage.proof, isResumed: true, isWithdrawn: false };
+                const done = {
+                    at: this.context.now(),
+                    proof: stage.proof,
+                    isResumed: true,
+                    isWithdrawn: false,
+                };
                 return writer.save({ stage: undefined, done });
             }
         }

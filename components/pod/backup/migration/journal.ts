@@ -1,14 +1,16 @@
 // The follower's ConfigMap. The follower writes its progress there, and the job of `pulumi up` its request for a cutover.
 
 import { randomUUID } from "node:crypto";
-import { getObject, patchObject } from "../objects";
-import { log } from "../../log";
-import { followerStatus, type Task } from "../task";
-import { now, SECOND } from "../time";
+import type { Pod } from "../../pod";
+import { followerStatus } from "../task";
+import { SECOND, timeOn } from "../time";
 import type { Progress, Request } from "./progress";
 
-export async function readJournal(task: Task) {
-    const { metadata, data = {} } = await getObject("configmaps", followerStatus(task.cluster));
+export async function readJournal(pod: Pod) {
+    const { metadata, data = {} } = await pod.local.get(
+        "configmaps",
+        followerStatus(pod.cluster).name,
+    );
     const part = (key: string): unknown => (key in data ? JSON.parse(data[key]!) : undefined);
     return {
         progress: part("follower") as Progress | undefined,
@@ -17,9 +19,9 @@ export async function readJournal(task: Task) {
     };
 }
 
-export async function writeRequest(task: Task, request: Request | undefined): Promise<void> {
+export async function writeRequest(pod: Pod, request: Request | undefined): Promise<void> {
     const data = { request: request ? JSON.stringify(request) : null };
-    await patchObject("configmaps", followerStatus(task.cluster), { data });
+    await pod.local.patch("configmaps", followerStatus(pod.cluster).name, { data });
 }
 
 /** A request ends when its job has not renewed it for so long. The job does that every 5 s. */
@@ -34,20 +36,20 @@ export class ProgressWriter {
     private writing: Promise<unknown> = Promise.resolve();
 
     private constructor(
-        private readonly task: Task,
+        private readonly pod: Pod,
         public progress: Progress,
     ) {}
 
-    public static async takeOver(task: Task): Promise<ProgressWriter> {
-        const { progress, version } = await readJournal(task);
+    public static async takeOver(pod: Pod): Promise<ProgressWriter> {
+        const { progress, version } = await readJournal(pod);
         const own = {
             ...progress,
             owner: randomUUID(),
-            at: now(),
+            at: timeOn(pod.clock),
             isFollowed: false,
             comparing: undefined,
         };
-        const writer = new ProgressWriter(task, own);
+        const writer = new ProgressWriter(pod, own);
         await writer.patch(version);
         return writer;
     }
@@ -55,7 +57,9 @@ export class ProgressWriter {
     /** The id of a request that waits for an answer. */
     public get waiting(): string | undefined {
         const { id, at = 0 } = this.request ?? {};
-        return now() - at < REQUEST_LIFE && id !== this.progress.refusal?.request ? id : undefined;
+        return timeOn(this.pod.clock) - at < REQUEST_LIFE && id !== this.progress.refusal?.request
+            ? id
+            : undefined;
     }
 
     /** Changes the progress. The next {@link save} writes it. */
@@ -71,9 +75,9 @@ export class ProgressWriter {
     }
 
     private async write(attempts: number): Promise<void> {
-        const { progress, request, version } = await readJournal(this.task);
+        const { progress, request, version } = await readJournal(this.pod);
         if (progress && progress.owner !== this.progress.owner) {
-            log("FAILED: another follower has taken over.");
+            this.pod.log("FAILED: another follower has taken over.");
             process.exit(1);
         }
         this.request = request;
@@ -84,8 +88,8 @@ export class ProgressWriter {
     }
 
     private async patch(resourceVersion: string | undefined): Promise<void> {
-        const data = { follower: JSON.stringify({ ...this.progress, at: now() }) };
-        await patchObject("configmaps", followerStatus(this.task.cluster), {
+        const data = { follower: JSON.stringify({ ...this.progress, at: timeOn(this.pod.clock) }) };
+        await this.pod.local.patch("configmaps", followerStatus(this.pod.cluster).name, {
             metadata: { resourceVersion },
             data,
         });

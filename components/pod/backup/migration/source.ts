@@ -1,8 +1,9 @@
 // The server outside of Quorum whose database is brought along (`origin.server`): its login, and refusals of it.
 
-import { readSecret } from "../objects";
+import { readSecret } from "../cluster";
+import type { TaskContext } from "../context";
 import { Refused } from "../../log";
-import { recordId, type ServerOrigin, type Task } from "../task";
+import type { ServerOrigin } from "../task";
 
 export interface Source extends Omit<ServerOrigin, "from" | "secret" | "cutover"> {
     readonly username: string;
@@ -13,9 +14,10 @@ export interface Source extends Omit<ServerOrigin, "from" | "secret" | "cutover"
     readonly label: string;
 }
 
-export async function sourceOf({ cluster, origin }: Task): Promise<Source> {
+export async function sourceOf({ pod, task, recordId }: TaskContext): Promise<Source> {
+    const { cluster, origin } = task;
     const { secret, host, port, database, tls, trustOwners, memberIds } = origin as ServerOrigin;
-    const { username, password, "ca.crt": authority } = await readSecret(secret);
+    const { username, password, "ca.crt": authority } = await readSecret(pod.local, secret);
     const isVerified = tls === "verify" || tls === "verify-ca";
     const problems = [
         (!username || !password) && "the keys username and password",
@@ -34,7 +36,7 @@ export async function sourceOf({ cluster, origin }: Task): Promise<Source> {
     return {
         ...{ host, port, database, tls, trustOwners, memberIds, username: user!, password: word! },
         authority: isVerified ? authority : undefined,
-        label: `quorum_${cluster.name}_${recordId().slice(0, 8)}`.replaceAll("-", "_"),
+        label: `quorum_${cluster.name}_${recordId.slice(0, 8)}`.replaceAll("-", "_"),
     };
 }
 

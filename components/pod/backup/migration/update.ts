@@ -1,9 +1,10 @@
 // The job by which `pulumi up` waits for the follower, and asks it for a cutover.
 
 import { randomUUID } from "node:crypto";
-import { log, Refused } from "../../log";
-import type { ServerOrigin, Task } from "../task";
-import { MINUTE, now, SECOND, type Time } from "../time";
+import { Refused } from "../../log";
+import type { TaskContext } from "../context";
+import type { ServerOrigin } from "../task";
+import { MINUTE, SECOND, type Time } from "../time";
 import { waitFor } from "../../wait";
 import { readJournal, writeRequest } from "./journal";
 import { describe, type Progress } from "./progress";
@@ -15,13 +16,17 @@ const PERIOD = 5 * SECOND;
 const LOOK_SECONDS = 0.2;
 
 /** Waits until the replication runs, or until it has ended if a cutover is wanted. Prints the progress, and the result. */
-export async function awaitFollower(task: Task, isStopping: () => boolean): Promise<void> {
+export async function awaitFollower(
+    { pod, task, now }: TaskContext,
+    isStopping: () => boolean,
+): Promise<void> {
+    const { clock, log } = pod;
     const { cutover, host } = task.origin as ServerOrigin;
     const [start, id] = [now(), randomUUID()];
     let [renewed, said] = [0, ""];
     let progress: Progress | undefined;
     try {
-        await waitFor({ seconds: Infinity, every: LOOK_SECONDS }, async () => {
+        await waitFor({ seconds: Infinity, every: LOOK_SECONDS, clock }, async () => {
             if (isStopping()) {
                 throw new Refused(
                     "the job was stopped. A cutover that has closed the old database may still end: look at the status",
@@ -30,19 +35,19 @@ export async function awaitFollower(task: Task, isStopping: () => boolean): Prom
             const isDue = now() - renewed > PERIOD;
             if (isDue) {
                 renewed = now();
-                await writeRequest(task, cutover ? { id, at: now() } : undefined).catch(
+                await writeRequest(pod, cutover ? { id, at: now() } : undefined).catch(
                     () => undefined,
                 );
             }
-            progress = (await readJournal(task).catch(() => ({ progress }))).progress;
+            progress = (await readJournal(pod).catch(() => ({ progress }))).progress;
             const text = describe({ cluster: task.cluster, origin: { host } }, progress, now());
-            const isOver = hasEnded(progress, { text, start, id, cutover });
+            const isOver = hasEnded(progress, { text, start, id, cutover }, now());
             if (isOver || (isDue && text !== said && progress && progress.at > start))
                 log((said = text));
             return isOver;
         });
     } finally {
-        await writeRequest(task, undefined).catch(() => undefined);
+        await writeRequest(pod, undefined).catch(() => undefined);
     }
 }
 
@@ -50,6 +55,7 @@ export async function awaitFollower(task: Task, isStopping: () => boolean): Prom
 function hasEnded(
     progress: Progress | undefined,
     { text, start, id, cutover }: { text: string; start: Time; id: string; cutover: boolean },
+    now: Time,
 ): boolean {
     const { at = 0, failure, done, refusal, stage, reopening, isFollowed } = progress ?? {};
     if (done && !done.proof)
@@ -63,8 +69,8 @@ function hasEnded(
         );
     }
     const isOver =
-        (failure && now() - Math.max(start, failure.since) > PATIENCE.failing) ||
-        now() - Math.max(start, at) > PATIENCE.silent;
+        (failure && now - Math.max(start, failure.since) > PATIENCE.failing) ||
+        now - Math.max(start, at) > PATIENCE.silent;
     if (isOver) throw new Refused(`${text}. The follower goes on; run pulumi up again`);
     return false;
 }

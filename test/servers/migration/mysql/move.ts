@@ -16,6 +16,7 @@ import { type Container, succeeded } from "../../../harness/servers/container.js
 import { type Bench, LocalCluster } from "../../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
 import { contentOf, EXACT } from "./content.js";
+import { SYSTEM_CLOCK } from "../../../../components/pod/wait.js";
 
 /** The limit of a packet and of a transaction, as with the default memory. */
 export const LIMIT = 12 << 20;
@@ -126,7 +127,12 @@ export class Move {
             authority: () => Promise.resolve(this.bench.authorityText),
             passwords: () => Promise.resolve((name: string) => this.cluster.password(name)),
         };
-        const link = new MysqlLink(this.source(changes), cluster as unknown as Cluster, "shop");
+        const link = new MysqlLink(
+            SYSTEM_CLOCK,
+            this.source(changes),
+            cluster as unknown as Cluster,
+            "shop",
+        );
         await work(link).finally(() => link.reopen().finally(link.end));
     }
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Archive } from "../../../../components/pod/backup/archive.js";
 import { Auditor } from "../../../../components/pod/backup/audit.js";
 import {
@@ -21,10 +21,12 @@ import {
 import { sealed } from "../../../../components/pod/backup/checksums.js";
 import { dumpOf } from "../../../../components/pod/backup/dumps/take.js";
 import { expire } from "../../../../components/pod/backup/expiry.js";
-import type { Pod, TaskContext } from "../../../../components/pod/backup/pod.js";
+import { LOCAL_FILES } from "../../../../components/pod/backup/files.js";
 import { restore } from "../../../../components/pod/backup/restore.js";
 import type { Store } from "../../../../components/pod/backup/store.js";
-import { DAY, formatTime } from "../../../../components/pod/backup/time.js";
+import { DAY, formatTime, now } from "../../../../components/pod/backup/time.js";
+import { Scene } from "../scene.js";
+import { contextOf } from "./context.js";
 
 const idOf = (day: number) => formatTime(day * DAY).replaceAll(":", "");
 
@@ -52,10 +54,11 @@ async function archiveOf(days: number, key?: Buffer) {
         ),
         fetch: () => Promise.resolve(),
         checksumKey: () => Promise.resolve(key),
-        putStream: async (path, content) => void put(path, await buffer(content)),
+        putStream: async (path, content) =>
+            void put(path, Buffer.isBuffer(content) ? content : await buffer(content)),
         delete: (paths) => Promise.resolve(void paths.map((path) => objects.delete(path))),
     };
-    const archive = new Archive(store as Store);
+    const archive = new Archive(store as Store, LOCAL_FILES);
     const addDump = (day: number) => {
         const [id, time, modified] = [idOf(day), day * DAY, clock];
         put(dataOf(id), "data");
@@ -85,11 +88,9 @@ async function archiveOf(days: number, key?: Buffer) {
     };
 }
 
-afterEach(() => vi.useRealTimers());
-
 test("data is read only after it was overwritten, and then once", async () => {
     const { archive, put, dataReads } = await archiveOf(3);
-    const auditor = new Auditor(archive, {});
+    const auditor = new Auditor(now, archive, {});
     const damaged = async () => (await auditor.audit()).damage.map(({ path }) => path);
     expect([await damaged(), dataReads()]).toEqual([[], []]);
     const path = dataOf(idOf(1));
@@ -103,11 +104,11 @@ test("damage that only a verification has seen is read again, and known after a 
     const { archive, objects } = await archiveOf(3);
     const damaged = dataOf(idOf(1));
     objects.get(damaged)!.content.fill(0);
-    const auditor = new Auditor(archive, {});
+    const auditor = new Auditor(now, archive, {});
     expect((await auditor.audit()).damage).toEqual([]);
     await auditor.audit({ verification: { archive: "", at: 1, seconds: 1, damaged } });
     const rest = { archive: "", at: 0, began: 0, ranges: [], isAnchored: true, bases: 0, bytes: 0 };
-    const restarted = new Auditor(archive, { receiver: { ...rest, ...auditor.summary } });
+    const restarted = new Auditor(now, archive, { receiver: { ...rest, ...auditor.summary } });
     expect((await restarted.audit()).damage).toMatchObject([{ path: damaged }]);
 });
 
@@ -136,7 +137,7 @@ test("an encrypted archive refuses a piece and an index whose checksums were mad
     put(...own);
     put(...forged);
     put(INDEX.log, sealed(INDEX.log, { ends: [], position: "" }));
-    const { damage } = await new Auditor(archive, {}).audit();
+    const { damage } = await new Auditor(now, archive, {}).audit();
     expect(damage.map(({ path, reason }) => `${path} ${reason}`)).toEqual(
         [INDEX.log, forged[0]].map((path) => `${path} does not match its checksum`),
     );
@@ -153,9 +154,9 @@ test("a piece that begins at the empty position continues no other", async () =>
         base: { position: "a", size: 0 } as Base,
         pieces: piecesIn([...objects.keys()].map((path) => ({ path }))),
     };
-    await expect(restore({ folder, database } as Pod, archive, way, "")).rejects.toThrow(
-        /0002-.* does not continue the piece before it/,
-    );
+    await expect(
+        restore(contextOf(new Scene(), { folder, database }), archive, way, ""),
+    ).rejects.toThrow(/0002-.* does not continue the piece before it/);
 });
 
 test.each([
@@ -166,8 +167,11 @@ test.each([
     "with the pod's clock at day %d and the store's at day %d, %d dumps stay",
     async (pod, store, left) => {
         const { archive } = await archiveOf(9);
-        vi.setSystemTime((pod * DAY) / 1000);
-        await expire(archive, await archive.survey(), 3, store * DAY);
+        const context = contextOf(new Scene(), {
+            task: { backup: { keepDays: 3 } },
+            now: () => pod * DAY,
+        });
+        await expire(context, archive, await archive.survey(), store * DAY);
         const { bases, damage } = await archive.survey();
         expect([bases.length, damage]).toEqual([left, []]);
     },
@@ -180,8 +184,8 @@ test("a backup that is ahead of the store's clock is refused", async () => {
 test("a database that writes to the store by itself is refused with an encryption key", async () => {
     const store = { login: () => Promise.resolve({ url: "", encryptionKey: "key" }) };
     const dump = dumpOf(
-        { task: {}, cluster: {} } as unknown as TaskContext,
-        new Archive(store as unknown as Store),
+        contextOf(new Scene()),
+        new Archive(store as unknown as Store, LOCAL_FILES),
         "",
     );
     await expect(dump.files()).rejects.toThrow("Quorum cannot encrypt its dumps");

@@ -42,7 +42,7 @@ import {
     readStatus,
     type Status,
 } from "../../../../components/pod/backup/status.js";
-import { decryptedBytes, partBytes } from "../../../../components/pod/backup/store.js";
+import { decryptedBytes, partBytes } from "../../../../components/pod/backup/rclone.js";
 import {
     describeDamage,
     type Evidence,

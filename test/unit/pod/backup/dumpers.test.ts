@@ -6,6 +6,7 @@ import type { Login } from "../../../../components/pod/backup/store.js";
 import { dumper, urlOf } from "../../../../components/engines/cockroachdb/pod/backup/dumper.js";
 import { newRoles } from "../../../../components/engines/yugabytedb/pod/backup/dumper.js";
 import { transcript } from "../../../../sandbox/simulators/transcripts.js";
+import { TestClock } from "../clock.js";
 
 const bodyOf = (name: string): string => transcript(name).split("\n").slice(4).join("\n");
 
@@ -38,6 +39,7 @@ describe("CockroachDB", () => {
             return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
         };
         const dump = {
+            clock: new TestClock(),
             runner: { run },
             cluster: { database: "app", version, writeHost: "orders.shop" },
             files: () => Promise.resolve(login),
@@ -55,10 +57,9 @@ describe("CockroachDB", () => {
 
     test("a backup reads a time after its start, so it has every write that was acknowledged before", async () => {
         const { dump, sent } = scripted("26.2.2");
-        const start = performance.now();
         await dumper.make(dump);
         expect(sent).toEqual(["BACKUP INTO 'URL' AS OF SYSTEM TIME '-10s';"]);
-        expect(performance.now() - start).toBeGreaterThan(9990);
+        expect(dump.clock.now()).toBe(10);
     });
 
     test("a load cancels an earlier one, and replaces each database of the backup", async () => {

@@ -1,11 +1,12 @@
 // The parts of a migration that all engines share, on a link whose answers the test writes. test/servers/migration has real servers.
 import * as fc from "fast-check";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { Checksum } from "../../../../components/pod/backup/migration/checksum.js";
 import { cutOver } from "../../../../components/pod/backup/migration/cutover.js";
 import { differencesIn } from "../../../../components/pod/backup/migration/differences.js";
 import type { Link } from "../../../../components/pod/backup/migration/link.js";
 import { endState } from "../../../../components/engines/postgresql/pod/backup/migration/state.js";
+import { SYSTEM_CLOCK } from "../../../../components/pod/wait.js";
 
 function checksumOf(rows: readonly string[]): Checksum {
     const checksum = new Checksum();
@@ -61,6 +62,8 @@ describe("a cutover", () => {
     const unequal = { ...equal, old: new Map([["thing", ""]]) };
     const rows = (value: string) => ({ old: checksumOf(["a"]), new: checksumOf([value]) });
 
+    let date = 0;
+
     /** Resolves to the verbs and stages in their order, and to the refusal. `closed` has the answers while the old database is closed. */
     async function run(open: object, closed: object = {}) {
         const calls: string[] = [];
@@ -86,6 +89,8 @@ describe("a cutover", () => {
             );
         };
         const journal = {
+            clock: { ...SYSTEM_CLOCK, date: () => date },
+            log: () => undefined,
             onTable: () => Promise.resolve(),
             enter: ({ name }: { name: string }) => Promise.resolve(void calls.push(name)),
         };
@@ -139,14 +144,12 @@ describe("a cutover", () => {
     ])(
         "with a doubtful table that differs late and takes %i s to read, %s",
         async (seconds, _, text) => {
-            vi.useFakeTimers({ toFake: ["Date"] });
             const tables = [{ name: "t", bytes: 1, stamp: "", isDoubtful: true }];
-            const slow = () => (vi.advanceTimersByTime(seconds * 1000), rows("a"));
+            const slow = () => ((date += seconds * 1000), rows("a"));
             const { refusal, proof } = await run(
                 { tables, checksums: slow },
                 { tables, checksums: rows("b") },
             );
-            vi.useRealTimers();
             expect(refusal ?? proof.notes.join()).toMatch(text);
         },
     );

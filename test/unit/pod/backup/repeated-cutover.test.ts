@@ -1,48 +1,35 @@
 // A migration whose pods run again, as for a new release of Quorum, while the configuration still asks for the cutover. The tests of the
 // engines' jobs show the same for `failover:` entries and for new passwords.
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { follow } from "../../../../components/pod/backup/migration/follower.js";
+import { readJournal, writeRequest } from "../../../../components/pod/backup/migration/journal.js";
 import { awaitFollower } from "../../../../components/pod/backup/migration/update.js";
-import type { Pod } from "../../../../components/pod/backup/pod.js";
-import type { Task } from "../../../../components/pod/backup/task.js";
+import { ORDERS, Scene } from "../scene.js";
+import { contextOf } from "./context.js";
 
-const { data, sourceOf } = vi.hoisted(() => {
+function afterCutover() {
+    const scene = new Scene();
     const proof = { began: 1, ended: 2, tables: 1, rows: 1, closedAt: 3, again: 1, notes: [] };
     const done = { at: 4, proof, isResumed: false, isWithdrawn: true };
-    const data: Record<string, string | null> = { follower: JSON.stringify({ at: 4, done }) };
-    return { data, sourceOf: vi.fn() };
-});
-vi.mock("../../../../components/pod/backup/objects.js", () => ({
-    getObject: () => Promise.resolve({ metadata: {}, data }),
-    patchObject: (_kind: string, _name: object, patch: { data: object }) =>
-        Promise.resolve(void Object.assign(data, patch.data)),
-}));
-vi.mock("../../../../components/pod/backup/migration/source.js", async (original) => ({
-    ...(await original<object>()),
-    sourceOf,
-}));
-// Each loop of the follower stops after its first round.
-const { rounds } = vi.hoisted(() => ({ rounds: vi.fn(() => new Promise(() => undefined)) }));
-vi.mock("../../../../components/pod/wait.js", async (original) => {
-    const wait = await original<typeof import("../../../../components/pod/wait.js")>();
-    const waitFor: typeof wait.waitFor = (how, attempt) =>
-        how.seconds === Infinity ? wait.waitFor(how, attempt) : (rounds() as never);
-    return { ...wait, waitFor, sleep: () => new Promise(() => undefined) };
-});
-
-const task = {
-    cluster: { name: "orders", namespace: "shop", database: "app", clusterDomain: "cluster.local" },
-    origin: { from: "server", host: "old", cutover: true },
-} as unknown as Task;
+    const data = { follower: JSON.stringify({ at: 4, done }) };
+    scene.api.put("configmaps", "orders-follower", { data });
+    const secret = { namespace: "shop", name: "old-server" };
+    const origin = { from: "server", host: "old", cutover: true, secret };
+    return { scene, context: contextOf(scene, { task: { cluster: ORDERS, origin }, runner: {} }) };
+}
 
 test("the job succeeds without a second cutover, and takes its request back", async () => {
-    await awaitFollower(task, () => false);
-    expect(data["request"]).toBeNull();
+    const { scene, context } = afterCutover();
+    await awaitFollower(context, () => false);
+    expect((await readJournal(scene.pod)).request).toBeUndefined();
 });
 
 test("the follower connects to no server, although a cutover is requested", async () => {
-    data["request"] = JSON.stringify({ id: "again", at: Date.now() * 1000 });
-    void follow({ task } as Pod);
-    await vi.waitFor(() => expect(rounds).toHaveBeenCalled());
-    expect(sourceOf).not.toHaveBeenCalled();
+    const { scene, context } = afterCutover();
+    await writeRequest(scene.pod, { id: "again", at: context.now() });
+    void follow(context);
+    await scene.clock.sleep(15);
+    // Each connection begins with the login in the Secret.
+    expect(scene.api.requests).not.toContain("GET secrets/old-server");
+    expect((await readJournal(scene.pod)).progress!.at).toBeGreaterThan(4);
 });

@@ -8,7 +8,7 @@ import { compareSeries, seriesOf } from "../../../../specification/series";
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { messageOf } from "../../../../pod/log";
 import type { Login } from "../../../../pod/backup/store";
-import { sleep, waitFor } from "../../../../pod/wait";
+import { waitFor } from "../../../../pod/wait";
 import { copyCertificates } from "../certificates";
 import { literal } from "../literal";
 import { COCKROACH, PRIVATE_CERTIFICATES, SQL_PORT } from "../plans";
@@ -85,7 +85,7 @@ const restoresThatAre = (states: string): string =>
 export const dumper: Dumper = {
     make: async (dump) => {
         const { job, place } = await connect(dump);
-        await sleep(PAST_SECONDS);
+        await dump.clock.sleep(PAST_SECONDS);
         await job(`BACKUP INTO ${place} AS OF SYSTEM TIME '-${PAST_SECONDS}s';`);
     },
 
@@ -103,7 +103,7 @@ export const dumper: Dumper = {
         await sql(`CANCEL JOBS (${restoresThatAre("IN ('pending', 'running', 'paused')")});`);
         const unfinished = `${restoresThatAre("NOT IN ('succeeded', 'failed', 'canceled')")};`;
         const isIdle = async () => (await sql(unfinished)).length === 1;
-        if (!(await waitFor({ seconds: CANCEL_SECONDS, every: 5 }, isIdle))) {
+        if (!(await waitFor({ seconds: CANCEL_SECONDS, every: 5, clock: dump.clock }, isIdle))) {
             throw new Error("an earlier RESTORE does not end: look at it with SHOW JOBS");
         }
         // Existing users keep their passwords.

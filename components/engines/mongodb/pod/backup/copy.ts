@@ -9,7 +9,7 @@ import type { Document, MongoClient } from "mongodb";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { BackupContext, Position } from "../../../../pod/backup/database";
 import { PATHS } from "../../../../pod/paths";
-import { waitFor } from "../../../../pod/wait";
+import { type Clock, waitFor } from "../../../../pod/wait";
 import type { Optime } from "../answers";
 import { connected } from "./members";
 import { lastEntry, oplogOf, positionOf } from "./oplog";
@@ -62,7 +62,9 @@ export async function copy(
     ];
     const config = await connected(cluster, host, configurationFor);
     const last = await sync(context, data, config, { options, keyfile });
-    await connected(cluster, cluster.writeHost, (client) => refuseRollback(client, last));
+    await connected(cluster, cluster.writeHost, (client) =>
+        refuseRollback(context.clock, client, last),
+    );
     return positionOf(last.ts);
 }
 
@@ -98,7 +100,9 @@ export async function sync(
     mkdirSync(data);
     await PrivateServer.during(context, data, {}, ({ client }) => configure(client, config));
     const options = [`--replSet=${String(config["_id"])}`, ...OPTIONS, ...(login?.options ?? [])];
-    await PrivateServer.during(context, data, { options, keyfile: login?.keyfile }, awaitSync);
+    await PrivateServer.during(context, data, { options, keyfile: login?.keyfile }, (server) =>
+        awaitSync(context.clock, server),
+    );
     return PrivateServer.during(context, data, {}, async ({ client }) => {
         await configure(client, ALONE);
         return lastEntry(client);
@@ -111,7 +115,7 @@ async function configure(client: MongoClient, config: Document): Promise<void> {
     await stored.insertOne(config);
 }
 
-async function awaitSync(server: PrivateServer): Promise<void> {
+async function awaitSync(clock: Clock, server: PrivateServer): Promise<void> {
     const ask = (command: Document) => {
         if (server.log.has("This node is not a member of the config"))
             throw new Error(
@@ -120,11 +124,11 @@ async function awaitSync(server: PrivateServer): Promise<void> {
         return server.client.db("admin").command(command);
     };
     await waitFor(
-        { seconds: Infinity },
+        { seconds: Infinity, clock },
         async () => (await ask({ hello: 1 }))["secondary"] === true,
     );
     // A replay begins at a stable checkpoint, which the server takes when a majority has all that it has copied.
-    const isStable = await waitFor({ seconds: MAJORITY_SECONDS }, async () => {
+    const isStable = await waitFor({ seconds: MAJORITY_SECONDS, clock }, async () => {
         const status = await ask({ replSetGetStatus: 1 });
         return ((status["lastStableRecoveryTimestamp"] as Optime["ts"] | undefined)?.t ?? 0) > 0;
     });
@@ -133,10 +137,11 @@ async function awaitSync(server: PrivateServer): Promise<void> {
 
 /** A member may have writes that a failover takes back. The log would not continue such a copy. */
 async function refuseRollback(
+    clock: Clock,
     client: MongoClient,
     { ts, t }: Awaited<ReturnType<typeof lastEntry>>,
 ) {
-    if (!(await awaitMajority(client, positionOf(ts), MAJORITY_SECONDS)))
+    if (!(await awaitMajority(clock, client, positionOf(ts), MAJORITY_SECONDS)))
         throw new Error(NO_MAJORITY);
     const options = { projection: { ts: 1 }, readConcern: "majority" } as const;
     if (await oplogOf(client).findOne({ ts, t }, options)) return;

@@ -9,8 +9,8 @@ import { includes } from "./oplog";
 import { receive } from "./receive";
 import { open } from "./recover";
 
-main((runner, kind, folder) => {
-    const context = { runner, kind, folder };
+main((context) => {
+    const { clock, kind } = context;
     return {
         dataFolder: DATA,
         storedSettings: {},
@@ -20,7 +20,7 @@ main((runner, kind, folder) => {
                 : `the data and the oplog of MongoDB ${version} need a server of that series, and an upgrade comes after that`,
         includes,
         mark: (cluster, host) => connected(cluster, host, markOf),
-        receive: (cluster, from, logs) => Promise.resolve(receive(cluster, from, logs)),
+        receive: (cluster, from, logs) => Promise.resolve(receive(clock, cluster, from, logs)),
         copy: (cluster, host, data) => copy(context, cluster, host, data),
         open: (data, replay) => open(context, data, replay),
     };

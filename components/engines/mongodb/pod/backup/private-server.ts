@@ -67,7 +67,7 @@ export class PrivateServer {
 
     /** Resolves when the server has recovered. Only one in a replica set has a port, on the pod's loopback address. */
     public static async start(
-        { runner, kind, folder }: BackupContext,
+        { clock, runner, kind, folder }: BackupContext,
         data: string,
         how: Start = {},
     ) {
@@ -86,7 +86,7 @@ export class PrivateServer {
         ]);
         const server = new PrivateServer(socket, log, process, keyfile);
         const listens = () => process.hasEnded() || log.has("Waiting for connections");
-        await waitFor({ seconds: Infinity, every: 0.2 }, listens);
+        await waitFor({ seconds: Infinity, every: 0.2, clock }, listens);
         if (process.hasEnded()) throw server.failure();
         return server;
     }

@@ -5,7 +5,7 @@ import type { MongoClient } from "mongodb";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import { type Cut, Gap, type LogStream, type Position } from "../../../../pod/backup/database";
 import { writeAt } from "../../../../pod/shared-files";
-import { waitFor } from "../../../../pod/wait";
+import { type Clock, waitFor } from "../../../../pod/wait";
 import { GIB } from "../../../../specification/quantity";
 import type { Optime } from "../answers";
 import { connected } from "./members";
@@ -16,12 +16,17 @@ const MOST_BYTES = GIB / 4;
 /** How long a cut waits until a majority has the primary's last write, in seconds. */
 const MAJORITY_SECONDS = 2;
 
-export function receive(cluster: Cluster, start: Position, folder: string): LogStream {
+export function receive(
+    clock: Clock,
+    cluster: Cluster,
+    start: Position,
+    folder: string,
+): LogStream {
     let from = start;
     return {
         cut: (mark) =>
             connected(cluster, cluster.writeHost, async (client) => {
-                await awaitMajority(client, mark.position, MAJORITY_SECONDS);
+                await awaitMajority(clock, client, mark.position, MAJORITY_SECONDS);
                 const cut = await cutAfter(client, from, folder);
                 from = cut.to;
                 return cut;
@@ -36,8 +41,15 @@ async function majorityOf(client: MongoClient): Promise<Position> {
 }
 
 /** Resolves to whether a majority has the log up to a position in time. */
-export const awaitMajority = (client: MongoClient, position: Position, seconds: number) =>
-    waitFor({ seconds, every: 0.2 }, async () => includes(await majorityOf(client), position));
+export const awaitMajority = (
+    clock: Clock,
+    client: MongoClient,
+    position: Position,
+    seconds: number,
+) =>
+    waitFor({ seconds, every: 0.2, clock }, async () =>
+        includes(await majorityOf(client), position),
+    );
 
 async function cutAfter(client: MongoClient, from: Position, folder: string): Promise<Cut> {
     const [name, since] = [`oplog-${from}.bson`, { ts: { $gte: timestampOf(from) } }];

@@ -4,8 +4,8 @@ import type { BackupContext, Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
 import { onCode, Refused } from "../../../../pod/log";
 import { writeShared } from "../../../../pod/shared-files";
-import { formatTime, MINUTE, now, SECOND } from "../../../../pod/backup/time";
-import { sleep } from "../../../../pod/wait";
+import { formatTime, MINUTE, SECOND, timeOn } from "../../../../pod/backup/time";
+import type { Clock } from "../../../../pod/wait";
 import { CODES } from "../answers";
 import { OWNER_ROLES, RESTORED } from "../plans";
 import { lastEntry } from "./oplog";
@@ -24,7 +24,7 @@ const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 export async function open(context: BackupContext, data: string, log?: Replay): Promise<Opened> {
     const { runner, kind } = context;
     const server = await replayed(context, data, log);
-    await awaitClock(server);
+    await awaitClock(context.clock, server);
     await leaveReplicaSet(server);
     return {
         check: () => check(server),
@@ -68,15 +68,15 @@ async function leaveReplicaSet(server: PrivateServer): Promise<void> {
  * A new replica set takes its timestamps from the clock. If the data has later ones, the server returns old documents and then crashes
  * [measured: 8.0.23]. A set's timestamps never go back, so one primary with a fast clock is enough for that.
  */
-async function awaitClock({ client }: PrivateServer): Promise<void> {
+async function awaitClock(clock: Clock, { client }: PrivateServer): Promise<void> {
     const end = ((await lastEntry(client)).ts.t + 1) * SECOND;
-    if (end - now() > MOST_AHEAD) {
+    if (end - timeOn(clock) > MOST_AHEAD) {
         throw new Refused(
             `the data has timestamps until ${formatTime(end)}, because a member's clock was ahead, or this machine's is behind. ` +
                 "MongoDB cannot form a replica set on it before that time: wait until then, or choose an earlier quorum:origin.time",
         );
     }
-    await sleep(Math.max(0, end - now()) / SECOND);
+    await clock.sleep(Math.max(0, end - timeOn(clock)) / SECOND);
 }
 
 /** No command reaches a collection by a name that is not UTF-8. */

@@ -18,8 +18,8 @@ import {
 
 const MARK = `SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)), @@global.super_read_only, ${gtids("executed")}`;
 
-main((runner, kind, folder) => {
-    const context = { runner, kind, folder };
+main((context) => {
+    const { runner, kind, folder } = context;
     return {
         dataFolder: "data",
         storedSettings: STORED,

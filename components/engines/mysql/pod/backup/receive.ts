@@ -7,7 +7,7 @@ import {
     type Position,
     type BackupContext,
 } from "../../../../pod/backup/database";
-import { sleep, waitFor } from "../../../../pod/wait";
+import { waitFor } from "../../../../pod/wait";
 import { formatTransactions, includes, parseTransactions } from "../transactions";
 import { RelayLogs } from "./relay";
 import {
@@ -34,7 +34,7 @@ export async function receive(
     from: Position,
     folder: string,
 ): Promise<LogStream> {
-    const { runner } = context;
+    const { clock, runner } = context;
     const primary = async () => {
         const sql = await memberAt(runner, cluster, cluster.writeHost);
         const [row] = await sql(
@@ -45,7 +45,7 @@ export async function receive(
         return { executed: row![1]!, purged: row![2]! };
     };
     const primaryHas = (position: Position) =>
-        waitFor({ seconds: SETTLING_SECONDS }, async () =>
+        waitFor({ seconds: SETTLING_SECONDS, clock }, async () =>
             hasAll((await primary()).executed, position),
         );
     if (!(await primaryHas(from))) {
@@ -59,7 +59,7 @@ export async function receive(
     let position = from;
     return {
         cut: async (mark) => {
-            if (!hasAll(position, mark.position)) await sleep(1);
+            if (!hasAll(position, mark.position)) await clock.sleep(1);
             const { parts, gtids: arrived } = logs.take();
             position = unionOf(position, arrived);
             if (parts.length > 0 && !(await primaryHas(position))) {

@@ -57,7 +57,7 @@ async function startAndReplay(
     await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
         REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "STREAM"}; START REPLICA SQL_THREAD`);
     const stops: string[] = [];
-    await waitFor({ seconds: Infinity, every: 0 }, async () => {
+    await waitFor({ seconds: Infinity, every: 0, clock: context.clock }, async () => {
         const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${logs.gtids}', 2)`);
         if (row![0] === "0") return true;
         const status = await replicaStatus(context, server);

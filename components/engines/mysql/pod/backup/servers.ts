@@ -131,7 +131,7 @@ export interface PrivateServer {
 
 /** Starts a private server. A data directory that does not exist is initialised. */
 export async function startServer(
-    { runner, kind, folder }: BackupContext,
+    { clock, runner, kind, folder }: BackupContext,
     data: string,
     options: readonly string[] = [],
 ): Promise<PrivateServer> {
@@ -157,7 +157,7 @@ export async function startServer(
     const user = LOCAL_ADMIN.split("@")[0]!;
     const login = optionFile(runner, "private", { socket, user, password });
     const sql = clientOf(runner, login);
-    await waitFor({ seconds: Infinity, every: 0.5 }, () => {
+    await waitFor({ seconds: Infinity, every: 0.5, clock }, () => {
         if (process.hasEnded()) throw process.failure();
         return existsSync(pid) && sql("SELECT 1", QUERY_SECONDS).catch(() => undefined);
     });

@@ -15,38 +15,44 @@ interface BackupManifest {
     readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
 }
 
-main((runner, kind, folder) => ({
-    dataFolder: "pgdata",
-    storedSettings: {},
-    cannotOpen: (version) =>
-        majorOf(version) === majorOf(kind.version)
-            ? undefined
-            : `PostgreSQL ${majorOf(kind.version)} cannot read the data of PostgreSQL ${majorOf(version)}`,
-    upgrades: (version) => majorOf(version) < majorOf(kind.version),
-    includes: (all, part) => includes(pointOf(all), pointOf(part)),
-    mark: async (cluster, host) => markOf(await serverAt(runner, cluster, host)),
-    receive: (cluster, from, folder) => receive(runner, cluster, from, folder),
-    copy: async (cluster, host, data) => {
-        const server = await serverAt(runner, cluster, host);
-        await runner.run([
-            ...["pg_basebackup", `--pgdata=${data}`, `--dbname=${server.replication}`],
-            ...["--wal-method=stream", "--checkpoint=fast", "--no-sync", "--no-password"],
-        ]);
-        if (
-            readdirSync(`${data}/pg_tblspc`, { withFileTypes: true }).some((each) =>
-                each.isSymbolicLink(),
-            )
-        ) {
-            throw new Error(
-                "the server has a tablespace, which no backup or copy includes: move its objects to pg_default, and DROP TABLESPACE",
+main((context) => {
+    const { runner, kind } = context;
+    return {
+        dataFolder: "pgdata",
+        storedSettings: {},
+        cannotOpen: (version) =>
+            majorOf(version) === majorOf(kind.version)
+                ? undefined
+                : `PostgreSQL ${majorOf(kind.version)} cannot read the data of PostgreSQL ${majorOf(version)}`,
+        upgrades: (version) => majorOf(version) < majorOf(kind.version),
+        includes: (all, part) => includes(pointOf(all), pointOf(part)),
+        mark: async (cluster, host) => markOf(await serverAt(runner, cluster, host)),
+        receive: (cluster, from, folder) => receive(context, cluster, from, folder),
+        copy: async (cluster, host, data) => {
+            const server = await serverAt(runner, cluster, host);
+            await runner.run([
+                ...["pg_basebackup", `--pgdata=${data}`, `--dbname=${server.replication}`],
+                ...["--wal-method=stream", "--checkpoint=fast", "--no-sync", "--no-password"],
+            ]);
+            if (
+                readdirSync(`${data}/pg_tblspc`, { withFileTypes: true }).some((each) =>
+                    each.isSymbolicLink(),
+                )
+            ) {
+                throw new Error(
+                    "the server has a tablespace, which no backup or copy includes: move its objects to pg_default, and DROP TABLESPACE",
+                );
+            }
+            const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
+            const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
+            const system = await server.ask("quorum", `SELECT ${SYSTEM}`);
+            const history = parseHistory(
+                end.Timeline,
+                await server.historyOf(system, end.Timeline),
             );
-        }
-        const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
-        const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
-        const system = await server.ask("quorum", `SELECT ${SYSTEM}`);
-        const history = parseHistory(end.Timeline, await server.historyOf(system, end.Timeline));
-        return positionOf({ system, history, byte: parseLsn(end["End-LSN"]) });
-    },
-    open: (data, replay) => open(runner, kind, data, replay),
-    migration: migrationOf({ runner, kind, folder }),
-}));
+            return positionOf({ system, history, byte: parseLsn(end["End-LSN"]) });
+        },
+        open: (data, replay) => open(context, data, replay),
+        migration: migrationOf(context),
+    };
+});

@@ -7,11 +7,17 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import type { Cluster } from "../../../../pod/backup/cluster";
-import { Gap, type LogStream, type Part, type Position } from "../../../../pod/backup/database";
+import {
+    type BackupContext,
+    Gap,
+    type LogStream,
+    type Part,
+    type Position,
+} from "../../../../pod/backup/database";
 import { truncateShared, writeShared } from "../../../../pod/shared-files";
-import { emptied } from "../../../../pod/backup/pod";
+import { emptied } from "../../../../pod/backup/files";
 import type { Runner } from "../../../../pod/runner";
-import { sleep, waitFor } from "../../../../pod/wait";
+import { waitFor } from "../../../../pod/wait";
 import { CURRENT_TIMELINE, type Server, serverAt, SYSTEM } from "./clients";
 import { ARCHIVE_SLOT } from "./slot";
 import * as wal from "./wal";
@@ -21,7 +27,7 @@ const REPORT_SECONDS = 1;
 const REPORTS = 3;
 
 export async function receive(
-    runner: Runner,
+    { clock, runner }: BackupContext,
     cluster: Cluster,
     position: Position,
     folder: string,
@@ -61,8 +67,8 @@ export async function receive(
         cut: async (mark) => {
             const [current, confirmed] = [await primary(), wal.pointOf(mark.position).byte];
             let end = 0;
-            await sleep(REPORT_SECONDS);
-            await waitFor({ seconds: REPORTS * REPORT_SECONDS }, async () => {
+            await clock.sleep(REPORT_SECONDS);
+            await waitFor({ seconds: REPORTS * REPORT_SECONDS, clock }, async () => {
                 end = await written(current);
                 return end >= confirmed;
             });

@@ -2,7 +2,7 @@
 
 import * as fs from "node:fs";
 import { majorOf } from "../../../../specification/series";
-import type { Replay } from "../../../../pod/backup/database";
+import type { BackupContext, Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
 import {
     readBytes,
@@ -74,7 +74,7 @@ function configure(runner: Runner, more: Settings): string {
 
 /** Starts a private server, and waits until it accepts writes or has ended. `programs` is the beginning of its program's path. */
 export async function startServer(
-    runner: Runner,
+    { clock, runner }: BackupContext,
     data: string,
     more: Settings,
     programs = "",
@@ -86,11 +86,12 @@ export async function startServer(
     const server = runner.start([`${programs}postgres`, "-D", data, `--config_file=${file}`]);
     const lock = `${data}/postmaster.pid`;
     const isReady = () => /^ready/m.test(readTextIfAny(lock));
-    await waitFor({ seconds: Infinity, every: 0.2 }, () => server.hasEnded() || isReady());
+    await waitFor({ seconds: Infinity, every: 0.2, clock }, () => server.hasEnded() || isReady());
     return server;
 }
 
-export async function open(runner: Runner, kind: DataKind, data: string, replay?: Replay) {
+export async function open(context: BackupContext, data: string, replay?: Replay) {
+    const { runner, kind } = context;
     const major = majorOf(readText(`${data}/PG_VERSION`));
     const isOlder = major < majorOf(kind.version);
     const programs = isOlder ? await olderPrograms(runner, major) : "";
@@ -110,10 +111,10 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
     };
     const stop = replay?.until === undefined ? undefined : stopFor(walOf(replay), replay.until);
     const target = replay?.until !== undefined && targetOf(replay.until, stop);
-    let server = await startServer(runner, data, { ...recovery, ...target }, programs);
+    let server = await startServer(context, data, { ...recovery, ...target }, programs);
     if (/recovery ended before configured recovery target/.test(server.errors())) {
         // The WAL has no record after the target, so all of it is wanted.
-        server = await startServer(runner, data, recovery, programs);
+        server = await startServer(context, data, recovery, programs);
     }
     if (server.hasEnded()) throw server.failure();
     if (replay && !/recovery stopping (before|after)/.test(server.errors()))
@@ -122,11 +123,11 @@ export async function open(runner: Runner, kind: DataKind, data: string, replay?
     if (isOlder) {
         const restoreOwners = await readOwners(askNames(runner));
         await server.stop("INT");
-        server = await upgrade(runner, { path: data, major: `${major}` }, kind, needs);
+        server = await upgrade(context, { path: data, major: `${major}` }, needs);
         await restoreOwners(askNames(runner));
     }
     const left = await finishAnyUpgrade(runner, kind);
-    const result = opened(runner, kind, data, server);
+    const result = opened(context, data, server);
     return { ...result, notes: async () => [...left, ...(await result.notes())] };
 }
 
@@ -150,7 +151,8 @@ async function olderPrograms(runner: Runner, major: number): Promise<string> {
 }
 
 /** Replaces the data of an older major version by its upgrade, and starts a private server on that. */
-async function upgrade(runner: Runner, old: Directory, { version }: DataKind, needs: Settings) {
+async function upgrade(context: BackupContext, old: Directory, needs: Settings) {
+    const [{ runner }, { version }] = [context, context.kind];
     const next = { path: `${old.path}-upgraded`, major: `${majorOf(version)}` };
     const sockets = FOLDERS.run;
     log(`upgrade the data from PostgreSQL ${old.major} to ${next.major}`);
@@ -164,7 +166,7 @@ async function upgrade(runner: Runner, old: Directory, { version }: DataKind, ne
     });
     fs.rmSync(old.path, { recursive: true });
     fs.renameSync(next.path, old.path);
-    const server = await startServer(runner, old.path, needs);
+    const server = await startServer(context, old.path, needs);
     if (server.hasEnded()) throw server.failure();
     await askNames(runner)("postgres", MARK.create);
     return server;
@@ -321,12 +323,8 @@ async function rollBackPrepared(runner: Runner): Promise<void> {
     }
 }
 
-export function opened(
-    runner: Runner,
-    { database }: DataKind,
-    data: string,
-    server: Process,
-): Opened {
+export function opened(context: BackupContext, data: string, server: Process): Opened {
+    const [{ runner }, { database }] = [context, context.kind];
     const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
     let isRenewed = false;
     return {
@@ -392,7 +390,7 @@ export function opened(
                 : "off";
             await server.stop("INT");
             if (!isLowered) return;
-            const last = await startServer(runner, data, { ...LEAST, track_commit_timestamp });
+            const last = await startServer(context, data, { ...LEAST, track_commit_timestamp });
             if (last.hasEnded()) throw last.failure();
             await last.stop("INT");
         },

@@ -2,7 +2,7 @@
 
 import { log, messageOf } from "../../../../../pod/log";
 import type { Source } from "../../../../../pod/backup/migration/source";
-import { waitFor } from "../../../../../pod/wait";
+import { type Clock, waitFor } from "../../../../../pod/wait";
 import { ORIGIN_AUTHORITY } from "../../agent/origin";
 import { lacksDeletedRow, LENIENTLY, STRICTLY } from "../deleted-twice";
 import { named, quoted } from "../servers";
@@ -193,14 +193,14 @@ async function reword(sessions: Sessions, stop: Stop, applying: Applying) {
 const DELETION_SECONDS = 600;
 
 /** If the row is missing for another reason, both sides lack it afterwards. The comparison finds whatever else differs. */
-async function passDeletion(primary: Session, gtid: string): Promise<boolean> {
+async function passDeletion(clock: Clock, primary: Session, gtid: string): Promise<boolean> {
     log(`transaction ${gtid} deletes a row that is not here, and is applied again`);
     await primary.run(LENIENTLY);
     await primary.run(
         `START REPLICA SQL_THREAD UNTIL SQL_AFTER_GTIDS = ${quoted(gtid)} ${CHANNEL}`,
     );
     await waitFor(
-        { seconds: DELETION_SECONDS, every: 0.05 },
+        { seconds: DELETION_SECONDS, every: 0.05, clock },
         async () => !(await stateOf(primary)).isApplying,
     );
     await primary.run(STRICTLY);
@@ -210,12 +210,17 @@ async function passDeletion(primary: Session, gtid: string): Promise<boolean> {
 }
 
 /** Lets the applier go on after a failure. */
-async function overcome(sessions: Sessions, failure: Failure, applying: Applying): Promise<void> {
+async function overcome(
+    clock: Clock,
+    sessions: Sessions,
+    failure: Failure,
+    applying: Applying,
+): Promise<void> {
     const primary = await sessions.primary();
     const { gtid } = failure;
     // Somebody may have followed the remedy.
     if (gtid !== "" && (await hasReached(primary, gtid, 0))) return retry(primary);
-    if (lacksDeletedRow(failure.message) && (await passDeletion(primary, gtid))) return;
+    if (lacksDeletedRow(failure.message) && (await passDeletion(clock, primary, gtid))) return;
     const statement = gtid === "" ? undefined : await statementOf(primary, gtid);
     const stop = await reword(sessions, { ...failure, statement }, applying);
     if (!stop) return retry(primary);
@@ -231,18 +236,22 @@ async function overcome(sessions: Sessions, failure: Failure, applying: Applying
 const START_SECONDS = 3;
 
 /** Resolves when the channel runs: to true if it had stopped at a transaction. */
-export async function tendChannel(sessions: Sessions, applying: Applying): Promise<boolean> {
+export async function tendChannel(
+    clock: Clock,
+    sessions: Sessions,
+    applying: Applying,
+): Promise<boolean> {
     const primary = await sessions.primary();
     let state = await stateOf(primary);
     if (state.failure) {
-        await overcome(sessions, state.failure, applying);
+        await overcome(clock, sessions, state.failure, applying);
         return true;
     }
     if (state.isStarted && state.isConnected) return false;
     // The Secret may have another password by now.
     await removeChannels(sessions);
     await startChannel(primary, sessions.source);
-    await waitFor({ seconds: START_SECONDS, every: 0.05 }, async () => {
+    await waitFor({ seconds: START_SECONDS, every: 0.05, clock }, async () => {
         state = await stateOf(primary);
         return state.isConnected || state.receiverError !== "";
     });

@@ -41,7 +41,7 @@ export async function copy(
         const [admin, old, reader] = sessions as [Session, Session, Session];
         await installHashes(admin);
         const obstacles = await obstaclesOf({ old, new: admin }, source);
-        refuseObstacles(source, [...obstacles, await spaceObstacle(old, data)]);
+        refuseObstacles(source, [...obstacles, await spaceObstacle(context.clock, old, data)]);
         await withFirstStatements(runner, passwordOf, (file) =>
             runner.run(["bash", "-c", 'mysql "$1" <"$2"', "accounts", server.login, file]),
         );

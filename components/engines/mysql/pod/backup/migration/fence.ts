@@ -1,7 +1,7 @@
 // Closes a database for writes. A read-only database refuses every client, also one with SUPER, and stays so after a restart. Only
 // replication still writes to it. Other databases of the server are not affected.
 
-import { sleep } from "../../../../../pod/wait";
+import type { Clock } from "../../../../../pod/wait";
 import { named, quoted } from "../servers";
 import { APPLIER_USER } from "../../accounts";
 import { onlyTable } from "./rows";
@@ -71,13 +71,18 @@ export async function endBlockers(session: Session): Promise<void> {
  *
  * @param helper another session with the same server, which ends the transactions that take too long.
  */
-export async function setClosed(session: Session, helper: Session, wanted: boolean): Promise<void> {
+export async function setClosed(
+    clock: Clock,
+    session: Session,
+    helper: Session,
+    wanted: boolean,
+): Promise<void> {
     if ((await isClosed(session)) === wanted) return;
-    const end = performance.now() + SECONDS.all * 1000;
+    const end = clock.now() + SECONDS.all;
     const alter = async () => {
         // The server may choose this statement as the victim of a deadlock.
         while (!(await within(session, SECONDS.all, alteration(session, wanted)))) {
-            if (performance.now() > end) return false;
+            if (clock.now() > end) return false;
         }
         return true;
     };
@@ -88,7 +93,7 @@ export async function setClosed(session: Session, helper: Session, wanted: boole
         );
     });
     for (let pause = SECONDS.grace; ; pause = 0.1) {
-        const isDone = await Promise.race([altering, sleep(pause)]);
+        const isDone = await Promise.race([altering, clock.sleep(pause)]);
         if (isDone === true) return;
         if (isDone === false) break;
         await endBlockers(helper);

@@ -8,6 +8,6 @@ import { MysqlLink } from "./link";
 
 export const migrationOf = (context: BackupContext): Migration => ({
     copy: (source, data, passwordOf) => copy(context, source, data, passwordOf),
-    link: (source, cluster) => new MysqlLink(source, cluster, context.kind.database),
+    link: (source, cluster) => new MysqlLink(context.clock, source, cluster, context.kind.database),
     reopening: (source) => alteration(source, false),
 });

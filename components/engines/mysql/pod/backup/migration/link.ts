@@ -10,7 +10,7 @@ import type {
     Table,
 } from "../../../../../pod/backup/migration/link";
 import type { Source } from "../../../../../pod/backup/migration/source";
-import { sleep } from "../../../../../pod/wait";
+import type { Clock } from "../../../../../pod/wait";
 import { parseTransactions } from "../../transactions";
 import { quoted } from "../servers";
 import { asApplier, guardAccounts } from "./applier";
@@ -41,6 +41,7 @@ export class MysqlLink implements Link {
     private hasClosedOld = false;
 
     public constructor(
+        private readonly clock: Clock,
         private readonly source: Source,
         cluster: Cluster,
         private readonly database: string,
@@ -51,7 +52,7 @@ export class MysqlLink implements Link {
     private async setClosed(side: Side, wanted: boolean): Promise<void> {
         const session = await this.sessions.with(side);
         this.watches[side]?.own.add(alteration(session, true));
-        await setClosed(session, await this.sessions.with(side, "second"), wanted);
+        await setClosed(this.clock, session, await this.sessions.with(side, "second"), wanted);
     }
 
     /** Quorum changes the new database by statements that the replication does not carry. */
@@ -77,7 +78,7 @@ export class MysqlLink implements Link {
 
     private async tendChannel(): Promise<boolean> {
         const primary = await this.sessions.primary();
-        return tendChannel(this.sessions, (work) =>
+        return tendChannel(this.clock, this.sessions, (work) =>
             this.whileOpen(() =>
                 asApplier(primary, (login) => this.sessions.openPrimary(login), work),
             ),
@@ -96,8 +97,9 @@ export class MysqlLink implements Link {
         await guardAccounts(primary, true);
         try {
             // Statements that are skipped come in series, and the applier stops at each.
-            const end = performance.now() + SKIPPING_SECONDS * 1000;
-            while ((await this.tendChannel()) && performance.now() < end) await sleep(0.1);
+            const end = this.clock.now() + SKIPPING_SECONDS;
+            while ((await this.tendChannel()) && this.clock.now() < end)
+                await this.clock.sleep(0.1);
         } finally {
             // This comes second, because only the channel ends a prepared transaction that it has brought.
             await this.setClosed("new", true);
@@ -119,9 +121,9 @@ export class MysqlLink implements Link {
 
     public async catchUp(seconds: number): Promise<boolean> {
         const servers = await this.sessions.both();
-        const [gtids, end] = [await executedBy(servers.old), performance.now() + seconds * 1000];
+        const [gtids, end] = [await executedBy(servers.old), this.clock.now() + seconds];
         while (!(await hasReached(servers.new, gtids, 0.1))) {
-            if (performance.now() > end) return false;
+            if (this.clock.now() > end) return false;
             await this.tendChannel();
             // The statement that has closed the old database arrives here too, and waits for readers.
             if (this.hasClosedOld) await endBlockers(servers.new);

@@ -3,6 +3,7 @@
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { about, type Source } from "../../../../../pod/backup/migration/source";
 import { hasRoom } from "../../../../../pod/backup/room";
+import type { Clock } from "../../../../../pod/wait";
 import { named, quoted, seriesOf } from "../servers";
 import {
     type Account,
@@ -288,12 +289,12 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
     ];
 }
 
-export async function spaceObstacle(old: Session, dataFolder: string) {
+export async function spaceObstacle(clock: Clock, old: Session, dataFolder: string) {
     const bytes =
         await old.value(`SELECT SUM(data_length + index_length) FROM information_schema.tables
         WHERE table_schema = ${quoted(old.database)}`);
     return (
-        !(await hasRoom(dataFolder, Number(bytes))) &&
+        !(await hasRoom(clock, dataFolder, Number(bytes))) &&
         "the database is larger than the disk: raise quorum:storage.size"
     );
 }

@@ -8,8 +8,8 @@ import { writeShared } from "../../../../../pod/shared-files";
 import { log, messageOf, Refused } from "../../../../../pod/log";
 import { refuseDifferences } from "../../../../../pod/backup/migration/differences";
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
-import type { Runner } from "../../../../../pod/runner";
 import { FOLDERS } from "../../../../../pod/backup/task";
+import type { Clock } from "../../../../../pod/wait";
 import { FOLLOWER, adminCreation } from "../../accounts";
 import { FORM, opened, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
@@ -38,26 +38,27 @@ export async function copy(
     data: string,
     passwordOf: (account: string) => string,
 ): Promise<Opened> {
-    const { runner, kind } = context;
+    const { clock, kind } = context;
     const old = await openOld(source);
-    const server = await initialise(runner, data);
-    await prepare(old, source, kind.database, data);
+    const server = await initialise(context, data);
+    await prepare(clock, old, source, kind.database, data);
     try {
         const definitions = await fill(context, old, source);
         await createAccounts(passwordOf);
         await complete(old, source, kind.database, definitions);
     } catch (error) {
-        await Session.with(source, (session) => withdraw(session, source)).catch((cause: unknown) =>
-            log(
-                `the replication slot ${source.label} may be left on ${source.host}: ${messageOf(cause)}`,
-            ),
+        await Session.with(source, (session) => withdraw(clock, session, source)).catch(
+            (cause: unknown) =>
+                log(
+                    `the replication slot ${source.label} may be left on ${source.host}: ${messageOf(cause)}`,
+                ),
         );
         throw error;
     } finally {
         old.end();
     }
     if (source.authority) writeShared(`${data}/${AUTHORITY_FILE}`, source.authority);
-    const { renew, ...rest } = opened(runner, kind, data, server);
+    const { renew, ...rest } = opened(context, data, server);
     return {
         ...rest,
         // `renew` disables all subscriptions, and forces all marked tables.
@@ -72,7 +73,8 @@ export async function copy(
 }
 
 /** A new server as Patroni would make it. Every role can log in by its socket. */
-async function initialise(runner: Runner, data: string) {
+async function initialise(context: BackupContext, data: string) {
+    const { runner } = context;
     const { bootstrap } = JSON.parse(readFileSync(FORM, "utf8")) as {
         bootstrap: { initdb: (string | Record<string, string>)[] };
     };
@@ -88,7 +90,7 @@ async function initialise(runner: Runner, data: string) {
         "--no-sync",
         ...options,
     ]);
-    const server = await startServer(runner, data, {
+    const server = await startServer(context, data, {
         hba_file: runner.file("loading_hba.conf", "local all all trust\n"),
         // The only one is Quorum's own (rights.ts).
         event_triggers: "on",
@@ -109,9 +111,15 @@ const DATABASE_OPTIONS = `SELECT format('TEMPLATE template0 ENCODING %L %s', pg_
     FROM pg_database, to_jsonb(pg_database) AS d WHERE datname = current_database()`;
 
 /** Creates the empty database, or refuses with all obstacles. */
-function prepare(old: Session, source: Source, database: string, data: string): Promise<void> {
+function prepare(
+    clock: Clock,
+    old: Session,
+    source: Source,
+    database: string,
+    data: string,
+): Promise<void> {
     return Session.with(local(BOOTSTRAP), async (target) => {
-        const obstacles = await firstObstacles(source, old, target, data);
+        const obstacles = await firstObstacles(clock, source, old, target, data);
         let outside: string | undefined;
         await openOutside(source).then(
             (session) => session.end(),
@@ -134,18 +142,18 @@ function prepare(old: Session, source: Source, database: string, data: string): 
     });
 }
 
-async function withdraw(old: Session, source: Source): Promise<void> {
-    await dropSlot(old, source);
+async function withdraw(clock: Clock, old: Session, source: Source): Promise<void> {
+    await dropSlot(clock, old, source);
     await dropPublication(old, source);
 }
 
 /** Copies roles, definitions and rows. `old` stays in their snapshot. Resolves to the definitions that were copied. */
 async function fill(
-    { runner, kind, folder }: BackupContext,
+    { clock, runner, kind, folder }: BackupContext,
     old: Session,
     source: Source,
 ): Promise<Property[]> {
-    await withdraw(old, source);
+    await withdraw(clock, old, source);
     const published = (await relations(old, "relkind = 'r'")).map((name) => `ONLY ${name}`);
     await old.run(
         `CREATE PUBLICATION ${source.label} ${published.length > 0 ? `FOR TABLE ${published.join()}` : ""}`,
@@ -158,7 +166,7 @@ async function fill(
             `the schema on ${source.host} has changed just as the copy began: run pulumi up again`,
         );
     };
-    const snapshot = await createSlot(old, source);
+    const snapshot = await createSlot(clock, old, source);
     // Users may have changed something since the first check.
     refuseObstacles(source, await obstaclesIn(old, source));
     // The follower brings along a table that is newer than the publication.

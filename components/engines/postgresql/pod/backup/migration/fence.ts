@@ -2,7 +2,7 @@
 // transaction. Sessions that exist stay until they are ended, so Quorum's own session and the replication go on.
 
 import { about } from "../../../../../pod/backup/migration/source";
-import { waitFor } from "../../../../../pod/wait";
+import { type Clock, waitFor } from "../../../../../pod/wait";
 import { SUBSCRIPTION } from "./replication";
 import { type Address, codeOf, named, Session } from "./session";
 
@@ -55,6 +55,7 @@ export class Fence {
 
     /** Resolves when `inside` is the database's only session beside that of the slot, and a new login is refused. */
     public static async close(
+        clock: Clock,
         address: Address,
         inside: Session,
         outside: Session,
@@ -65,7 +66,7 @@ export class Fence {
         );
         const fence = new Fence(inside, address.host, await inside.value(VERSION), slot);
         let starting = await inside.column<number>(STARTING);
-        await waitFor({ seconds: PATIENCE, every: 0.02 }, async () => {
+        await waitFor({ seconds: PATIENCE, every: 0.02, clock }, async () => {
             starting = await inside.column<number>(`${STARTING} AND pid = ANY ($1)`, starting);
             const others = await inside.column<number>(OTHERS, slot);
             // Only a superuser may end a superuser's session. The next look names it.

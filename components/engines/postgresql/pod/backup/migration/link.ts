@@ -82,8 +82,11 @@ export class PostgresqlLink implements Link {
             locker,
         });
         // A subscription that fails at a row connects again and again, so only its progress counts.
-        const before = await waitFor({ seconds: 3, every: 0.1 }, look);
-        if (before && (await awaitConfirmation(sessions.old, source, PAUSE_SECONDS)))
+        const before = await waitFor({ seconds: 3, every: 0.1, clock: context.clock }, look);
+        if (
+            before &&
+            (await awaitConfirmation(this.context.clock, sessions.old, source, PAUSE_SECONDS))
+        )
             return undefined;
         const after = before && (await look());
         if (!after)
@@ -94,7 +97,12 @@ export class PostgresqlLink implements Link {
     }
 
     public async catchUp(seconds: number): Promise<boolean> {
-        return awaitConfirmation(await this.session("old"), this.source, seconds);
+        return awaitConfirmation(
+            this.context.clock,
+            await this.session("old"),
+            this.source,
+            seconds,
+        );
     }
 
     public async obstacles(): Promise<string[]> {
@@ -170,7 +178,12 @@ export class PostgresqlLink implements Link {
             await sessions.old.run("SELECT");
             const isThere =
                 this.fences.old !== undefined ||
-                (await awaitConfirmation(await this.session("clock"), this.source, PAUSE_SECONDS));
+                (await awaitConfirmation(
+                    this.context.clock,
+                    await this.session("clock"),
+                    this.source,
+                    PAUSE_SECONDS,
+                ));
             await sessions.new.run("SELECT");
             return isThere;
         };
@@ -197,6 +210,7 @@ export class PostgresqlLink implements Link {
 
     public async closeNew(): Promise<void> {
         this.fences.new = await Fence.close(
+            this.context.clock,
             await this.primary(),
             await this.session("new"),
             await this.session("outsideNew"),
@@ -206,6 +220,7 @@ export class PostgresqlLink implements Link {
     public async closeOld(): Promise<void> {
         this.close("locker", "clock");
         this.fences.old = await Fence.close(
+            this.context.clock,
             this.source,
             await this.session("old"),
             await this.session("outsideOld"),
@@ -220,7 +235,7 @@ export class PostgresqlLink implements Link {
     public async laterWrites(): Promise<string[]> {
         const sessions = await this.both();
         await sessions.new.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} DISABLE`);
-        await replication.awaitRelease(sessions.old, this.source);
+        await replication.awaitRelease(this.context.clock, sessions.old, this.source);
         const unsent = await replication.unsentChanges(sessions.old, this.source);
         return [
             ...(unsent > 0
@@ -253,7 +268,7 @@ export class PostgresqlLink implements Link {
             await this.session("outsideOld"),
             await this.session("outsideNew"),
         ];
-        await replication.dropSlot(outsideOld, this.source);
+        await replication.dropSlot(this.context.clock, outsideOld, this.source);
         await dropTemporaryLogin(outsideNew, this.context.kind.database);
         await endState(outsideNew, await rolesOf(outsideOld), this.context.kind.database);
         // Another link cannot enter the closed database. A publication without a slot does no harm.

@@ -4,6 +4,7 @@
 import { messageOf } from "../../../../../pod/log";
 import { about, type Source } from "../../../../../pod/backup/migration/source";
 import { hasRoom } from "../../../../../pod/backup/room";
+import type { Clock } from "../../../../../pod/wait";
 import { IS_EXPOSED } from "./forced";
 import {
     HIDES_ROWS,
@@ -159,6 +160,7 @@ const USED_COLLATIONS = `SELECT DISTINCT collname FROM pg_collation WHERE collna
 
 /** All obstacles before the copy. `target` is a new server of this cluster's image. */
 export async function firstObstacles(
+    clock: Clock,
     source: Source,
     old: Session,
     target: Session,
@@ -192,7 +194,7 @@ export async function firstObstacles(
             (names) =>
                 `quorum:image lacks the collations ${names}: change these columns, or name an image that has them`,
         ),
-        !(await hasRoom(dataFolder, bytes)) &&
+        !(await hasRoom(clock, dataFolder, bytes)) &&
             "the database is larger than the disk: raise quorum:storage.size",
     ];
 }

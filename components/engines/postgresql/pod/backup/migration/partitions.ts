@@ -33,7 +33,7 @@ export async function followPartitions(
             !theirs.has(name) &&
             (followed.has(name) || !hasRows);
         // Without the partition, the replication would stop at an earlier write to it.
-        if (isDropped && (await awaitConfirmation(sessions.old, source, 2)))
+        if (isDropped && (await awaitConfirmation(ends.context.clock, sessions.old, source, 2)))
             await dropPartition(ends, table).catch(failing(name));
     }
     const missing = old.filter(({ name, parent }) => !ours.has(name) && parent !== null);

@@ -3,7 +3,7 @@
 
 import { log, Refused } from "../../../../../pod/log";
 import type { Source } from "../../../../../pod/backup/migration/source";
-import { sleep, waitFor } from "../../../../../pod/wait";
+import { type Clock, waitFor } from "../../../../../pod/wait";
 import { FOLLOWER } from "../../accounts";
 import { connectionString, literal, named, Session } from "./session";
 
@@ -44,18 +44,22 @@ export const subscribing = (source: Source): string => `
     ALTER SUBSCRIPTION ${SUBSCRIPTION} OWNER TO ${FOLLOWER}; ALTER ROLE ${FOLLOWER} LOGIN`;
 
 /** Waits until no process uses the slot. */
-export async function awaitRelease(session: Session, { label }: Source): Promise<void> {
+export async function awaitRelease(
+    clock: Clock,
+    session: Session,
+    { label }: Source,
+): Promise<void> {
     const isUsed =
         "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active)";
     await waitFor(
-        { seconds: 10, every: 0.02 },
+        { seconds: 10, every: 0.02, clock },
         async () => !(await session.value<boolean>(isUsed, label)),
     );
 }
 
 /** Until the slot is dropped, the old server keeps its WAL. Any database of that server will do. */
-export async function dropSlot(session: Session, source: Source): Promise<void> {
-    await awaitRelease(session, source);
+export async function dropSlot(clock: Clock, session: Session, source: Source): Promise<void> {
+    await awaitRelease(clock, session, source);
     await session.rows(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1",
         source.label,
@@ -72,14 +76,14 @@ const OPEN_TRANSACTIONS = `SELECT format('process %s of %s in database %s', pid,
     UNION ALL SELECT format('prepared transaction %L in database %s', gid, database) FROM pg_prepared_xacts LIMIT 5`;
 
 /** Creates the slot, and begins a transaction in `old` that sees the data of the slot's first byte. Resolves to a snapshot of it. */
-export async function createSlot(old: Session, source: Source): Promise<string> {
+export async function createSlot(clock: Clock, old: Session, source: Source): Promise<string> {
     const holder = await Session.open(source, { replication: "database" });
     try {
         const creation = holder.command<{ snapshot_name: string }>(
             `CREATE_REPLICATION_SLOT ${source.label} LOGICAL pgoutput EXPORT_SNAPSHOT`,
         );
         for (let waited = SLOT.report; ; waited += SLOT.report) {
-            const slot = await Promise.race([creation, sleep(SLOT.report)]);
+            const slot = await Promise.race([creation, clock.sleep(SLOT.report)]);
             if (slot) {
                 await old.run(
                     `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(slot.snapshot_name)}`,
@@ -106,6 +110,7 @@ export async function createSlot(old: Session, source: Source): Promise<string> 
 
 /** Waits until the subscription has confirmed all that the old server has committed by now. */
 export async function awaitConfirmation(
+    clock: Clock,
     old: Session,
     { label }: Source,
     seconds: number,
@@ -120,7 +125,9 @@ export async function awaitConfirmation(
             label,
             end,
         );
-    return (await waitFor({ seconds, every: seconds > 2 ? 0.02 : 0.005 }, isConfirmed)) ?? false;
+    return (
+        (await waitFor({ seconds, every: seconds > 2 ? 0.02 : 0.005, clock }, isConfirmed)) ?? false
+    );
 }
 
 /** The number of changed rows that the slot has not sent. The slot must not be in use. */

@@ -94,10 +94,10 @@ async function copyTables(ends: Ends, tables: readonly StoredTable[]): Promise<v
     const names = tables.map(({ name }) => name).join(", ONLY ");
     // The subscription stops at a commit that is also the snapshot's, as far as these tables go.
     const isStopped = await withoutWriters(await ends.locker(), names, async () => {
-        if (!(await awaitConfirmation(sessions.old, source, 1))) return false;
+        if (!(await awaitConfirmation(ends.context.clock, sessions.old, source, 1))) return false;
         await sessions.new.run(REFRESH);
         await sessions.new.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} DISABLE`);
-        await awaitRelease(sessions.old, source);
+        await awaitRelease(ends.context.clock, sessions.old, source);
         await sessions.old.run(
             `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE ONLY ${names} IN ACCESS SHARE MODE NOWAIT; SELECT`,
         );
