@@ -53,13 +53,13 @@ export type Sample = readonly [
 ];
 
 /** The format knows only three escapes. */
-const quoted = (text: string): string =>
+const labelValue = (text: string): string =>
     `"${text.replaceAll(/[\\"]/g, "\\$&").replaceAll("\n", "\\n")}"`;
 
 export function exposition(samples: readonly Sample[]): string {
     const known = samples.filter(([, value]) => Number.isFinite(Number(value)));
     const lineOf = ([name, value, labels = {}]: Sample) => {
-        const pairs = Object.entries(labels).map(([key, text]) => `${key}=${quoted(text)}`);
+        const pairs = Object.entries(labels).map(([key, text]) => `${key}=${labelValue(text)}`);
         return `${name}${pairs.length > 0 ? `{${pairs.join()}}` : ""} ${Number(value)}\n`;
     };
     return [...new Set(known.map(([name]) => name))]

@@ -2,7 +2,7 @@
 // was killed or hangs, an agent that hangs, and requests for new copies.
 import { describe, expect, test } from "vitest";
 import { boundBinaryLogs } from "../../../components/engines/mysql/pod/agent/chores.js";
-import type { Sql } from "../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import { serverOf } from "../../../components/engines/mysql/pod/queries.js";
 import { haveReportedSince } from "../../harness/pods/command.js";
 import { eventually, processesOf, restartsOf, signalPod } from "../../harness/pods/kubernetes.js";

@@ -9,12 +9,8 @@ import { script } from "../../../components/engines/engine.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
 import { inspect } from "../../../components/engines/mysql/pod/agent/problems.js";
-import {
-    NETWORK,
-    SESSION,
-    type Sql,
-    using,
-} from "../../../components/engines/mysql/pod/connection.js";
+import { NETWORK, SESSION, using } from "../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import type { MysqlJobPlan } from "../../../components/engines/mysql/pod/plans.js";
 import { eventually } from "../../harness/pods/kubernetes.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";

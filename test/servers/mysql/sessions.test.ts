@@ -6,7 +6,8 @@ import {
     setClosed,
 } from "../../../components/engines/mysql/pod/backup/migration/fence.js";
 import { Session } from "../../../components/engines/mysql/pod/backup/migration/session.js";
-import { NETWORK, SESSION, type Sql } from "../../../components/engines/mysql/pod/connection.js";
+import { NETWORK, SESSION } from "../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import { blockersOf } from "../../../components/engines/mysql/pod/locks.js";
 import {
     disconnect,

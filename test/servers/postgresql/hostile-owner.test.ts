@@ -14,7 +14,7 @@ import { UNTAKEN } from "../../../components/engines/postgresql/pod/jobs/setting
 import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
 import { Pooler } from "../../../components/engines/postgresql/pod/pooler.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
-import { psql } from "../../../components/engines/postgresql/pod/backup/clients.js";
+import { psql } from "../../../components/engines/postgresql/pod/sql.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
 import { pooler } from "../../../sandbox/images/pooler.js";
 import { eventually } from "../../harness/pods/kubernetes.js";

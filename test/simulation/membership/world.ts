@@ -191,7 +191,11 @@ export class World {
             cluster: ORDERS,
             paths: PATHS,
             // A sleep is an action like any other, so the time stands still and no wait reaches its limit.
-            clock: { date: () => 0, now: this.history.clock.now, sleep: () => actor.do(SLEEP, () => undefined) },
+            clock: {
+                date: () => 0,
+                now: this.history.clock.now,
+                sleep: () => actor.do(SLEEP, () => undefined),
+            },
             log: () => undefined,
             local: (request) => {
                 const label = `${request.method} ${request.name} ${JSON.stringify(request.patch ?? "")}`;

@@ -22,8 +22,8 @@ const OPENS: Readonly<Record<string, RegExp>> = {
             `(?<![\\w/]| by )(?:${CLIENTS}|mysql)(?= (?:-|"\\$))`,
             // The command `sql` of CockroachDB and KaiwuDB, with options.
             `(?<=")sql(?=", "-)`,
-            // Quorum's own entry to mysql2.
-            `(?<!function )driverOn(?=\\()`,
+            // Quorum's own entries to the drivers.
+            `(?<=extends )DriverConnection|(?<!function )newClient(?=\\()`,
             `(?<=^import (?!type )[^;]*from "|(?:import|require)\\(")(?:${DRIVERS})(?=")`,
         ].join("|"),
         "gm",
@@ -40,16 +40,16 @@ function callsIn(name: string, text: string): string[] {
 
 /** File below components/engines -> its calls. A file that is added here needs a test with a hostile owner. */
 const ALLOWED: Readonly<Record<string, string>> = {
+    // Each has the driver, and the client that backups use.
+    "postgresql/pod/sql.ts": "pg psql",
+    "mysql/pod/sql.ts": "mysql2 mysql",
     // The ways of agents and jobs.
-    "postgresql/pod/session.ts": "pg",
-    "mysql/pod/driver.ts": "mysql2",
-    "mysql/pod/connection.ts": "mysql2 driverOn",
+    "postgresql/pod/session.ts": "newClient",
+    "mysql/pod/connection.ts": "DriverConnection",
     "mongodb/pod/connections.ts": "mongodb",
-    "yugabytedb/pod/ysql.ts": "ysqlsh",
+    "yugabytedb/pod/sql.ts": "ysqlsh",
     "cockroachdb/pod/jobs/client.ts": "sql",
     // The ways of backups.
-    "postgresql/pod/backup/clients.ts": "psql",
-    "mysql/pod/backup/servers.ts": "mysql",
     "mongodb/pod/backup/members.ts": "mongodb",
     "mongodb/pod/backup/private-server.ts": "mongodb",
     // The user's query, on a verification's copy.

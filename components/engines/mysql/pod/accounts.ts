@@ -2,7 +2,7 @@
 
 import { onCode } from "../../../pod/log";
 import type { Tools } from "../../../pod/pod";
-import { literal } from "./connection";
+import { quoteString } from "./sql";
 
 /**
  * Options of accounts whose passwords no person renews. Policies for people (quorum:settings.default_password_lifetime, password_history)
@@ -28,7 +28,7 @@ export async function withFirstStatements(
     passwordOf: (account: string) => string,
     use: (file: string) => Promise<unknown>,
 ): Promise<void> {
-    const by = (account: string) => `IDENTIFIED BY ${literal(passwordOf(account))}`;
+    const by = (account: string) => `IDENTIFIED BY ${quoteString(passwordOf(account))}`;
     const write = (text: string) => tools.file("first-statements.sql", text);
     const file = write(`SET sql_log_bin=0;
 ALTER USER root@localhost ${by("root")};

@@ -1,13 +1,9 @@
 // Connections to MySQL servers, for agents and jobs: to the member's own by its socket, and to other members' by verified TLS.
 
-import { type Connection as Driver, type ConnectionOptions, escape } from "mysql2";
 import { lookup } from "node:dns/promises";
-import { connect, type Socket } from "node:net";
-import { TimeLimitError, within } from "../../../pod/wait";
-import { driverOn } from "./driver";
-
-/** Sends one statement, and resolves to its rows. `seconds` is its time limit. */
-export type Sql = <Row = never>(statement: string, seconds?: number) => Promise<Row[]>;
+import { connect } from "node:net";
+import { within } from "../../../pod/wait";
+import { DriverConnection, type Sql } from "./sql";
 
 export interface Session {
     /** A statement without a time limit waits as long as the server takes. */
@@ -48,14 +44,6 @@ export const SESSION =
 /** For a session that only asks. Otherwise a new primary delays its queries until it has applied the backlog of the previous one. */
 export const ASKING_SESSION = `${SESSION}, group_replication_consistency='EVENTUAL'`;
 
-/** A text as a value in a statement. */
-export const literal = (text: string): string => escape(text);
-
-/** Runs statements in order, until one fails. */
-export async function runAll(sql: Sql, statements: readonly string[]): Promise<void> {
-    for (const statement of statements) await sql(statement);
-}
-
 /** Runs `work` in a session, and logs out. `seconds` is the time limit of each statement that has none of its own. */
 export async function using<T>(
     opening: Promise<Session>,
@@ -70,59 +58,11 @@ export async function using<T>(
     }
 }
 
-/** The number of an error that a server has sent; `undefined` for any other error. */
-export function errorNumber(error: unknown): number | undefined {
-    const { errno } = error as { errno?: number };
-    return errno !== undefined && errno > 0 ? errno : undefined;
-}
-
-/** One connection. A statement that exceeds its time limit ends it. */
-class Connection implements Session {
-    private readonly driver: Driver;
-    private readonly waiting = new Set<(error: Error) => void>();
-    private ended: Error | undefined;
-
-    public constructor(
-        private readonly socket: Socket,
-        options: ConnectionOptions,
-    ) {
-        this.driver = driverOn(socket, options);
-        this.driver.on("error", (error: Error) => this.end(error));
-        // The driver's own listeners were first, and may know a better reason.
-        socket.on("close", () => setImmediate(() => this.end()));
-    }
-
-    public get isOpen(): boolean {
-        return this.ended === undefined;
-    }
-
-    public readonly sql: Sql = <Row>(statement: string, seconds?: number) =>
-        new Promise<Row[]>((resolve, reject) => {
-            if (this.ended) throw this.ended;
-            const late = () => this.end(new TimeLimitError(`no answer within ${seconds!} s`));
-            const timer = seconds === undefined ? undefined : setTimeout(late, seconds * 1000);
-            const settle = (error: Error | null, rows?: unknown) => {
-                clearTimeout(timer);
-                this.waiting.delete(settle);
-                if (error) reject(error);
-                else resolve(rows as Row[]);
-            };
-            this.waiting.add(settle);
-            this.driver.query(statement, settle);
-        });
-
-    /** Logs out. A server logs a connection that just ends as aborted. */
-    public close(): void {
-        if (!this.isOpen) return;
-        this.driver.end(() => undefined);
-        setTimeout(() => this.end(), 1000).unref();
-    }
-
-    public end(reason = new Error("the connection to the server was closed")): void {
-        this.ended ??= reason;
-        this.socket.destroy();
-        for (const settle of this.waiting) settle(this.ended);
-    }
+class Connection extends DriverConnection implements Session {
+    public readonly sql: Sql = <Row>(statement: string, seconds = Infinity) =>
+        this.send<Row[]>(seconds, (driver, settle) =>
+            driver.query(statement, (error, rows) => settle(error, rows as Row[])),
+        );
 }
 
 /** A client sends its password to the other end, so the server's certificate is verified first. */
@@ -159,6 +99,3 @@ export const NETWORK: Network = {
         }
     },
 };
-
-/** A name in a statement. */
-export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;

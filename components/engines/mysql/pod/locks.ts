@@ -1,6 +1,6 @@
 // Clients' sessions whose locks keep a replica from applying transactions, or would keep it from accepting writes as the primary.
 
-import type { Sql } from "./connection";
+import type { Sql } from "./sql";
 import { OWN_CHANNELS } from "./queries";
 
 export interface Blocker {

@@ -6,7 +6,7 @@
 // the stack is removed. Its number is odd. Before a server is opened again, the next even number is written. So an even number says that
 // the data may have changed since.
 
-import { runAll, type Sql } from "./connection";
+import { runAll, type Sql } from "./sql";
 import { serverOf } from "./queries";
 import { isClosed, lastMark, MARK } from "./transactions";
 

@@ -1,7 +1,7 @@
 // The queries by which agents and jobs see servers. Their answers become the typed values of state.ts.
 
 import { memberAt } from "../../../pod/pod";
-import type { Sql } from "./connection";
+import type { Sql } from "./sql";
 import { MAX_LAG_SECONDS } from "./plans";
 import type { Channel, GroupState, Place, Server } from "./state";
 import { parseTransactions } from "./transactions";

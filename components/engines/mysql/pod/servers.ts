@@ -2,16 +2,8 @@
 
 import type { Pod } from "../../../pod/pod";
 import type { Changes } from "../../../pod/record";
-import {
-    ASKING_SESSION,
-    errorNumber,
-    type Login,
-    type Network,
-    runAll,
-    SESSION,
-    type Sql,
-    using,
-} from "./connection";
+import { ASKING_SESSION, type Login, type Network, SESSION, using } from "./connection";
+import { errorNumber, runAll, type Sql } from "./sql";
 import { SQL_PORT } from "./plans";
 import { serverOf } from "./queries";
 import type { Server } from "./state";

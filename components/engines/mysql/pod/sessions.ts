@@ -4,7 +4,7 @@
 // or an emoji [measured: 9.7.4].
 
 import { APPLIER_USER } from "./accounts";
-import type { Sql } from "./connection";
+import type { Sql } from "./sql";
 import { textsOf } from "./queries";
 
 /** A connection or a running event, with the columns of SHOW PROCESSLIST. */

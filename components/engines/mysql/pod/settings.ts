@@ -1,13 +1,13 @@
 // Where a running server differs from quorum:settings.
 
-import { literal, type Sql } from "./connection";
+import { quoteString, type Sql } from "./sql";
 import { RUN, type Settings } from "./plans";
 import { textsOf } from "./queries";
 
 /** The settings for which the server has a value of SET PERSIST. That takes precedence over the option files. */
 export async function persistedOf(sql: Sql, { values }: Settings): Promise<string[]> {
     const names = Object.keys(values).map((name) =>
-        literal(name.replace(/^default_(?=time_zone$)/, "")),
+        quoteString(name.replace(/^default_(?=time_zone$)/, "")),
     );
     if (names.length === 0) return [];
     return textsOf(

@@ -2,15 +2,16 @@
 
 import type { Pod } from "../../../pod/pod";
 import { type Clock, waitFor } from "../../../pod/wait";
-import { literal, runAll, type Sql } from "./connection";
+import { quoteString, runAll, type Sql } from "./sql";
 import { SQL_PORT } from "./plans";
 import { formatTransactions, type Transactions } from "./transactions";
 
 /** The file with the certificate of the members' CA, as a value in a statement. */
-export const authorityFile = ({ paths }: Pod): string => literal(`${paths.certificates}/ca.crt`);
+export const authorityFile = ({ paths }: Pod): string =>
+    quoteString(`${paths.certificates}/ca.crt`);
 
 export const replicationAccount = (pod: Pod): string =>
-    `SOURCE_USER='replication', SOURCE_PASSWORD=${literal(pod.password("replication-password"))}`;
+    `SOURCE_USER='replication', SOURCE_PASSWORD=${quoteString(pod.password("replication-password"))}`;
 
 /**
  * Sets the account with which a server logs in to the other members of its group. If START GROUP_REPLICATION named it, a new password would
@@ -29,7 +30,7 @@ export const groupSettings = (pod: Pod, member: string, group: string): string[]
         `local_address='${pod.hostOf(member)}:${SQL_PORT}'`,
         `recovery_ssl_ca=${authorityFile(pod)}`,
         "recovery_ssl_verify_server_cert=ON",
-        `group_name=${literal(group)}`,
+        `group_name=${quoteString(group)}`,
     ].map((setting) => `SET GLOBAL group_replication_${setting}`);
 
 /** Starts a group that others can join. The caller has made sure that there is no other group. */
@@ -43,7 +44,7 @@ export async function startGroup(sql: Sql, pod: Pod, member: string, group: stri
 
 /** The server ends transactions that are still open after 10 s. Without that argument it would wait for them without a limit. */
 export const makePrimary = (id: string): string =>
-    `SELECT group_replication_set_as_primary(${literal(id)}, 10)`;
+    `SELECT group_replication_set_as_primary(${quoteString(id)}, 10)`;
 
 /** The statement waits for open transactions, and new ones wait for the statement. It fails after so many seconds. */
 export const closeForWrites = (sql: Sql, seconds = 10): Promise<void> =>
@@ -72,7 +73,7 @@ export async function endWrites(sql: Sql, clock: Clock, seconds = 10): Promise<v
 
 /** Rejects if the server has not applied these transactions after so many seconds. */
 export async function catchUp(sql: Sql, to: Transactions, seconds: number): Promise<void> {
-    const wait = `WAIT_FOR_EXECUTED_GTID_SET(${literal(formatTransactions(to))}, ${seconds})`;
+    const wait = `WAIT_FOR_EXECUTED_GTID_SET(${quoteString(formatTransactions(to))}, ${seconds})`;
     const [row] = await sql<{ isLate: number }>(`SELECT ${wait} AS isLate`, 2 * seconds);
     if (row?.isLate !== 0) throw new Error("is still behind the primary");
 }

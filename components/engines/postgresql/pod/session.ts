@@ -1,10 +1,9 @@
 // The one way in which agents and jobs open a session: with a member, with the pod's own server, and with PgBouncer's console.
 
-import pg from "pg";
+import type pg from "pg";
 import { SESSION_OPTIONS } from "./session-options";
 import { SQL_PORT } from "./plans";
-
-export const { escapeIdentifier: named, escapeLiteral: literal } = pg;
+import { logOut, newClient } from "./sql";
 
 const CONNECT_SECONDS = 5;
 
@@ -47,10 +46,9 @@ export const namesOf = async (session: Session, statement: string): Promise<stri
 export async function openSession(login: Login): Promise<Session> {
     const { host, port = SQL_PORT, database, user, seconds } = login;
     let hasProved = login.to === "socket";
-    const client = new pg.Client({
+    const client = newClient({
         ...{ host, port, database, user, ...transportOf(login) },
         password: () => (login.to === "socket" ? "" : login.password),
-        application_name: "quorum",
         connectionTimeoutMillis: Math.min(seconds, CONNECT_SECONDS) * 1000,
         query_timeout: seconds * 1000,
     });
@@ -70,9 +68,7 @@ export async function openSession(login: Login): Promise<Session> {
         .on("authenticationMD5Password", refuse)
         // The driver ends the login if this message has no valid proof.
         .on("authenticationSASLFinal", () => (hasProved = true));
-    // The next statement reports a lost connection.
-    client.on("error", () => undefined);
-    const end = () => void client.end().catch(() => undefined);
+    const end = () => logOut(client);
     try {
         await client.connect();
         if (!hasProved) throw new Error(`${host} has not proved that it knows the password`);

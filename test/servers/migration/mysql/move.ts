@@ -6,7 +6,7 @@ import { vi } from "vitest";
 import type { Cluster } from "../../../../components/pod/backup/cluster.js";
 import type { Source } from "../../../../components/pod/backup/migration/source.js";
 import type { ServerOrigin } from "../../../../components/pod/backup/task.js";
-import type { Sql } from "../../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../../components/engines/mysql/pod/sql.js";
 import { tendEvents } from "../../../../components/engines/mysql/pod/agent/events.js";
 import { layOriginAuthority } from "../../../../components/engines/mysql/pod/agent/origin.js";
 import { MysqlLink } from "../../../../components/engines/mysql/pod/backup/migration/link.js";

@@ -8,7 +8,7 @@ import {
     tablesOf,
 } from "../../../../components/engines/mysql/pod/backup/migration/rows.js";
 import { openOld } from "../../../../components/engines/mysql/pod/backup/migration/session.js";
-import { clientOf } from "../../../../components/engines/mysql/pod/backup/servers.js";
+import { clientOf } from "../../../../components/engines/mysql/pod/sql.js";
 import { mysql } from "../../../../components/engines/mysql/mysql.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
 import { eventually } from "../../../harness/pods/kubernetes.js";

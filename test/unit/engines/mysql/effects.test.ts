@@ -12,7 +12,8 @@ import {
     perform,
     type ServerStep,
 } from "../../../../components/engines/mysql/pod/agent/perform.js";
-import { NETWORK, SESSION, type Sql } from "../../../../components/engines/mysql/pod/connection.js";
+import { NETWORK, SESSION } from "../../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../../components/engines/mysql/pod/sql.js";
 import { MARK, parseTransactions } from "../../../../components/engines/mysql/pod/transactions.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
 import { PROTOCOLS, RogueServer } from "../../../harness/pods/rogue-server.js";

@@ -5,8 +5,8 @@ import type {
     Login,
     Network,
     Session,
-    Sql,
 } from "../../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../../components/engines/mysql/pod/sql.js";
 import type { GroupState } from "../../../../components/engines/mysql/pod/state.js";
 import {
     includes,

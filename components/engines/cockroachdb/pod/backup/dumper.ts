@@ -10,7 +10,7 @@ import { messageOf } from "../../../../pod/log";
 import type { Login } from "../../../../pod/backup/store";
 import { waitFor } from "../../../../pod/wait";
 import { copyCertificates } from "../certificates";
-import { literal } from "../literal";
+import { quoteName, quoteString } from "../sql";
 import { COCKROACH, PRIVATE_CERTIFICATES, SQL_PORT } from "../plans";
 
 /** A backup reads the state of so many seconds ago, as the vendor recommends. Then it conflicts with no running transaction. */
@@ -19,8 +19,6 @@ const PAST_SECONDS = 10;
 const WITH_GRANTS = "26.2";
 /** How long a cancelled restore may take to remove its data, in seconds. */
 const CANCEL_SECONDS = 1800;
-
-const name = (value: string): string => `"${value.replaceAll('"', '""')}"`;
 
 /** The URL of a folder of the store, with the parameters of pkg/cloud/amazon/s3_storage.go. */
 export function urlOf({ url, endpoint, region, id, key, token }: Login): string {
@@ -65,9 +63,11 @@ async function connect({ runner, cluster, files }: Dump) {
         if (status !== "succeeded") throw new Error(`the status of CockroachDB's job is ${status}`);
     };
     if (login.authority) {
-        await sql(`SET CLUSTER SETTING cloudstorage.http.custom_ca = ${literal(login.authority)};`);
+        await sql(
+            `SET CLUSTER SETTING cloudstorage.http.custom_ca = ${quoteString(login.authority)};`,
+        );
     }
-    const place = literal(urlOf(login));
+    const place = quoteString(urlOf(login));
     /** The databases in the backup. The statement fails if a file is missing. Names come in hexadecimal, which needs no quotes. */
     const databases = async (): Promise<string[]> => {
         const [, ...rows] = await sql(
@@ -109,11 +109,13 @@ export const dumper: Dumper = {
         // Existing users keep their passwords.
         await job(`RESTORE SYSTEM USERS FROM LATEST IN ${place};`);
         const grants = compareSeries(seriesOf(version), WITH_GRANTS) < 0 ? "" : " WITH GRANTS";
-        await sql(names.map((each) => `DROP DATABASE IF EXISTS ${name(each)} CASCADE;`).join("\n"));
+        await sql(
+            names.map((each) => `DROP DATABASE IF EXISTS ${quoteName(each)} CASCADE;`).join("\n"),
+        );
         await job(
-            `RESTORE DATABASE ${names.map(name).join(", ")} FROM LATEST IN ${place}${grants};`,
+            `RESTORE DATABASE ${names.map(quoteName).join(", ")} FROM LATEST IN ${place}${grants};`,
         );
         // The user that restores owns what it has restored.
-        await sql(`USE ${name(database)};\nREASSIGN OWNED BY root TO ${name(database)};`);
+        await sql(`USE ${quoteName(database)};\nREASSIGN OWNED BY root TO ${quoteName(database)};`);
     },
 };

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import type { MembershipJob } from "../../../../pod/jobs/verbs";
 import { keepSecret } from "../../../../pod/log";
 import { hasValues } from "../../../../pod/record";
-import { literal } from "../literal";
+import { quoteString } from "../sql";
 import type { MembershipSettings } from "../plans";
 import type { Database } from "./database";
 import type { Dialect } from "./dialect";
@@ -15,7 +15,7 @@ type Job = MembershipJob<MembershipSettings>;
 const DRAIN_WAIT = "5s";
 
 const set = (name: string, value: string): string =>
-    `SET CLUSTER SETTING ${name} = ${literal(value)};`;
+    `SET CLUSTER SETTING ${name} = ${quoteString(value)};`;
 
 function statements({ pod, plan, record }: Job, { holdUpgrade, drainWait }: Dialect): string[] {
     const { database } = pod.cluster;
@@ -24,7 +24,7 @@ function statements({ pod, plan, record }: Job, { holdUpgrade, drainWait }: Dial
         ...(holdUpgrade ? [holdUpgrade] : []),
         set(drainWait, DRAIN_WAIT),
         `CREATE DATABASE IF NOT EXISTS ${database};`,
-        `CREATE USER IF NOT EXISTS ${database} WITH PASSWORD ${literal(pod.password("app-password"))};`,
+        `CREATE USER IF NOT EXISTS ${database} WITH PASSWORD ${quoteString(pod.password("app-password"))};`,
         `GRANT ALL ON DATABASE ${database} TO ${database};`,
         // Time series need a database of their own, which only root can create.
         ...(series

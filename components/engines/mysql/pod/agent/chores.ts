@@ -4,7 +4,7 @@ import type { Space } from "../../../../pod/agent/disk";
 import type { Member } from "../../../../pod/agent/member";
 import type { Log } from "../../../../pod/log";
 import { RecordClient } from "../../../../pod/record";
-import type { Sql } from "../connection";
+import type { Sql } from "../sql";
 import { bytesOf, logsOf } from "../queries";
 import type { Servers } from "../servers";
 import { includes, parseTransactions, type Transactions } from "../transactions";

@@ -1,7 +1,7 @@
 // Scheduled events run on the primary, and nowhere else.
 
 import { type Log, messageOf } from "../../../../pod/log";
-import { errorNumber, quoted, type Sql } from "../connection";
+import { errorNumber, quoteName, type Sql } from "../sql";
 import { LIST_DISABLED_EVENTS } from "../statements";
 import { originOf } from "./origin";
 
@@ -30,13 +30,13 @@ const LIST_DISABLED = [
 /** The membership job has not created the list yet. */
 const NO_SUCH_TABLE = 1146;
 
-const nameOf = ({ schema, name }: MarkedEvent): string => `${quoted(schema)}.${quoted(name)}`;
+const nameOf = ({ schema, name }: MarkedEvent): string => `${quoteName(schema)}.${quoteName(name)}`;
 
 /** ALTER EVENT replaces the event's definer and character set by those of the session, so the statements name them. */
 export function eventAlterations(event: MarkedEvent): [setting: string, alteration: string] {
     const { definer, charset, collation, isDisabled } = event;
     const at = definer.lastIndexOf("@");
-    const account = `${quoted(definer.slice(0, at))}@${quoted(definer.slice(at + 1))}`;
+    const account = `${quoteName(definer.slice(0, at))}@${quoteName(definer.slice(at + 1))}`;
     return [
         `SET character_set_client=${charset}, collation_connection=${collation}`,
         `ALTER DEFINER=${account} EVENT ${nameOf(event)} ${isDisabled ? "DISABLE" : "ENABLE"}`,

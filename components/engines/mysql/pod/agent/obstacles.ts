@@ -9,7 +9,7 @@ import {
     type Obstacle,
 } from "../../../../pod/agent/obstacles";
 import type { Observation } from "../../../../pod/report";
-import { errorNumber, literal, type Sql } from "../connection";
+import { errorNumber, quoteString, type Sql } from "../sql";
 import { isDenied } from "../servers";
 import type { OwnServer } from "./own-server";
 import { blockedApplier } from "./problems";
@@ -50,7 +50,7 @@ const findingsOf = (application: string): string =>
     (SELECT variable_value - 1 FROM performance_schema.global_status WHERE variable_name = 'Threads_connected') AS connections,
     @@global.max_connections AS mostConnections,
     (SELECT JSON_ARRAYAGG(id) FROM (SELECT processlist_id AS id FROM performance_schema.threads
-        WHERE processlist_user = ${literal(application)} AND processlist_command = 'Sleep'
+        WHERE processlist_user = ${quoteString(application)} AND processlist_command = 'Sleep'
         ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle,
     (SELECT JSON_OBJECT('id', processlist_id, 'user', processlist_user)
         FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id

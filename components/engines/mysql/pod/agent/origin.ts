@@ -1,7 +1,7 @@
 // What an agent does while its cluster follows a server outside of Quorum (../backup/migration).
 
 import { rename, writeFile } from "node:fs/promises";
-import { errorNumber, type Sql } from "../connection";
+import { errorNumber, type Sql } from "../sql";
 import { RUN } from "../plans";
 
 const FILE = "origin-ca.crt";

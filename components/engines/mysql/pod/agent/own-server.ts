@@ -3,15 +3,8 @@
 import { closeSync, constants, writeSync } from "node:fs";
 import { type Markers, markersIn, type Member } from "../../../../pod/agent/member";
 import { openShared } from "../../../../pod/shared-files";
-import {
-    ASKING_SESSION,
-    errorNumber,
-    type Network,
-    SESSION,
-    type Session,
-    type Sql,
-    using,
-} from "../connection";
+import { ASKING_SESSION, type Network, SESSION, type Session, using } from "../connection";
+import { errorNumber, type Sql } from "../sql";
 import type { MysqlAgentPlan } from "../plans";
 import { Servers } from "../servers";
 

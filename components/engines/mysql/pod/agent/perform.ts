@@ -1,7 +1,7 @@
 // The statements of the steps that change the member's server.
 
 import { TimeLimitError } from "../../../../pod/wait";
-import { literal, runAll, type Sql } from "../connection";
+import { quoteString, runAll, type Sql } from "../sql";
 import { markOpened } from "../marks";
 import { ROUTING_SECONDS, SQL_PORT } from "../plans";
 import { placeOf } from "../queries";
@@ -122,7 +122,7 @@ async function copy(sql: Sql, { member: { pod, plan } }: OwnServer, host: string
         "STOP REPLICA",
         "RESET REPLICA ALL",
         `SET GLOBAL clone_valid_donor_list='${host}:${SQL_PORT}', GLOBAL clone_ssl_ca=${authorityFile(pod)}`,
-        `CLONE INSTANCE FROM clone@'${host}':${SQL_PORT} IDENTIFIED BY ${literal(pod.password("clone-password"))} REQUIRE SSL`,
+        `CLONE INSTANCE FROM clone@'${host}':${SQL_PORT} IDENTIFIED BY ${quoteString(pod.password("clone-password"))} REQUIRE SSL`,
     ]);
 }
 

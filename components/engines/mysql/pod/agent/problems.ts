@@ -11,7 +11,7 @@ import {
 import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
-import { literal, type Sql } from "../connection";
+import { quoteString, type Sql } from "../sql";
 import { blockersOf, describeBlocker } from "../locks";
 import { importsOf, serverOf, textsOf } from "../queries";
 import { differencesOf, persistedOf } from "../settings";
@@ -164,7 +164,7 @@ const missingTables: Check = async (sql, { member, servers }, { primary }) => {
         primary,
         async (other) => [await textsOf(other, names), await serverOf(other)] as const,
     );
-    const hasAll = `GTID_SUBSET(${literal(formatTransactions(executed))}, @@global.gtid_executed)`;
+    const hasAll = `GTID_SUBSET(${quoteString(formatTransactions(executed))}, @@global.gtid_executed)`;
     const here = new Set(await textsOf(sql, `${names} AND ${hasAll}`));
     const lacking = tables.filter((table) => !here.has(table));
     if (here.size === 0 || lacking.length === 0) return [];

@@ -7,7 +7,7 @@ import { isConflict } from "../../../../pod/kubernetes";
 import { type Log, messageOf, RoundLog } from "../../../../pod/log";
 import { type ClusterRecord, EMPTY_RECORD, isFormed } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
-import type { Sql } from "../connection";
+import type { Sql } from "../sql";
 import { RECORD_SECONDS, ROUND_SECONDS } from "../plans";
 import { bytesOf, logsOf, placeOf, serverOf } from "../queries";
 import { isIn, lacksMajority, type Place, type Server } from "../state";

@@ -5,7 +5,7 @@ import type { Stop } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
 import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
-import { literal, type Sql } from "../connection";
+import { quoteString, type Sql } from "../sql";
 import { blockersOf } from "../locks";
 import { CAUGHT_UP_SECONDS, MAX_LAG_SECONDS, ROUTING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
@@ -56,7 +56,7 @@ async function awaitHandover({ member }: OwnServer): Promise<void> {
 const candidatesQuery = (preferredHost: string) => `SELECT member_id AS id, member_host AS host
 FROM performance_schema.replication_group_members JOIN performance_schema.replication_group_member_stats USING (member_id)
 WHERE member_state = 'ONLINE' AND member_id <> @@server_uuid
-ORDER BY member_host = ${literal(preferredHost)} DESC, count_transactions_remote_in_applier_queue`;
+ORDER BY member_host = ${quoteString(preferredHost)} DESC, count_transactions_remote_in_applier_queue`;
 
 /** About how long writes would wait for this server, in seconds. A lock counts as a long lag, because its session would be ended. */
 async function delayOf(sql: Sql): Promise<number> {

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../../pod/log";
 import { type Clock, waitFor } from "../../../../pod/wait";
-import type { Sql } from "../connection";
+import type { Sql } from "../sql";
 import { blockersOf, describeBlocker } from "../locks";
 import { ROUND_SECONDS } from "../plans";
 import { importsOf, serverOf } from "../queries";

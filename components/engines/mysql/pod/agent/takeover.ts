@@ -1,6 +1,6 @@
 // A group elects its primary without regard to locks. So the agent of a new primary ends the sessions that keep it from accepting writes.
 
-import type { Sql } from "../connection";
+import type { Sql } from "../sql";
 import { blockersOf, endSessions } from "../locks";
 import { serverOf } from "../queries";
 import type { Place } from "../state";

@@ -6,15 +6,8 @@ import { STORED } from "../stored";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";
-import {
-    authorityOf,
-    gtids,
-    memberAt,
-    QUERY_SECONDS,
-    quoted,
-    seriesOf,
-    startServer,
-} from "./servers";
+import { authorityOf, gtids, memberAt, QUERY_SECONDS, seriesOf, startServer } from "./servers";
+import { quoteString } from "../sql";
 
 const MARK = `SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)), @@global.super_read_only, ${gtids("executed")}`;
 
@@ -42,7 +35,7 @@ main((context) => {
             const helper = `${folder}/helper`;
             const plugins = "--plugin-load-add=mysql_clone.so";
             const { sql, process } = await startServer(context, helper, [plugins]);
-            const password = quoted((await cluster.passwords())("clone"));
+            const password = quoteString((await cluster.passwords())("clone"));
             await sql(`SET GLOBAL clone_valid_donor_list='${host}:3306', GLOBAL clone_ssl_ca='${await authorityOf(runner, cluster)}';
                 CLONE INSTANCE FROM clone@'${host}':3306 IDENTIFIED BY ${password} DATA DIRECTORY='${data}' REQUIRE SSL`);
             await process.stop("KILL");

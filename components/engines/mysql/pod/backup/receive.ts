@@ -10,15 +10,8 @@ import {
 import { waitFor } from "../../../../pod/wait";
 import { formatTransactions, includes, parseTransactions } from "../transactions";
 import { RelayLogs } from "./relay";
-import {
-    authorityOf,
-    gtids,
-    memberAt,
-    QUERY_SECONDS,
-    quoted,
-    replicaStatus,
-    startServer,
-} from "./servers";
+import { authorityOf, gtids, memberAt, QUERY_SECONDS, replicaStatus, startServer } from "./servers";
+import { quoteString } from "../sql";
 
 export const hasAll = (all: Position, part: Position): boolean =>
     includes(parseTransactions(all), parseTransactions(part));
@@ -99,7 +92,7 @@ async function startReceiving(
         await server.sql(`SET GLOBAL gtid_purged='${from}';
             CHANGE REPLICATION SOURCE TO SOURCE_HOST='${cluster.writeHost}', SOURCE_AUTO_POSITION=1,
                 SOURCE_SSL=1, SOURCE_SSL_CA='${authority}', SOURCE_SSL_VERIFY_SERVER_CERT=1, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=600;
-            START REPLICA IO_THREAD USER='replication' PASSWORD=${quoted(password)}`);
+            START REPLICA IO_THREAD USER='replication' PASSWORD=${quoteString(password)}`);
         return server;
     } catch (error) {
         await server.process.stop("KILL");

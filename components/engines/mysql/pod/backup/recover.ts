@@ -7,16 +7,8 @@ import type { Opened } from "../../../../pod/backup/opened";
 import { FOLDERS } from "../../../../pod/backup/task";
 import { APPLIER } from "./migration/applier";
 import { replayed } from "./replay";
-import {
-    clientOf,
-    named,
-    optionFile,
-    type PrivateServer,
-    quoted,
-    type Sql,
-    startServer,
-    LOCAL_ADMIN,
-} from "./servers";
+import { LOCAL_ADMIN, type PrivateServer, startServer } from "./servers";
+import { clientOf, type ClientSql, optionFile, quoteName, quoteString } from "../sql";
 
 export async function open(context: BackupContext, data: string, replay?: Replay): Promise<Opened> {
     const server = await replayed(context, data, replay);
@@ -29,7 +21,7 @@ async function forgetOrigin({ kind }: BackupContext, { sql }: PrivateServer): Pr
     const exists = `SELECT 1 FROM information_schema.tables WHERE table_schema = 'quorum' AND table_name = 'origin'`;
     if ((await sql(exists)).length === 0) return;
     await sql(
-        `ALTER SCHEMA ${named(kind.database)} READ ONLY = 0; DROP USER IF EXISTS ${APPLIER}; DROP TABLE quorum.origin`,
+        `ALTER SCHEMA ${quoteName(kind.database)} READ ONLY = 0; DROP USER IF EXISTS ${APPLIER}; DROP TABLE quorum.origin`,
     );
 }
 
@@ -61,7 +53,7 @@ const TABLES = `SELECT HEX(table_schema), HEX(table_name) FROM information_schem
 const EVENTS = `SELECT HEX(CONCAT(event_schema, '.', event_name)) FROM information_schema.events WHERE status <> 'DISABLED'`;
 const textOf = (hex: string): string => Buffer.from(hex, "hex").toString();
 
-async function notesOf(sql: Sql): Promise<string[]> {
+async function notesOf(sql: ClientSql): Promise<string[]> {
     const events = (await sql(EVENTS)).map(([name]) => JSON.stringify(textOf(name!)));
     const prepared = (await sql("XA RECOVER CONVERT XID")).length;
     return [
@@ -73,10 +65,10 @@ async function notesOf(sql: Sql): Promise<string[]> {
 }
 
 /** Logs in as the application's user. The program does not know its password, so it sets another one. */
-async function applicationAt({ runner, kind }: BackupContext, sql: Sql): Promise<Sql> {
+async function applicationAt({ runner, kind }: BackupContext, sql: ClientSql): Promise<ClientSql> {
     const [user, password] = [kind.database, `${randomBytes(16).toString("hex")}-Aa1`];
     await sql(
-        `ALTER USER ${quoted(user)}@'%' IDENTIFIED BY '${password}' REQUIRE NONE ACCOUNT UNLOCK`,
+        `ALTER USER ${quoteString(user)}@'%' IDENTIFIED BY '${password}' REQUIRE NONE ACCOUNT UNLOCK`,
     );
     const socket = `${FOLDERS.run}/mysqld.sock`;
     const login = optionFile(runner, "application", { socket, user, password });
@@ -89,7 +81,7 @@ export function opened(context: BackupContext, { sql, process }: PrivateServer):
         // Tables only: a check of a view would open the owner's definition.
         check: async () => {
             const checks = (await sql(TABLES)).map(
-                (names) => `CHECK TABLE ${names.map((name) => named(textOf(name))).join(".")};`,
+                (names) => `CHECK TABLE ${names.map((name) => quoteName(textOf(name))).join(".")};`,
             );
             const bad = (await sql(checks.join("\n"))).find(
                 ([, , type, text]) =>
@@ -109,7 +101,7 @@ export function opened(context: BackupContext, { sql, process }: PrivateServer):
             };
             const renewed = Object.entries(accounts).map(
                 ([user, account]) =>
-                    `ALTER USER IF EXISTS ${user} IDENTIFIED BY ${quoted(passwordOf(account))}; ALTER USER IF EXISTS ${user} DISCARD OLD PASSWORD;`,
+                    `ALTER USER IF EXISTS ${user} IDENTIFIED BY ${quoteString(passwordOf(account))}; ALTER USER IF EXISTS ${user} DISCARD OLD PASSWORD;`,
             );
             // Data without this table belongs to no cluster (../jobs/forming.ts). So the new group gets another name, and never reuses
             // the numbers of the original's later transactions.

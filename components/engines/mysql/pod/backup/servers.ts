@@ -1,4 +1,4 @@
-// The client `mysql`, logins to the members, and private servers. Passwords are in files: none is ever an argument.
+// Logins to the members, and private servers. Passwords are in files: none is ever an argument.
 
 import { randomBytes } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
@@ -7,10 +7,8 @@ import type { Cluster } from "../../../../pod/backup/cluster";
 import type { Process, Runner } from "../../../../pod/runner";
 import { FOLDERS } from "../../../../pod/backup/task";
 import { waitFor } from "../../../../pod/wait";
+import { clientOf, type ClientSql, optionFile } from "../sql";
 import { PRIVATE_ID } from "./relay";
-
-/** Runs statements, and resolves to the rows. Without `seconds` it waits as long as the server takes. */
-export type Sql = (statements: string, seconds?: number) => Promise<string[][]>;
 
 /** The time limit of a query that only reads variables, in seconds. */
 export const QUERY_SECONDS = 15;
@@ -19,55 +17,12 @@ export const QUERY_SECONDS = 15;
 export const seriesOf = (version: string): number =>
     version.split(".", 2).reduce((series, part) => series * 100 + parseInt(part), 0);
 
-export const quoted = (text: string): string => `'${text.replaceAll(/['\\]/g, "\\$&")}'`;
-export const named = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
-
-/** Writes an option file for clients, and returns the option that names it. */
-export function optionFile(
-    runner: Runner,
-    name: string,
-    options: Readonly<Record<string, string | number>>,
-): string {
-    const lines = Object.entries(options).map(
-        ([key, value]) => `${key}="${`${value}`.replaceAll(/["\\]/g, "\\$&")}"\n`,
-    );
-    return `--defaults-file=${runner.file(`${name}.cnf`, `[client]\n${lines.join("")}`)}`;
-}
-
-/** The client escapes tabs and line breaks, so a name with one stays one value. */
-const ESCAPES: Record<string, string> = { t: "\t", n: "\n", 0: "\0", "\\": "\\" };
-const unescaped = (value: string): string =>
-    value.replaceAll(/\\([tn0\\])/g, (_, letter: string) => ESCAPES[letter]!);
-
-export const clientOf =
-    (runner: Runner, login: string, ...options: readonly string[]): Sql =>
-    async (input, seconds) => {
-        const command = [
-            "mysql",
-            login,
-            "--batch",
-            // No line of a name or a query is a command of the client.
-            "--binary-mode",
-            "--skip-column-names",
-            "--connect-timeout=5",
-            "--default-character-set=utf8mb4",
-        ];
-        const output = await runner.run([...command, ...options], {
-            input,
-            ...(seconds && { seconds }),
-        });
-        return output
-            .split("\n")
-            .slice(0, -1)
-            .map((line) => line.split("\t").map(unescaped));
-    };
-
 /** Writes the certificate of a cluster's CA, and resolves to its path. */
 export const authorityOf = async (runner: Runner, cluster: Cluster): Promise<string> =>
     runner.file("ca.crt", await cluster.authority());
 
 /** A client of a member's server, or of the one behind the Service for writes. */
-export async function memberAt(runner: Runner, cluster: Cluster, host: string): Promise<Sql> {
+export async function memberAt(runner: Runner, cluster: Cluster, host: string): Promise<ClientSql> {
     const password = (await cluster.passwords())("admin");
     const verified = {
         "ssl-mode": "VERIFY_IDENTITY",
@@ -121,7 +76,7 @@ const LENIENT = [
 ];
 
 export interface PrivateServer {
-    readonly sql: Sql;
+    readonly sql: ClientSql;
     /** The option by which clients log in. */
     readonly login: string;
     /** The same login for a driver. */

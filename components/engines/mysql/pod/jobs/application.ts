@@ -2,7 +2,7 @@
 
 import type { Pod } from "../../../../pod/pod";
 import { exactly, FOR_MACHINES } from "../accounts";
-import { literal, runAll, type Sql } from "../connection";
+import { quoteString, runAll, type Sql } from "../sql";
 import { LIST_DISABLED_EVENTS } from "../statements";
 
 /**
@@ -21,12 +21,12 @@ export function createApplication(sql: Sql, pod: Pod, clusterId: string): Promis
     const { database } = pod.cluster;
     return runAll(sql, [
         `CREATE DATABASE IF NOT EXISTS \`${database}\``,
-        `CREATE USER IF NOT EXISTS '${database}'@'%' IDENTIFIED BY ${literal(pod.password("app-password"))} ${FOR_MACHINES}`,
+        `CREATE USER IF NOT EXISTS '${database}'@'%' IDENTIFIED BY ${quoteString(pod.password("app-password"))} ${FOR_MACHINES}`,
         ...rightsOf(database),
         "CREATE DATABASE IF NOT EXISTS quorum",
         `CREATE TABLE IF NOT EXISTS quorum.cluster (id CHAR(36) PRIMARY KEY, formed_at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)
-            COMMENT=${literal(clusterId)}`,
-        `INSERT IGNORE INTO quorum.cluster (id) VALUES (${literal(clusterId)})`,
+            COMMENT=${quoteString(clusterId)}`,
+        `INSERT IGNORE INTO quorum.cluster (id) VALUES (${quoteString(clusterId)})`,
     ]);
 }
 

@@ -6,7 +6,7 @@ import { awaitRoom, awaitStayers, restartPod } from "../../../../pod/jobs/proced
 import { Refused } from "../../../../pod/log";
 import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
-import { runAll } from "../connection";
+import { runAll } from "../sql";
 import { blockersOf, endSessions } from "../locks";
 import { CAUGHT_UP_SECONDS, SETTLING_SECONDS } from "../plans";
 import { serverOf } from "../queries";

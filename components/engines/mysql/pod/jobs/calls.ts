@@ -1,6 +1,6 @@
 // The functions that a database's stored code calls. The code is only read as text: nothing of an owner's runs.
 
-import { errorNumber, literal, quoted, type Sql } from "../connection";
+import { errorNumber, quoteName, quoteString, type Sql } from "../sql";
 
 /** The tables of information_schema with expressions: the kind of object, the table, the columns of the name, and the code. */
 const EXPRESSIONS = [
@@ -36,7 +36,7 @@ const TOKEN =
 /** The names before a parenthesis, in capitals. A name with a database is that of a stored function, and is left out. */
 const callsIn = (code: string): string[] =>
     [...code.matchAll(TOKEN)]
-        .flatMap(([, dot, quoted, bare, call]) => (call && !dot ? (quoted ?? bare!) : []))
+        .flatMap(([, dot, inQuotes, bare, call]) => (call && !dot ? (inQuotes ?? bare!) : []))
         .filter((name) => /^\w+$/.test(name))
         .map((name) => name.toUpperCase());
 
@@ -83,7 +83,7 @@ async function programsOf(sql: Sql): Promise<Code[]> {
     const found: Code[] = [];
     for (const { kind, db, name } of programs) {
         const [row] = await sql<Record<string, string>>(
-            `SHOW CREATE ${kind} ${quoted(db)}.${quoted(name)}`,
+            `SHOW CREATE ${kind} ${quoteName(db)}.${quoteName(name)}`,
         );
         const [, code] = Object.entries(row!).find(([column]) =>
             /^(Create |SQL Original)/.test(column),
@@ -98,7 +98,7 @@ const NO_DATABASE = 1046;
 
 /** Whether the server itself knows this name before a parenthesis. Any other error, such as a missing argument, says that it does. */
 export const isBuiltIn = (sql: Sql, name: string): Promise<boolean> =>
-    sql(`PREPARE probe FROM ${literal(`SELECT ${name}()`)}`).then(
+    sql(`PREPARE probe FROM ${quoteString(`SELECT ${name}()`)}`).then(
         () => true,
         (error: unknown) => {
             if (errorNumber(error) === undefined) throw error;

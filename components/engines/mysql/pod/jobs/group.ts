@@ -5,7 +5,7 @@ import { leaves, retired } from "../../../../pod/jobs/members";
 import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
 import { messageOf, Refused } from "../../../../pod/log";
 import { union } from "../../../../pod/record";
-import { errorNumber } from "../connection";
+import { errorNumber } from "../sql";
 import { MAX_LAG_SECONDS } from "../plans";
 import { placeOf, serverOf, textsOf } from "../queries";
 import { isDenied } from "../servers";

@@ -4,7 +4,7 @@ import { type Revisions, revisionsQuery, SCRAPE_SECONDS } from "../../../../pod/
 import type { KineJob } from "../../../../pod/jobs/verbs";
 import type { KineAccount } from "../../../../pod/plans";
 import { exactly, FOR_MACHINES } from "../accounts";
-import { literal } from "../connection";
+import { quoteString } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 import { accountOf, NOTES, setPassword } from "./logins";
 
@@ -19,7 +19,7 @@ export async function prepareKine(job: KineJob, servers: Servers, password: stri
     await servers.run(
         WRITE_SERVICE,
         `CREATE DATABASE IF NOT EXISTS \`${database}\``,
-        `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY ${literal(password)} REQUIRE SSL ${FOR_MACHINES}`,
+        `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY ${quoteString(password)} REQUIRE SSL ${FOR_MACHINES}`,
         `GRANT ALL ON \`${exactly(database)}\`.* TO ${account}`,
         NOTES,
     );
@@ -27,10 +27,10 @@ export async function prepareKine(job: KineJob, servers: Servers, password: stri
     // data that was copied from another cluster must end at once, and so must that of a locked user.
     await job.retry("the password cannot be set", async () => {
         const { cluster } = await servers.stateOf(WRITE_SERVICE);
-        const note = [`password of ${user}`, cluster].map(literal).join(", ");
+        const note = [`password of ${user}`, cluster].map(quoteString).join(", ");
         const own = await servers.ask(WRITE_SERVICE, (sql) =>
             sql(`SELECT 1 FROM quorum.users, mysql.user WHERE (name, note) = (${note})
-                AND (user, host, account_locked) = (${literal(user)}, '%', 'N')`),
+                AND (user, host, account_locked) = (${quoteString(user)}, '%', 'N')`),
         );
         await setPassword(servers, { user, password, keepsPrevious: own.length > 0 });
         await servers.run(WRITE_SERVICE, `REPLACE INTO quorum.users VALUES (${note})`);

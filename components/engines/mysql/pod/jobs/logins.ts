@@ -2,13 +2,13 @@
 
 import type { NewPassword } from "../../../../pod/jobs/verbs";
 import { FOR_MACHINES, ifPasswordIsEmpty } from "../accounts";
-import { literal } from "../connection";
+import { quoteString } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
 /** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
 export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
 
-export const accountOf = (user: string): string => `${literal(user)}@'%'`;
+export const accountOf = (user: string): string => `${quoteString(user)}@'%'`;
 
 export const accepts = (servers: Servers, user: string, password: string): Promise<boolean> =>
     servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
@@ -21,7 +21,7 @@ export async function setPassword(
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
     const account = `ALTER USER ${accountOf(user)}`;
     const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
-    const by = `BY ${literal(password)}`;
+    const by = `BY ${quoteString(password)}`;
     await run(`${account} ${FOR_MACHINES}`);
     if (!keepsPrevious) {
         const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;

@@ -4,7 +4,7 @@
 import type { UpgradeCheckJob } from "../../../../pod/jobs/verbs";
 import { union } from "../../../../pod/record";
 import { compareSeries, seriesOf } from "../../../../specification/series";
-import { errorNumber, literal, quoted, type Sql } from "../connection";
+import { errorNumber, quoteName, quoteString, type Sql } from "../sql";
 import { textsOf } from "../queries";
 import type { Servers } from "../servers";
 import { callersOf, isBuiltIn } from "./calls";
@@ -72,7 +72,7 @@ async function removedPlugins(old: Sql, next: Next, member: string): Promise<str
     );
     for (const { name, file } of plugins) {
         await next
-            .sql(`INSTALL PLUGIN ${quoted(name)} SONAME ${literal(file)}`)
+            .sql(`INSTALL PLUGIN ${quoteName(name)} SONAME ${quoteString(file)}`)
             .catch((error: unknown) => {
                 if (errorNumber(error) === undefined) throw error;
             });
@@ -102,7 +102,7 @@ async function removedSettings(old: Sql, next: Next, member: string): Promise<st
 
 /** A locked account, such as a role or a definer, needs no login. */
 async function removedLogins(old: Sql, next: Next): Promise<string[]> {
-    const present = (await pluginsOf(next.sql)).map(literal);
+    const present = (await pluginsOf(next.sql)).map(quoteString);
     const accounts = await textsOf(
         old,
         `SELECT CONCAT(QUOTE(user), '@', QUOTE(host), ' (', plugin, ')') AS text FROM mysql.user

@@ -4,7 +4,7 @@
 import type { Passwords, PasswordSet } from "../../../../pod/jobs/passwords";
 import type { RotationJob } from "../../../../pod/jobs/verbs";
 import { ifPasswordIsEmpty } from "../accounts";
-import { literal } from "../connection";
+import { quoteString } from "../sql";
 import { textsOf } from "../queries";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
@@ -50,7 +50,7 @@ export async function rotate(
     ) {
         await job.step("give the accounts new passwords, beside the current ones");
         const own = ownAlteration(current, next);
-        const all = `${own}, '${job.pod.cluster.database}'@'%' IDENTIFIED BY ${literal(next["app-password"]!)}`;
+        const all = `${own}, '${job.pod.cluster.database}'@'%' IDENTIFIED BY ${quoteString(next["app-password"]!)}`;
         const run = (statement: string) => by(current).run(WRITE_SERVICE, statement);
         await run(`${all} ${RETAIN}`).catch(ifPasswordIsEmpty(() => run(all)));
     }
@@ -69,9 +69,9 @@ export async function rotate(
  * that pods still use.
  */
 function ownAlteration(current: PasswordSet, next: PasswordSet): string {
-    const by = (account: string) => `IDENTIFIED BY ${literal(next[`${account}-password`]!)}`;
+    const by = (account: string) => `IDENTIFIED BY ${quoteString(next[`${account}-password`]!)}`;
     const changes = [
-        `quorum@'%' ${by("admin")} REPLACE ${literal(current["admin-password"]!)}`,
+        `quorum@'%' ${by("admin")} REPLACE ${quoteString(current["admin-password"]!)}`,
         `root@localhost ${by("root")}`,
         `replication@'%' ${by("replication")}`,
         `clone@'%' ${by("clone")}`,

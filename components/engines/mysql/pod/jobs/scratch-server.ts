@@ -3,7 +3,8 @@
 
 import type { Pod } from "../../../../pod/pod";
 import { waitFor } from "../../../../pod/wait";
-import { NETWORK, SESSION, type Sql, using } from "../connection";
+import { NETWORK, SESSION, using } from "../connection";
+import type { Sql } from "../sql";
 import { STATEMENT_SECONDS } from "../servers";
 
 /** Both containers of the job mount /tmp. */

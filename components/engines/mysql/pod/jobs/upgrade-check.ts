@@ -6,7 +6,7 @@ import type { UpgradeCheckJob, UpgradeCheckVerbs } from "../../../../pod/jobs/ve
 import { Refused } from "../../../../pod/log";
 import { isFormed, union } from "../../../../pod/record";
 import { CommandError } from "../../../../pod/runner";
-import { errorNumber, literal } from "../connection";
+import { errorNumber, quoteString } from "../sql";
 import type { MysqlJobPlan } from "../plans";
 import type { Servers } from "../servers";
 import { persistedOf } from "../settings";
@@ -119,7 +119,7 @@ async function unknownZone({ plan, record }: Check, servers: Servers): Promise<s
     const zone = plan.own.settings.values["default_time_zone"];
     if (zone === undefined) return [];
     const error = await servers
-        .ask(record.primary, (sql) => sql(`SET time_zone=${literal(zone)}`))
+        .ask(record.primary, (sql) => sql(`SET time_zone=${quoteString(zone)}`))
         .then(() => undefined, errorNumber);
     if (error !== UNKNOWN_TIME_ZONE) return [];
     return [

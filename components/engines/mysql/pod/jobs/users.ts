@@ -6,7 +6,7 @@ import { ENDING } from "../../../../pod/jobs/passwords";
 import { NOTE_OF_ANOTHER } from "../../../../pod/jobs/users";
 import type { UsersVerbs } from "../../../../pod/jobs/verbs";
 import { exactly } from "../accounts";
-import { literal, type Sql } from "../connection";
+import { quoteString, type Sql } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 import { disconnect, idsOf, type Process } from "../sessions";
 import { accepts, accountOf, NOTES, setPassword } from "./logins";
@@ -61,8 +61,8 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         // A dropped account leaves its note behind. A new account must never have that one, so the note is written first.
         note: (user, text) =>
             run(
-                `REPLACE INTO quorum.users VALUES (${literal(user)}, ${literal(text)})`,
-                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${literal(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
+                `REPLACE INTO quorum.users VALUES (${quoteString(user)}, ${quoteString(text)})`,
+                `CREATE USER IF NOT EXISTS ${accountOf(user)} IDENTIFIED BY ${quoteString(`${randomUUID()}${ENDING}`)} ACCOUNT LOCK`,
                 marking(user),
             ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
@@ -70,10 +70,12 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         revoke: (user) =>
             servers.change(WRITE_SERVICE, async (sql) => {
                 const roles = await sql<{ name: string; host: string }>(
-                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${literal(user)} AND to_host = '%'`,
+                    `SELECT from_user AS name, from_host AS host FROM mysql.role_edges WHERE to_user = ${quoteString(user)} AND to_host = '%'`,
                 );
                 for (const { name, host } of roles) {
-                    await sql(`REVOKE ${literal(name)}@${literal(host)} FROM ${accountOf(user)}`);
+                    await sql(
+                        `REVOKE ${quoteString(name)}@${quoteString(host)} FROM ${accountOf(user)}`,
+                    );
                 }
                 await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${accountOf(user)}`);
                 await sql(marking(user));
@@ -93,7 +95,7 @@ export function usersVerbs(servers: Servers): UsersVerbs {
                 await disconnect(sql, ({ User }) => User === user);
             }),
         hasDatabase: async (name) => {
-            const query = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${literal(name)}`;
+            const query = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoteString(name)}`;
             return (await servers.ask(WRITE_SERVICE, (sql) => sql(query))).length > 0;
         },
         createDatabase: (name) => run(`CREATE DATABASE IF NOT EXISTS \`${name}\``),

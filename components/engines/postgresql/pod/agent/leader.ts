@@ -6,7 +6,7 @@ import { type Log, messageOf } from "../../../../pod/log";
 import { type ClusterRecord, without } from "../../../../pod/record";
 import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../accounts";
 import type { Traffic } from "../pooler";
-import { named } from "../session";
+import { quoteName } from "../sql";
 import type { Context } from "./context";
 
 /** The seconds between two rounds. The pause of a pooler during a handover is shorter. */
@@ -57,7 +57,7 @@ export class Leader {
         );
         const changes = roles.map(({ name }) => {
             const verifier = verifierOf(pod.password(`${keys.get(name)!}-password`));
-            return `ALTER ROLE ${named(name)} PASSWORD '${verifier}'`;
+            return `ALTER ROLE ${quoteName(name)} PASSWORD '${verifier}'`;
         });
         // Without followers a commit would wait for ever. The next leader sets the passwords again.
         const settings = [HIDE_ALL_STATEMENTS, "SET synchronous_commit = local"];

@@ -14,7 +14,8 @@ import { messageOf } from "../../../../pod/log";
 import type { Observation } from "../../../../pod/report";
 import { isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn, type PatroniSettings } from "../plans";
-import { named, type Session } from "../session";
+import type { Session } from "../session";
+import { quoteName } from "../sql";
 import type { Context } from "./context";
 import { CONTAINER, patronictl, RECEIVER_HANGS, settingText } from "./observe";
 
@@ -181,7 +182,7 @@ export function obstaclesIn(
 function remedyOfReadOnly(member: Member, origin: NonNullable<Findings["readOnlyBy"]>): string {
     if (origin === "file") return "Remove it from quorum:settings, or from Patroni's configuration";
     if (origin === "system") return resetting(member, READ_ONLY);
-    const application = named(member.pod.cluster.database);
+    const application = quoteName(member.pod.cluster.database);
     const object = {
         "role in database": `ROLE ${application} IN DATABASE ${application}`,
         role: `ROLE ${application}`,

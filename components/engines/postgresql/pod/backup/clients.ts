@@ -1,25 +1,13 @@
-// psql, and logins to the members. Passwords are in files: none is ever an argument.
+// Logins to the members. Passwords are in files: none is ever an argument.
 
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { Mark } from "../../../../pod/backup/database";
-import type { Runner, RunOptions } from "../../../../pod/runner";
-import { SESSION_OPTIONS } from "../session-options";
+import type { Runner } from "../../../../pod/runner";
+import { psql } from "../sql";
 import { parseHistory, parseLsn, positionOf } from "./wal";
 
 /** The time limit of a query on a member, in seconds. */
 export const QUERY_SECONDS = 15;
-
-const OPTIONS = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--no-password"];
-
-/**
- * Runs statements, and resolves to the output: a line for each row, with `|` between values. Settings of a database's owner do not reach
- * the session. A login without privileges can have them by `options=''` in its connection string.
- */
-export async function psql(runner: Runner, connection: string, input: string, limit?: RunOptions) {
-    const strict = ["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
-    const session = `options='${SESSION_OPTIONS.replaceAll("\\", "\\\\")}' ${connection}`;
-    return (await runner.run(["psql", ...OPTIONS, ...strict, session], { input, ...limit })).trim();
-}
 
 /** A member's server, or the one behind the Service for writes. */
 export interface Server {

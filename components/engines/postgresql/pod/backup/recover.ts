@@ -22,7 +22,8 @@ import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
 import { type AskNames, finishUpgrade, MARK, readOwners } from "../upgrade/afterwards";
 import { createTarget, type Directory, originLimitOf, pgUpgrade } from "../upgrade/pg-upgrade";
-import { psql, QUERY_SECONDS } from "./clients";
+import { QUERY_SECONDS } from "./clients";
+import { psql, quoteParameter } from "../sql";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
 import * as wal from "./wal";
@@ -180,12 +181,9 @@ const askNames =
             ? `SELECT json_agg(name) FROM (${statement}) AS found`
             : statement;
         return JSON.parse(
-            (await psql(runner, socketOf(quoted(database)), input)) || "[]",
+            (await psql(runner, socketOf(quoteParameter(database)), input)) || "[]",
         ) as string[];
     };
-
-/** A value in a connection string. */
-const quoted = (value: string): string => `'${value.replaceAll(/['\\]/g, "\\$&")}'`;
 
 function walOf({ folder, from, position }: Replay): Wal {
     const { history, byte } = wal.pointOf(position);
@@ -317,7 +315,7 @@ async function rollBackPrepared(runner: Runner): Promise<void> {
     for (const name of names) {
         await psql(
             runner,
-            socketOf(quoted(name)),
+            socketOf(quoteParameter(name)),
             "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \\gexec",
         );
     }

@@ -8,7 +8,8 @@ import type { Pod } from "../../../../pod/pod";
 import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
 import { adminLogin, verifiedLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
-import { named, type Session } from "../session";
+import type { Session } from "../session";
+import { quoteName } from "../sql";
 import { createClosed, opening } from "./new-database";
 
 const OWNER = "SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = $1";
@@ -34,7 +35,7 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
     await withSession(network, owner, (session) =>
         runEach(session, [
             // Kine's statements must see what others committed between them, whatever isolation an operator sets for other databases.
-            `ALTER DATABASE ${named(plan.database)} SET default_transaction_isolation = 'read committed'`,
+            `ALTER DATABASE ${quoteName(plan.database)} SET default_transaction_isolation = 'read committed'`,
             "SET search_path = public",
             plan.schema,
         ]),
@@ -53,22 +54,22 @@ async function createDatabase(job: KineJob, session: Session, password: string):
     }
     if ((await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", user)).length === 0) {
         await job.step(`make user ${user}`);
-        await session.rows(`CREATE ROLE ${named(user)}`);
+        await session.rows(`CREATE ROLE ${quoteName(user)}`);
     }
     const others = (await session.rows<{ name: string }>(MEMBERS, user)).map(({ name }) => name);
     if (others.length > 0) {
         throw new Refused(
             `these roles can act as ${user}, and so control Kubernetes: ${others.join(", ")}. ` +
-                `As the superuser, run this for each of them: REVOKE ${named(user)} FROM ROLE_NAME CASCADE. ` +
+                `As the superuser, run this for each of them: REVOKE ${quoteName(user)} FROM ROLE_NAME CASCADE. ` +
                 `If Quorum has not created the role ${user}, end its sessions, and drop it and its database`,
         );
     }
     // Every run sets the password: in the data of an earlier stack, the user has the password of that stack.
     await runEach(session, [
         HIDE_STATEMENTS,
-        `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
+        `ALTER ROLE ${quoteName(user)} LOGIN PASSWORD '${verifierOf(password)}'`,
     ]);
-    await session.rows(`GRANT ${named(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`);
+    await session.rows(`GRANT ${quoteName(user)} TO ${ADMIN} WITH SET TRUE, INHERIT TRUE`);
     if (!found) {
         await job.step(`make database ${database}`);
         await createClosed(session, database, user);

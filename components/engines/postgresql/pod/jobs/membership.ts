@@ -7,7 +7,7 @@ import { HIDE_STATEMENTS, verifierOf } from "../accounts";
 import { settingsOf } from "../dcs";
 import { type Network, runEach } from "../network";
 import type { MembershipPart } from "../plans";
-import { named } from "../session";
+import { quoteName } from "../sql";
 import { Cluster, ELECTION_SECONDS } from "./cluster";
 import { ensureLeader, moveLeadership } from "./leadership";
 import { leavingVerbs, stopDraining } from "./leaving";
@@ -128,13 +128,16 @@ async function createApplication(cluster: Cluster): Promise<void> {
             HIDE_STATEMENTS,
             // Quorum's account must be able to act as the new one, to create a database for it.
             "SET createrole_self_grant = 'set, inherit'",
-            `CREATE ROLE ${named(database)} LOGIN PASSWORD '${verifierOf(job.pod.password("app-password"))}'`,
+            `CREATE ROLE ${quoteName(database)} LOGIN PASSWORD '${verifierOf(job.pod.password("app-password"))}'`,
         ];
         await members.withSession(primary, (session) => runEach(session, statements));
         job.log(`user ${database} is made`);
     }
     if (!hasDatabase) {
-        await members.rows(primary, `CREATE DATABASE ${named(database)} OWNER ${named(database)}`);
+        await members.rows(
+            primary,
+            `CREATE DATABASE ${quoteName(database)} OWNER ${quoteName(database)}`,
+        );
         job.log(`database ${database} is made`);
     }
 }

@@ -140,14 +140,14 @@ function reasonIn({ output, errors }: CommandError, { path }: Directory): string
         `"?${path}/pg_upgrade_output\\.d/(\\w[\\w.]*/(log/)?\\w+\\.(txt|log))"?`,
         "g",
     );
-    const quoted = (_: string, file: string, isLog?: string) =>
+    const excerptOf = (_: string, file: string, isLog?: string) =>
         readTextIfAny(`${path}/pg_upgrade_output.d/${file}`)
             .split("\n")
             .filter((line) => (isLog ? /\b(ERROR|FATAL|error|from TOC entry)\b/.test(line) : line))
             .slice(0, QUOTED_LINES)
             .join("; ");
     return last
-        .replace(files, (...found: [string, string, string?]) => `[${quoted(...found)}]`)
+        .replace(files, (...found: [string, string, string?]) => `[${excerptOf(...found)}]`)
         .replaceAll(/ fatal |\*failure\*|Failure, exiting|\s+/g, " ")
         .replaceAll(/ +/g, " ")
         .trim();

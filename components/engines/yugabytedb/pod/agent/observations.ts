@@ -9,7 +9,7 @@ import { CommandError } from "../../../../pod/runner";
 import { within } from "../../../../pod/wait";
 import { type AgentPart, BIN, MAJORITY } from "../plans";
 import { LATE_SECONDS, type Universe } from "../universe";
-import { SUPERUSER, ysql } from "../ysql";
+import { SUPERUSER, ysql } from "../sql";
 import { certificatesOf, hasCatalogue, LOST_DISK, tokenOnDisk } from "./start";
 
 /** How long a tool's good answer counts, in seconds, if the process and the masters' leader stay the same. */

@@ -5,7 +5,7 @@ import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { readText, writeShared } from "../../../../pod/shared-files";
 import { PATHS } from "../../../../pod/paths";
 import { YSQL_PORT } from "../plans";
-import { environmentOf, SUPERUSER, YSQLSH } from "../ysql";
+import { environmentOf, SUPERUSER, YSQLSH } from "../sql";
 
 const TOOLS = "/home/yugabyte/postgres/bin";
 

@@ -2,7 +2,7 @@
 
 import type { Job } from "../../../../pod/jobs/job";
 import type { KineJob } from "../../../../pod/jobs/verbs";
-import { type Session, SUPERUSER, ysql } from "../ysql";
+import { type Session, SUPERUSER, ysql } from "../sql";
 
 /** The password of the superuser in a new universe. */
 const FIRST_PASSWORD = "yugabyte";

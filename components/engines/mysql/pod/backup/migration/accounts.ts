@@ -2,7 +2,7 @@
 // The statements are built from the values in the grant tables: no statement of the old server runs with the right to grant.
 
 import { hash } from "node:crypto";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { type Session, tolerating } from "./session";
 
 /** The users of the server itself and of cloud providers. */
@@ -23,7 +23,8 @@ export function splitAccount(text: string): [user: string, host: string] {
     const at = text.lastIndexOf("@");
     return [text.slice(0, at), text.slice(at + 1)];
 }
-export const accountOf = (user: string, host: string): string => `${named(user)}@${named(host)}`;
+export const accountOf = (user: string, host: string): string =>
+    `${quoteName(user)}@${quoteName(host)}`;
 
 /** A database's name as a pattern that matches only that name. */
 export const onlyDatabase = (database: string): string => database.replaceAll(/[_%\\]/g, "\\$&");
@@ -108,7 +109,7 @@ function optionsOf(
 ) {
     const demands = Object.entries({ CIPHER: cipher, ISSUER: issuer, SUBJECT: subject })
         .filter(([, value]) => value !== "")
-        .map(([name, value]) => `${name} ${quoted(value!)}`);
+        .map(([name, value]) => `${name} ${quoteString(value!)}`);
     const [queries, updates, logins, sessions, lifetime, history, reuse, attempts, days] =
         numbers.map((text) => (text === "" ? undefined : Math.trunc(Number(text))));
     return [
@@ -143,7 +144,7 @@ export async function accountsOf(session: Session, application: string): Promise
 
 /** Also those that stay behind. */
 export async function allAccountsOf(session: Session, application: string): Promise<Accounts> {
-    const database = quoted(session.database);
+    const database = quoteString(session.database);
     const onDatabases = await session.rows(`SELECT user, host, ${HELD},
             IF(@@partial_revokes, db = ${database}, ${database} LIKE db) AS fits, db FROM mysql.db`);
     const accounts = new Map<string, Account>();
@@ -193,7 +194,7 @@ export async function allAccountsOf(session: Session, application: string): Prom
 
 /** The server keeps the rights on a table that was dropped. Those cannot be granted again. */
 async function addObjectRights(session: Session, accounts: Accounts): Promise<void> {
-    const database = quoted(session.database);
+    const database = quoteString(session.database);
     const exists = (view: string, condition: string) =>
         `db = ${database} AND EXISTS (SELECT 1 FROM information_schema.${view} o WHERE o.table_schema = ${database} AND ${condition})`;
     const isTable = "CAST(o.table_name AS BINARY) = CAST(p.table_name AS BINARY)";
@@ -208,7 +209,7 @@ async function addObjectRights(session: Session, accounts: Accounts): Promise<vo
         for (const [user, host, type, object, column, list] of rows) {
             const kind = ["FUNCTION", "PROCEDURE"].find((each) => each === type) ?? "TABLE";
             accounts.get(accountOf(user!, host!))?.rights.push({
-                object: `${kind} ${named(object!)}`,
+                object: `${kind} ${quoteName(object!)}`,
                 column: column!,
                 privileges: known(list!),
             });
@@ -259,7 +260,7 @@ function grantsOf({ rights }: Account): string[] {
     }
     return [...groups.values()].flatMap(({ object, column, privileges }) => {
         const held = known(privileges.join());
-        const list = held.map((name) => (column ? `${name} (${named(column)})` : name));
+        const list = held.map((name) => (column ? `${name} (${quoteName(column)})` : name));
         return held.length > 0 ? [`${list.join(", ")} ON ${object}`] : [];
     });
 }
@@ -289,7 +290,7 @@ export const propertiesOf = (account: Account): Record<string, string> => ({
 export async function createAccounts(target: Session, accounts: Accounts): Promise<void> {
     for (const [name, { plugin, secret, retained, options, isExpired }] of accounts) {
         const login = (hex: string) =>
-            `${name} IDENTIFIED WITH ${quoted(plugin)} ${hex && `AS 0x${hex}`}`;
+            `${name} IDENTIFIED WITH ${quoteString(plugin)} ${hex && `AS 0x${hex}`}`;
         await target.run(`DROP USER IF EXISTS ${name}`);
         if (retained) await target.run(`CREATE USER ${login(retained)}`);
         await target.run(
@@ -307,8 +308,8 @@ const MISSING = [1054, 1146, 1305];
 
 /** Grants the rights on all objects that exist. The comparison finds those that are left. */
 export async function grantRights(target: Session, accounts: Accounts): Promise<void> {
-    await target.run(`USE ${named(target.database)}`);
-    const all = ` ON ${named(onlyDatabase(target.database))}.*`;
+    await target.run(`USE ${quoteName(target.database)}`);
+    const all = ` ON ${quoteName(onlyDatabase(target.database))}.*`;
     for (const [name, account] of accounts) {
         const { roles, defaultRoles } = account;
         for (const right of grantsOf(account)) {

@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { APPLIER_USER } from "../../accounts";
-import { named } from "../servers";
+import { quoteName } from "../../sql";
 import { onlyDatabase } from "./accounts";
 import type { Login, Session } from "./session";
 
@@ -13,7 +13,7 @@ export const APPLIER = `${APPLIER_USER}@'%'`;
 export async function createApplier(admin: Session): Promise<void> {
     await admin.run(`CREATE USER ${APPLIER} PASSWORD EXPIRE NEVER ACCOUNT LOCK`);
     await admin.run(`GRANT REPLICATION_APPLIER, SET_ANY_DEFINER ON *.* TO ${APPLIER}`);
-    await admin.run(`GRANT ALL ON ${named(onlyDatabase(admin.database))}.* TO ${APPLIER}`);
+    await admin.run(`GRANT ALL ON ${quoteName(onlyDatabase(admin.database))}.* TO ${APPLIER}`);
 }
 
 /** Quorum's accounts without SYSTEM_USER. The old server may have accounts with the same names. */
@@ -25,7 +25,7 @@ export async function guardAccounts(admin: Session, isGuarded: boolean): Promise
         await admin.list(`SELECT user FROM mysql.user WHERE ${GUARDED} AND (user, host) ${isGuarded ? "NOT" : ""} IN
         (SELECT user, host FROM mysql.global_grants WHERE priv = 'SYSTEM_USER')`);
     const verb = isGuarded ? "GRANT SYSTEM_USER ON *.* TO" : "REVOKE SYSTEM_USER ON *.* FROM";
-    for (const user of users) await admin.run(`${verb} ${named(user)}@'%'`);
+    for (const user of users) await admin.run(`${verb} ${quoteName(user)}@'%'`);
 }
 
 /** Does some work in a session of the applier. The account is open only for this one login. */

@@ -5,7 +5,7 @@ import type { Source } from "../../../../../pod/backup/migration/source";
 import { type Clock, waitFor } from "../../../../../pod/wait";
 import { ORIGIN_AUTHORITY } from "../../agent/origin";
 import { lacksDeletedRow, LENIENTLY, STRICTLY } from "../deleted-twice";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { onlyDatabase } from "./accounts";
 import { APPLIER } from "./applier";
 import { numberOf, type Session, tolerating } from "./session";
@@ -51,22 +51,22 @@ async function startChannel(primary: Session, source: Source): Promise<void> {
     const { host, port, username, password, tls, database } = source;
     const authority = tls === "verify" || tls === "verify-ca" ? ORIGIN_AUTHORITY : "";
     // The filter sees the new names. So the old server's own database with the new name gets one that the filter leaves out.
-    const renamed = `(${named(database)}, ${named(primary.database)}), (${named(primary.database)}, \`not followed\`)`;
+    const renamed = `(${quoteName(database)}, ${quoteName(primary.database)}), (${quoteName(primary.database)}, \`not followed\`)`;
     const rewrite = database === primary.database ? "" : renamed;
     await removeChannel(primary);
     await setLimit(primary, LARGER);
-    await primary.run(`CHANGE REPLICATION SOURCE TO SOURCE_HOST=${quoted(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1,
+    await primary.run(`CHANGE REPLICATION SOURCE TO SOURCE_HOST=${quoteString(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1,
         SOURCE_SSL=${Number(tls !== "off")}, SOURCE_SSL_CA='${authority}', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(tls === "verify")},
         GET_SOURCE_PUBLIC_KEY=${Number(tls === "off")}, SOURCE_CONNECT_RETRY=2, SOURCE_RETRY_COUNT=0, SOURCE_HEARTBEAT_PERIOD=2,
         PRIVILEGE_CHECKS_USER=${APPLIER}, REQUIRE_ROW_FORMAT=1, REQUIRE_TABLE_PRIMARY_KEY_CHECK=OFF ${CHANNEL}`);
     // The rewrite does not change names in a statement. With the old name here, such a statement stops the applier, and is not lost.
     const tables = [...new Set([primary.database, database])].map((name) =>
-        quoted(`${onlyDatabase(name)}.%`),
+        quoteString(`${onlyDatabase(name)}.%`),
     );
     await primary.run(`CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE=(${tables.join()}),
         REPLICATE_REWRITE_DB=(${rewrite}) ${CHANNEL}`);
     await primary.run(
-        `START REPLICA USER=${quoted(username)} PASSWORD=${quoted(password)} ${CHANNEL}`,
+        `START REPLICA USER=${quoteString(username)} PASSWORD=${quoteString(password)} ${CHANNEL}`,
     );
 }
 
@@ -137,7 +137,7 @@ async function skipIfForeign(primary: Session, { number, gtid, statement }: Stop
     const isForeign = [...DENIED, ...UNKNOWN].includes(number) && statement !== undefined;
     if (!isForeign && number !== EMPTY_XA) return false;
     log(`the statement ${gtid} is skipped, because it is not for this cluster (error ${number})`);
-    await primary.run(`SET gtid_next=${quoted(gtid)}`);
+    await primary.run(`SET gtid_next=${quoteString(gtid)}`);
     for (const statement of ["BEGIN", "COMMIT", "SET gtid_next=AUTOMATIC"])
         await primary.run(statement);
     await primary.run(`START REPLICA SQL_THREAD ${CHANNEL}`);
@@ -164,7 +164,7 @@ function explain(stop: Stop, database: string): string {
     }
     return (
         `the new cluster cannot run the statement "${beginningOf(statement)}" (${said}). Run it there as root, in words that it accepts: ` +
-        `USE ${named(database)}; ALTER SCHEMA READ ONLY = 0; SET gtid_next='${gtid}'; <statement>; ` +
+        `USE ${quoteName(database)}; ALTER SCHEMA READ ONLY = 0; SET gtid_next='${gtid}'; <statement>; ` +
         `To skip it, write BEGIN; COMMIT in its place. To see all of it, run ${statement.query}`
     );
 }
@@ -197,7 +197,7 @@ async function passDeletion(clock: Clock, primary: Session, gtid: string): Promi
     log(`transaction ${gtid} deletes a row that is not here, and is applied again`);
     await primary.run(LENIENTLY);
     await primary.run(
-        `START REPLICA SQL_THREAD UNTIL SQL_AFTER_GTIDS = ${quoted(gtid)} ${CHANNEL}`,
+        `START REPLICA SQL_THREAD UNTIL SQL_AFTER_GTIDS = ${quoteString(gtid)} ${CHANNEL}`,
     );
     await waitFor(
         { seconds: DELETION_SECONDS, every: 0.05, clock },

@@ -1,13 +1,13 @@
 // The parts of a column's definition that SHOW CREATE TABLE and information_schema do not show exactly.
 
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { onlyTable, qualified } from "./rows";
 import { type Session, tolerating } from "./session";
 
 const columnsOf = (session: Session, condition: string) =>
     session.rows(`SELECT table_name, column_name, column_type FROM information_schema.columns
         JOIN information_schema.tables USING (table_schema, table_name)
-        WHERE table_schema = ${quoted(session.database)} AND table_type = 'BASE TABLE' AND ${condition}`);
+        WHERE table_schema = ${quoteString(session.database)} AND table_type = 'BASE TABLE' AND ${condition}`);
 
 /** The defaults of FLOAT columns. The server shows six digits of them. */
 export async function floatDefaultsOf(session: Session) {
@@ -19,7 +19,7 @@ export async function floatDefaultsOf(session: Session) {
     for (const [table, column] of columns) {
         // The derived table has the column's default, and has a row even if the table is empty.
         const value = await session.value(`SELECT CAST(DEFAULT(d.v) AS DOUBLE) FROM
-            (SELECT t.${named(column!)} AS v FROM (SELECT 1) AS one LEFT JOIN ${onlyTable(session, table!)} ON FALSE LIMIT 1) AS d`);
+            (SELECT t.${quoteName(column!)} AS v FROM (SELECT 1) AS one LEFT JOIN ${onlyTable(session, table!)} ON FALSE LIMIT 1) AS d`);
         defaults.push({ table: table!, column: column!, value });
     }
     return defaults;
@@ -31,7 +31,7 @@ export async function exactDefaultsOf(session: Session): Promise<Map<string, str
     for (const { table, column, value } of await floatDefaultsOf(session)) {
         clauses.set(table, [
             ...(clauses.get(table) ?? []),
-            `ALTER ${named(column)} SET DEFAULT ${quoted(value)}`,
+            `ALTER ${quoteName(column)} SET DEFAULT ${quoteString(value)}`,
         ]);
     }
     return clauses;
@@ -63,7 +63,7 @@ export async function emojiColumnsOf(session: Session): Promise<string[]> {
         };
         const isCreated = await session
             .run(
-                `CREATE TEMPORARY TABLE ${probe} (n INT PRIMARY KEY) SELECT 0 AS n, t.${named(column!)} AS v
+                `CREATE TEMPORARY TABLE ${probe} (n INT PRIMARY KEY) SELECT 0 AS n, t.${quoteName(column!)} AS v
                 FROM ${onlyTable(session, table!)} WHERE FALSE`,
             )
             .then(() => true, tolerating(DENIED));

@@ -9,7 +9,8 @@ import type { Description } from "../../../../../pod/backup/migration/link";
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
 import { withFirstStatements } from "../../accounts";
 import { opened } from "../recover";
-import { named, quoted, startServer } from "../servers";
+import { startServer } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { accountsOf, createAccounts, grantRights, onlyDatabase } from "./accounts";
 import { asApplier, createApplier } from "./applier";
 import { exactDefaultsOf } from "./columns";
@@ -53,7 +54,7 @@ export async function copy(
         refuseDifferences(source, { old: snapshot.description, new: arrived });
         // With a transaction that no log has, the other members copy this data even if the old server has no GTID yet.
         await admin.run(
-            `SET GLOBAL gtid_purged = ${quoted(`${randomUUID()}:1,${snapshot.gtids}`)}`,
+            `SET GLOBAL gtid_purged = ${quoteString(`${randomUUID()}:1,${snapshot.gtids}`)}`,
         );
         await createState(admin, source.authority);
         return opened(context, server);
@@ -86,7 +87,7 @@ async function definitionsOf(old: Session, application: string) {
         stopwords: await stopwordsOf(old),
         programs: (await programsOf(old)).map((program) => broughtAlong(program, application)),
         collation: await old.value(`SELECT default_collation_name FROM information_schema.schemata
-            WHERE schema_name = ${quoted(old.database)}`),
+            WHERE schema_name = ${quoteString(old.database)}`),
     };
 }
 
@@ -127,8 +128,8 @@ async function load(
 ): Promise<void> {
     const { tables, creations, defaults, stopwords, accounts, programs, collation } = snapshot;
     const { database } = admin;
-    await applier.run(`CREATE DATABASE ${named(database)} COLLATE ${quoted(collation)}`);
-    await applier.run(`USE ${named(database)}`);
+    await applier.run(`CREATE DATABASE ${quoteName(database)} COLLATE ${quoteString(collation)}`);
+    await applier.run(`USE ${quoteName(database)}`);
     await applier.run("SET foreign_key_checks=OFF");
     for (const [table, creation] of creations) {
         const isEnabled = stopwords.get(table)?.isEnabled ?? "DEFAULT";
@@ -139,13 +140,15 @@ async function load(
             );
         });
         const clauses = defaults.get(table);
-        if (clauses) await applier.run(`ALTER TABLE ${named(table)} ${clauses.join()}`);
+        if (clauses) await applier.run(`ALTER TABLE ${quoteName(table)} ${clauses.join()}`);
     }
     // The application's user gets its password when the data is renewed.
     await admin.run(
-        `CREATE USER ${named(database)}@'%' IDENTIFIED BY RANDOM PASSWORD PASSWORD EXPIRE NEVER`,
+        `CREATE USER ${quoteName(database)}@'%' IDENTIFIED BY RANDOM PASSWORD PASSWORD EXPIRE NEVER`,
     );
-    await admin.run(`GRANT ALL ON ${named(onlyDatabase(database))}.* TO ${named(database)}@'%'`);
+    await admin.run(
+        `GRANT ALL ON ${quoteName(onlyDatabase(database))}.* TO ${quoteName(database)}@'%'`,
+    );
     await createAccounts(admin, accounts);
     const grant = () => grantRights(admin, accounts);
     await grant();
@@ -154,12 +157,12 @@ async function load(
     for (const [table, columns] of tables) {
         const zone = snapshot.zoned.includes(table) ? snapshot.zone : UTC;
         await applier
-            .run(`SET time_zone=${quoted(zone)}`)
+            .run(`SET time_zone=${quoteString(zone)}`)
             .then(() => copyRows(reader, applier, table, columns))
             .catch((error: unknown) => {
                 throw new Error(`table ${table} cannot be copied: ${messageOf(error)}`);
             });
     }
-    await applier.run(`SET time_zone=${quoted(UTC)}`);
+    await applier.run(`SET time_zone=${quoteString(UTC)}`);
     await createPrograms(applier, programs.filter(isTrigger), grant);
 }

@@ -2,7 +2,7 @@
 
 import type { Description } from "../../../../../pod/backup/migration/link";
 import { FULLTEXT } from "../../stored";
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import * as accounts from "./accounts";
 import { floatDefaultsOf } from "./columns";
 import { parsersOf } from "./fulltext";
@@ -127,7 +127,7 @@ async function tableEntries(session: Session): Promise<Entry[]> {
         const query = `SELECT CONCAT(${title}), ${Object.values(properties).join()} FROM information_schema.${from}`;
         const names = Object.keys(properties);
         for (const [key, ...values] of await session.rows(
-            query.replace("$", () => quoted(session.database)),
+            query.replace("$", () => quoteString(session.database)),
         )) {
             const found = names.map((name, at) => {
                 const value = modern(withCharacters(values[at]!));
@@ -194,6 +194,6 @@ export async function describeSettings(session: Session): Promise<Description> {
 export async function countersOf(session: Session): Promise<Map<string, string>> {
     const rows = await session.rows(`SELECT table_name, GREATEST(IFNULL(auto_increment, 1), 1)
         FROM information_schema.tables JOIN information_schema.columns USING (table_schema, table_name)
-        WHERE table_schema = ${quoted(session.database)} AND table_type = 'BASE TABLE' AND extra LIKE '%auto_increment%'`);
+        WHERE table_schema = ${quoteString(session.database)} AND table_type = 'BASE TABLE' AND extra LIKE '%auto_increment%'`);
     return new Map(rows.map(([table, next]) => [table!, BigInt(next!).toString()]));
 }

@@ -2,7 +2,7 @@
 // replication still writes to it. Other databases of the server are not affected.
 
 import type { Clock } from "../../../../../pod/wait";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { APPLIER_USER } from "../../accounts";
 import { onlyTable } from "./rows";
 import { numberOf, type Session, tolerating } from "./session";
@@ -20,18 +20,18 @@ const CANNOT_KILL = [1094, 1095, 1227];
 const SECONDS = { grace: 0.5, all: 3 };
 
 export const alteration = ({ database }: Pick<Session, "database">, isClosed: boolean): string =>
-    `ALTER SCHEMA ${named(database)} READ ONLY = ${Number(isClosed)}`;
+    `ALTER SCHEMA ${quoteName(database)} READ ONLY = ${Number(isClosed)}`;
 
 export const isClosed = async (session: Session): Promise<boolean> =>
     (
         await session.value(`SELECT options FROM information_schema.schemata_extensions
-            WHERE schema_name = ${quoted(session.database)}`)
+            WHERE schema_name = ${quoteString(session.database)}`)
     ).includes("READ ONLY=1");
 
 /** The ids of the sessions that hold locks in the database. */
 const lockHolders = (session: Session): Promise<string[]> =>
     session.list(`SELECT processlist_id FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
-        WHERE object_schema = ${quoted(session.database)} AND lock_status = 'GRANTED'`);
+        WHERE object_schema = ${quoteString(session.database)} AND lock_status = 'GRANTED'`);
 
 /** The ids of the sessions that use the database and have a transaction. All that use it, if the server cannot list its transactions. */
 async function mayHoldLocks(session: Session): Promise<string[]> {
@@ -107,7 +107,7 @@ export async function setClosed(
 /** Whether the server refuses a write. It checks that when it opens a table for writing, so the attempt needs no row. */
 export async function refusesWrites(session: Session): Promise<boolean> {
     const table = await session.value(`SELECT table_name FROM information_schema.tables
-        WHERE table_schema = ${quoted(session.database)} AND table_type = 'BASE TABLE' LIMIT 1`);
+        WHERE table_schema = ${quoteString(session.database)} AND table_type = 'BASE TABLE' LIMIT 1`);
     if (table === "") return isClosed(session);
     const writing = session.run(
         `SELECT 1 FROM ${onlyTable(session, table)} WHERE FALSE FOR UPDATE`,

@@ -4,13 +4,13 @@ import { isDeepStrictEqual } from "node:util";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { about } from "../../../../../pod/backup/migration/source";
 import { FULLTEXT } from "../../stored";
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import { qualified } from "./rows";
 import { type Session, tolerating } from "./session";
 
 const fulltextTablesOf = (session: Session): Promise<string[]> =>
     session.list(`SELECT DISTINCT table_name FROM information_schema.statistics
-        WHERE table_schema = ${quoted(session.database)} AND index_type = 'FULLTEXT'`);
+        WHERE table_schema = ${quoteString(session.database)} AND index_type = 'FULLTEXT'`);
 
 /** The stopwords that the session had which built a table's FULLTEXT indexes. No definition shows them, and the binary log lacks them. */
 export interface Stopwords {
@@ -29,7 +29,7 @@ export async function stopwordsOf(session: Session): Promise<Map<string, Stopwor
     if (tables.length === 0) return found;
     const show = (path: string) =>
         session
-            .run(`SET GLOBAL innodb_ft_aux_table = ${path === "" ? "NULL" : quoted(path)}`)
+            .run(`SET GLOBAL innodb_ft_aux_table = ${path === "" ? "NULL" : quoteString(path)}`)
             .then(() => true, tolerating(...REFUSED));
     const previous = await session.value("SELECT IFNULL(@@global.innodb_ft_aux_table, '')");
     // InnoDB encodes the name of a table, and not that of the table's own tablespace.
@@ -42,7 +42,7 @@ export async function stopwordsOf(session: Session): Promise<Map<string, Stopwor
         if (path === undefined || !(await show(path))) continue;
         const rows =
             await session.rows(`SELECT \`key\`, value FROM information_schema.innodb_ft_config
-            WHERE @@global.innodb_ft_aux_table = ${quoted(path)}`);
+            WHERE @@global.innodb_ft_aux_table = ${quoteString(path)}`);
         const values = new Map(rows.map(([key, value]) => [key!, value!]));
         if (!values.has("use_stopword")) continue;
         const isEnabled = values.get("use_stopword") === "1";

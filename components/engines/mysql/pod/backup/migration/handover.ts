@@ -3,7 +3,7 @@
 import { log } from "../../../../../pod/log";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { canName, eventAlterations } from "../../agent/events";
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import { APPLIER, guardAccounts } from "./applier";
 import { SESSION, type Session } from "./session";
 import { ORIGIN, setStage } from "./state";
@@ -13,13 +13,13 @@ const DISABLED = "quorum.disabled_events";
 
 /** Decides the cutover, in one transaction with all that the rest needs of the old server. */
 export async function decide({ old, new: primary }: Both<Session>): Promise<void> {
-    const database = quoted(primary.database);
+    const database = quoteString(primary.database);
     const disabled = await old.list(`SELECT event_name FROM information_schema.events
-        WHERE event_schema = ${quoted(old.database)} AND status <> 'ENABLED'`);
+        WHERE event_schema = ${quoteString(old.database)} AND status <> 'ENABLED'`);
     await primary.run("BEGIN");
     await primary.run(`DELETE FROM ${DISABLED} WHERE event_schema = ${database}`);
     for (const name of disabled)
-        await primary.run(`INSERT INTO ${DISABLED} VALUES (${database}, ${quoted(name)})`);
+        await primary.run(`INSERT INTO ${DISABLED} VALUES (${database}, ${quoteString(name)})`);
     await setStage(primary, "finishing");
     await primary.run("COMMIT");
 }
@@ -38,7 +38,7 @@ async function alterEvents(primary: Session): Promise<void> {
     const rows =
         await primary.rows(`SELECT event_schema, event_name, definer, character_set_client, collation_connection,
         (event_schema, event_name) IN (SELECT * FROM ${DISABLED})
-        FROM information_schema.events WHERE event_schema = ${quoted(primary.database)} AND status <> 'ENABLED'`);
+        FROM information_schema.events WHERE event_schema = ${quoteString(primary.database)} AND status <> 'ENABLED'`);
     for (const [schema, name, definer, charset, collation, isDisabled] of rows) {
         const event = {
             schema: schema!,

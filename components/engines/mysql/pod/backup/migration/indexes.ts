@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { log } from "../../../../../pod/log";
 import type { Both } from "../../../../../pod/backup/migration/link";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import type { Session } from "./session";
 
 export type Alteration = readonly [table: string, clauses: readonly string[]];
@@ -17,7 +17,7 @@ async function indexesOf(session: Session): Promise<Map<string, Indexes>> {
     const rows =
         await session.rows(`SELECT table_name, index_name, MIN(non_unique), CONCAT(MIN(index_type),
         GROUP_CONCAT(JSON_ARRAY(column_name, sub_part) ORDER BY seq_in_index))
-        FROM information_schema.statistics WHERE table_schema = ${quoted(session.database)} GROUP BY 1, 2 ORDER BY 1, 2`);
+        FROM information_schema.statistics WHERE table_schema = ${quoteString(session.database)} GROUP BY 1, 2 ORDER BY 1, 2`);
     const tables = new Map<string, Indexes>();
     for (const [table, name, nonUnique, columns] of rows) {
         if (!tables.has(table!)) tables.set(table!, new Map());
@@ -36,13 +36,13 @@ function clausesFor(theirs: Indexes, ours: Indexes): string[] {
         const twin = [...extra].find((each) => isSame(name, each));
         if (twin === undefined) return [];
         extra.delete(twin);
-        clauses.push(`RENAME INDEX ${named(twin)} TO ${named(name)}`);
+        clauses.push(`RENAME INDEX ${quoteName(twin)} TO ${quoteName(name)}`);
     }
     for (const name of extra) {
         const { columns, isUnique } = ours.get(name)!;
         const isReplaced = [...theirs.values()].some((other) => other.columns.startsWith(columns));
         if (isUnique || !isReplaced) return [];
-        clauses.push(`DROP INDEX ${named(name)}`);
+        clauses.push(`DROP INDEX ${quoteName(name)}`);
     }
     return clauses;
 }

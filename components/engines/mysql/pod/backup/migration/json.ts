@@ -1,6 +1,8 @@
 // JSON values that their text does not give back. MySQL's JSON has decimals, dates and binary strings, which its text shows as plain
 // numbers and strings. And its parser may change the last digit of a double. Pure.
 
+import { hexString } from "../../sql";
+
 /**
  * Selects the places of such types in a JSON value, as in `m2:DECIMAL,e5:DATE`: the second member of an object, the fifth element of an
  * array. The server counts the children of one container after the other, parents first.
@@ -44,7 +46,6 @@ function containersOf(text: string): Node[] {
     return all;
 }
 
-const literal = (text: string): string => `_utf8mb4 x'${Buffer.from(text).toString("hex")}'`;
 const stringOf = (token: string): string => JSON.parse(token) as string;
 
 /** The binary strings that SQL can create in JSON again: those that came from VARBINARY. */
@@ -53,18 +54,21 @@ const VARBINARY = "base64:type15:";
 function expressionOf({ token, children, type }: Node): string {
     if (token === "[") return `JSON_ARRAY(${children.map(expressionOf).join()})`;
     if (token === "{") {
-        const members = children.map((each) => [literal(stringOf(each.key!)), expressionOf(each)]);
+        const members = children.map((each) => [
+            hexString(stringOf(each.key!)),
+            expressionOf(each),
+        ]);
         return `JSON_OBJECT(${members.join()})`;
     }
     if (type === "DECIMAL") {
         const [whole, fraction = ""] = token.replace("-", "").split(".") as [string, string?];
         const digits = Math.min(65, whole.length + fraction.length);
-        return `CAST(${literal(token)} AS DECIMAL(${digits},${fraction.length}))`;
+        return `CAST(${hexString(token)} AS DECIMAL(${digits},${fraction.length}))`;
     }
-    if (type === "DATE") return `CAST(${literal(stringOf(token))} AS DATE)`;
-    if (type === "TIME") return `CAST(${literal(stringOf(token))} AS TIME(6))`;
+    if (type === "DATE") return `CAST(${hexString(stringOf(token))} AS DATE)`;
+    if (type === "TIME") return `CAST(${hexString(stringOf(token))} AS TIME(6))`;
     if (type === "DATETIME" || type === "TIMESTAMP") {
-        return `CAST(${literal(stringOf(token))} AS DATETIME(6))`;
+        return `CAST(${hexString(stringOf(token))} AS DATETIME(6))`;
     }
     if (type === "BLOB" && stringOf(token).startsWith(VARBINARY)) {
         const hex = Buffer.from(stringOf(token).slice(VARBINARY.length), "base64").toString("hex");
@@ -75,7 +79,7 @@ function expressionOf({ token, children, type }: Node): string {
             `a JSON value contains a ${type}, which SQL cannot write again. Make it a string: UPDATE ... SET j = CAST(CAST(j AS CHAR) AS JSON)`,
         );
     if (/^-?\d+(\.\d+)?e[+-]?\d+$/.test(token)) return token;
-    return /^-?\d+\.\d+$/.test(token) ? `${token}e0` : `CAST(${literal(token)} AS JSON)`;
+    return /^-?\d+\.\d+$/.test(token) ? `${token}e0` : `CAST(${hexString(token)} AS JSON)`;
 }
 
 /** The parser is exact for a double of up to 15 digits without an exponent. */
@@ -83,7 +87,7 @@ const LONG_NUMBER = /(^|[[ ])-?([\d.]{16}|[\d.]+e)/;
 
 /** The SQL expression of a JSON value, from its text and from what {@link typesIn} has selected. */
 export function jsonExpression(text: string, types: string): string {
-    if (types === "" && !LONG_NUMBER.test(text)) return literal(text);
+    if (types === "" && !LONG_NUMBER.test(text)) return hexString(text);
     const containers = containersOf(text);
     const typeAt = new Map(types.split(",").map((each) => each.split(":") as [string, string]));
     for (const [mark, bracket] of Object.entries({ m: "{", e: "[" })) {

@@ -12,7 +12,7 @@ import type {
 import type { Source } from "../../../../../pod/backup/migration/source";
 import type { Clock } from "../../../../../pod/wait";
 import { parseTransactions } from "../../transactions";
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import { asApplier, guardAccounts } from "./applier";
 import { carryAccounts, carryPrograms } from "./carrying";
 import { removeChannel, removeChannels, stopChannel, tendChannel } from "./channel";
@@ -145,7 +145,7 @@ export class MysqlLink implements Link {
         );
         const servers = await this.sessions.both();
         const running = await servers.new.list(`SELECT event_name FROM information_schema.events
-            WHERE event_schema = ${quoted(this.database)} AND status = 'ENABLED'`);
+            WHERE event_schema = ${quoteString(this.database)} AND status = 'ENABLED'`);
         for (const name of running)
             both.new.set(`event ${name}: state`, "enabled before the cutover");
         return { ...both, notes: await notesOf(servers, this.largestRows) };
@@ -157,7 +157,7 @@ export class MysqlLink implements Link {
         await this.statements?.read();
         const old = await this.sessions.with("old");
         const sizes = await old.rows(`SELECT table_name, data_length FROM information_schema.tables
-            WHERE table_schema = ${quoted(old.database)} AND table_type = 'BASE TABLE'`);
+            WHERE table_schema = ${quoteString(old.database)} AND table_type = 'BASE TABLE'`);
         this.columns = columns.old;
         const layoutOf = (side: Side, name: string) => JSON.stringify(columns[side].get(name));
         return sizes

@@ -4,7 +4,8 @@ import type { Both } from "../../../../../pod/backup/migration/link";
 import { about, type Source } from "../../../../../pod/backup/migration/source";
 import { hasRoom } from "../../../../../pod/backup/room";
 import type { Clock } from "../../../../../pod/wait";
-import { named, quoted, seriesOf } from "../servers";
+import { seriesOf } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import {
     type Account,
     accountOf,
@@ -84,9 +85,12 @@ async function accessObstacles({ old }: Both<Session>): Promise<Found> {
             `the user lacks privileges: GRANT ${missing.join(", ")} ON ${scopes[0]!}.*`
         );
     };
-    const missing = [lacking(ON_SERVER, ["*"]), lacking(ON_DATABASE, [named(old.database), "*"])];
+    const missing = [
+        lacking(ON_SERVER, ["*"]),
+        lacking(ON_DATABASE, [quoteName(old.database), "*"]),
+    ];
     if (missing.some(Boolean)) return missing;
-    const exists = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoted(old.database)}`;
+    const exists = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoteString(old.database)}`;
     return [
         (await old.value(exists)) === "" &&
             `it has no database ${old.database}: set quorum:origin.server.database to the one that is brought along`,
@@ -132,7 +136,7 @@ async function serverObstacles({ old, new: own }: Both<Session>, source: Source)
 async function nameObstacles({ old, new: own }: Both<Session>): Promise<Found> {
     const remedy = `choose another quorum:database, and name ${old.database} in quorum:origin.server.database`;
     const accounts = [...(await allAccountsOf(old, own.database))];
-    const namesake = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoted(own.database)} AND schema_name <> ${quoted(old.database)}`;
+    const namesake = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoteString(own.database)} AND schema_name <> ${quoteString(old.database)}`;
     return [
         // The channel cannot leave out a statement that names that database.
         (await old.value(namesake)) !== "" &&
@@ -150,7 +154,7 @@ async function nameObstacles({ old, new: own }: Both<Session>): Promise<Found> {
 const HASH = "\\b(md5|sha1?)`?\\s*\\(";
 
 async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> {
-    const database = quoted(old.database);
+    const database = quoteString(old.database);
     const tables = `FROM information_schema.tables WHERE table_schema = ${database} AND table_type = 'BASE TABLE'`;
     const withKey =
         await old.list(`SELECT table_name FROM information_schema.statistics WHERE table_schema = ${database}
@@ -214,7 +218,7 @@ async function tableObstacles({ old, new: own }: Both<Session>): Promise<Found> 
 
 /** The foreign keys whose columns in the parent are not those of a unique index. */
 async function looseKeysOf(old: Session): Promise<string[]> {
-    const database = quoted(old.database);
+    const database = quoteString(old.database);
     const unique =
         await old.list(`SELECT LOWER(CONCAT(table_name, '/', GROUP_CONCAT(column_name ORDER BY seq_in_index)))
         FROM information_schema.statistics WHERE table_schema = ${database} AND non_unique = 0 GROUP BY table_name, index_name`);
@@ -239,7 +243,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
     const objects = [
         ...programs.map(({ name }) => name),
         ...(await old.list(
-            `SELECT table_name FROM information_schema.tables WHERE table_schema = ${quoted(old.database)}`,
+            `SELECT table_name FROM information_schema.tables WHERE table_schema = ${quoteString(old.database)}`,
         )),
     ];
     const qualified = (database: string, names: readonly string[]) =>
@@ -250,7 +254,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
             ? []
             : await old.rows(`SELECT * FROM (SELECT table_schema AS place, table_name FROM information_schema.tables
             UNION SELECT routine_schema, routine_name FROM information_schema.routines) AS objects
-        WHERE place NOT IN (${quoted(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
+        WHERE place NOT IN (${quoteString(old.database)}, 'mysql', 'sys', 'information_schema', 'performance_schema')`);
     const reaching = others.flatMap(([schema, table]) =>
         using(qualified(schema!, [table!]), triggers),
     );
@@ -269,7 +273,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
         ),
         about(
             await old.list(`SELECT DISTINCT view_name FROM information_schema.view_table_usage
-                WHERE view_schema = ${quoted(old.database)} AND table_schema NOT IN (view_schema, 'information_schema')`),
+                WHERE view_schema = ${quoteString(old.database)} AND table_schema NOT IN (view_schema, 'information_schema')`),
             (names) => `the views ${names} read another database, which stays there: drop them`,
         ),
         about(
@@ -292,7 +296,7 @@ async function programObstacles({ old, new: own }: Both<Session>): Promise<Found
 export async function spaceObstacle(clock: Clock, old: Session, dataFolder: string) {
     const bytes =
         await old.value(`SELECT SUM(data_length + index_length) FROM information_schema.tables
-        WHERE table_schema = ${quoted(old.database)}`);
+        WHERE table_schema = ${quoteString(old.database)}`);
     return (
         !(await hasRoom(clock, dataFolder, Number(bytes))) &&
         "the database is larger than the disk: raise quorum:storage.size"

@@ -1,7 +1,7 @@
 // Stored programs and views: routines, views, triggers and events. Each runs with the rights of its definer.
 
 import { messageOf } from "../../../../../pod/log";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { accountOf, splitAccount, staysBehind } from "./accounts";
 import { numberOf, SESSION, type Session } from "./session";
 
@@ -42,7 +42,7 @@ const STATE = new RegExp(
 
 /** Lists the programs in an order in which they can be created, except that views may use one another. */
 export async function namesOf(session: Session) {
-    const database = quoted(session.database);
+    const database = quoteString(session.database);
     const queries = [
         `routine_type, routine_name, definer, '' FROM information_schema.routines WHERE routine_schema = ${database}`,
         `'VIEW', table_name, definer, '' FROM information_schema.views WHERE table_schema = ${database}`,
@@ -65,12 +65,12 @@ export async function programsOf(
     wanted: (program: Pick<Program, "kind" | "name" | "definer">) => boolean = () => true,
 ): Promise<Program[]> {
     // The text of a view then names its tables without their database.
-    await session.run(`USE ${named(session.database)}`);
+    await session.run(`USE ${quoteName(session.database)}`);
     const programs: Program[] = [];
     for (const program of (await namesOf(session)).filter(wanted)) {
         const { kind, name } = program;
         const [row] = await session
-            .bytes(`SHOW CREATE ${kind} ${named(name)}`)
+            .bytes(`SHOW CREATE ${kind} ${quoteName(name)}`)
             .catch((error: unknown) => {
                 if (numberOf(error) === 0) throw error;
                 throw new Error(
@@ -88,7 +88,7 @@ export async function programsOf(
         const head = HEAD.exec(statement!);
         if (!head) throw new Error(`${titleOf(program)} cannot be read: GRANT SELECT ON *.*`);
         // A view names a function with its database, if its author did.
-        const own = `${Buffer.from(named(session.database)).toString("latin1")}.`;
+        const own = `${Buffer.from(quoteName(session.database)).toString("latin1")}.`;
         const call = new RegExp(`(${NAME}\\.)(?=${NAME}\\()`, "g");
         // The body keeps its semicolon if another statement has followed it in one request.
         const rest = statement!.slice(head[0].length).replace(/[; \t\r\n]+$/, "");
@@ -150,14 +150,16 @@ async function create(session: Session, program: Program): Promise<void> {
     const { collation_database: wanted, ...variables } = program.variables;
     const verb = kind === "VIEW" ? "CREATE OR REPLACE" : "CREATE";
     const head = `${verb} ${algorithm}DEFINER=${accountOf(...splitAccount(definer))} `;
-    const settings = Object.entries(variables).map(([key, value]) => `${key}=${quoted(value)}`);
+    const settings = Object.entries(variables).map(
+        ([key, value]) => `${key}=${quoteString(value)}`,
+    );
     // A program's variables keep the collation that the database had at its creation.
     const present = await session.value("SELECT @@collation_database");
     const collate = async (collation = present) => {
         if (wanted === undefined || wanted === present) return;
-        await session.run(`ALTER SCHEMA COLLATE ${quoted(collation)}`);
+        await session.run(`ALTER SCHEMA COLLATE ${quoteString(collation)}`);
     };
-    if (kind !== "VIEW") await session.run(`DROP ${kind} IF EXISTS ${named(name)}`);
+    if (kind !== "VIEW") await session.run(`DROP ${kind} IF EXISTS ${quoteName(name)}`);
     await collate(wanted);
     try {
         await session.run(`SET ${settings.join()}`);
@@ -178,7 +180,7 @@ export async function createPrograms(
     programs: readonly Program[],
     grant: () => Promise<void>,
 ): Promise<void> {
-    await session.run(`USE ${named(session.database)}`);
+    await session.run(`USE ${quoteName(session.database)}`);
     for (let left = programs; left.length > 0;) {
         const failed = new Map<Program, unknown>();
         for (const program of left) {

@@ -1,7 +1,7 @@
 // The rows of a table as exact values: their copy, and their checksum. The queries give the same answers on MySQL 8.0 to 9.7.
 
 import { Checksum } from "../../../../../pod/backup/migration/checksum";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import { jsonExpression, typesIn } from "./json";
 import type { Bytes, Session } from "./session";
 
@@ -17,7 +17,7 @@ export async function tablesOf(session: Session): Promise<Map<string, Column[]>>
     const rows =
         await session.rows(`SELECT table_name, column_name, data_type, generation_expression
         FROM information_schema.columns JOIN information_schema.tables USING (table_schema, table_name)
-        WHERE table_schema = ${quoted(session.database)} AND table_type = 'BASE TABLE' ORDER BY table_name, ordinal_position`);
+        WHERE table_schema = ${quoteString(session.database)} AND table_type = 'BASE TABLE' ORDER BY table_name, ordinal_position`);
     const tables = new Map<string, Column[]>();
     for (const [table, name, type, generation] of rows) {
         if (!tables.has(table!)) tables.set(table!, []);
@@ -31,7 +31,7 @@ export async function tablesOf(session: Session): Promise<Map<string, Column[]>>
 }
 
 export const qualified = ({ database }: Session, name: string): string =>
-    `${named(database)}.${named(name)}`;
+    `${quoteName(database)}.${quoteName(name)}`;
 
 /**
  * Names a table in a query. The server refuses an index hint for a view. So the owner cannot put a view in the table's place, whose
@@ -46,7 +46,7 @@ const isNumbered = ({ type }: Column) => ["bit", "enum", "set"].includes(type);
 
 /** The expressions that together give the value of a column. */
 function partsOf(column: Column): string[] {
-    const name = `t.${named(column.name)}`;
+    const name = `t.${quoteName(column.name)}`;
     if (isFloating(column)) return [`CAST(${name} AS DOUBLE)`];
     if (isNumbered(column)) return [`CAST(${name} AS UNSIGNED)`];
     return column.type === "json" ? [name, typesIn(name)] : [name];
@@ -68,7 +68,7 @@ const BATCH = 1 << 20;
 
 export async function copyRows(from: Session, to: Session, table: string, all: readonly Column[]) {
     const columns = all.filter(({ isGenerated }) => !isGenerated);
-    const insert = `INSERT INTO ${qualified(to, table)} (${columns.map(({ name }) => named(name)).join()}) VALUES `;
+    const insert = `INSERT INTO ${qualified(to, table)} (${columns.map(({ name }) => quoteName(name)).join()}) VALUES `;
     let [batch, length, writing] = [[] as string[], 0, Promise.resolve()];
     // The next rows are read while these are written.
     const flush = async () => {
@@ -97,7 +97,7 @@ const isLarge = ({ type }: Column) => /blob|text|json|geom|point|line|polygon/.t
 
 /** Texts of a column that no other value has: NULL is not '', and the length ends a value. */
 function encodingsOf(column: Column): string[] {
-    const name = `t.${named(column.name)}`;
+    const name = `t.${quoteName(column.name)}`;
     // A checksum has the name of an ENUM's value too, because the schema shows some characters as "?".
     const parts = ["enum", "set"].includes(column.type) ? [name] : [];
     return [...parts, ...partsOf(column)].map((part) => {
@@ -121,7 +121,7 @@ export async function summaryOf(session: Session, table: string, columns: readon
     const hashed = columns.filter((column) => !isFloating(column)).flatMap(encodingsOf);
     const sizes = columns.filter(isLarge).map(({ name, type }) => {
         const size = type === "json" ? "JSON_STORAGE_SIZE" : "LENGTH";
-        return `IFNULL(${size}(t.${named(name)}), 0)`;
+        return `IFNULL(${size}(t.${quoteName(name)}), 0)`;
     });
     const parts = [
         ["0", ...sizes].join("+"),

@@ -4,7 +4,7 @@ import type { Connection, ConnectionOptions } from "mysql2";
 import { connect, type Socket } from "node:net";
 import type { Cluster } from "../../../../../pod/backup/cluster";
 import type { Source } from "../../../../../pod/backup/migration/source";
-import { driverOn } from "../../driver";
+import { DriverConnection, errorNumber } from "../../sql";
 
 /** A value as the server has it, without any conversion. */
 export type Bytes = Buffer | null;
@@ -25,8 +25,7 @@ export const SESSION = `SET NAMES utf8mb4, character_set_results=binary, session
     /*!80030 , show_gipk_in_create_table_and_information_schema=ON */`;
 
 /** The number of an error that a server has sent; 0 for any other error. */
-export const numberOf = (error: unknown): number =>
-    Math.max(0, (error as { errno?: number }).errno ?? 0);
+export const numberOf = (error: unknown): number => errorNumber(error) ?? 0;
 
 /** Handles the errors with these numbers, and passes all others on. */
 export const tolerating =
@@ -40,23 +39,17 @@ export const tolerating =
 const bytewise = (text: string | Buffer): string => Buffer.from(text).toString("latin1");
 
 /** It sends one statement at a time, reads no local file, and never sends its password by the clear-text plugin. */
-export class Session {
-    private readonly driver: Connection;
-    private readonly waiting = new Set<(error: Error) => void>();
-    private ended: Error | undefined;
-
+export class Session extends DriverConnection {
     private constructor(
-        private readonly socket: Socket,
+        socket: Socket,
         options: ConnectionOptions,
         /** The application's database on this server. */
         public readonly database: string,
     ) {
-        this.driver = driverOn(socket, {
+        super(socket, {
             ...{ ...options, user: bytewise(options.user!) },
             ...{ charset: "BINARY", rowsAsArray: true, flags: ["-LOCAL_FILES"] },
         });
-        this.driver.on("error", (error: Error) => this.end(error));
-        socket.on("close", () => setImmediate(() => this.end()));
     }
 
     /** `first` is the session's first statement. */
@@ -90,35 +83,25 @@ export class Session {
         take: (row: Bytes[]) => unknown,
         seconds = Infinity,
     ): Promise<void> {
-        return new Promise((resolve, reject) => {
-            if (this.ended) throw this.ended;
-            const late = () => this.end(new Error(`a server has no answer after ${seconds} s`));
-            const timer = seconds === Infinity ? undefined : setTimeout(late, seconds * 1000);
-            const settle = (error?: Error) => {
-                clearTimeout(timer);
-                this.waiting.delete(settle);
-                if (error) reject(error);
-                else resolve();
-            };
-            this.waiting.add(settle);
-            this.driver
+        return this.send(seconds, (driver, settle) => {
+            driver
                 .query({ sql: bytewise(statement), typeCast: false })
                 .on("error", (error) => {
                     error.message = Buffer.from(error.message, "latin1").toString();
                     settle(error);
                 })
-                .on("result", (row: unknown) => Array.isArray(row) && this.pass(row, take))
-                .on("end", () => settle());
+                .on("result", (row: unknown) => Array.isArray(row) && this.pass(driver, row, take))
+                .on("end", () => settle(null));
         });
     }
 
-    private pass(row: unknown[], take: (row: Bytes[]) => unknown): void {
+    private pass(driver: Connection, row: unknown[], take: (row: Bytes[]) => unknown): void {
         try {
             const taking = take(row as Bytes[]);
             if (!(taking instanceof Promise)) return;
-            this.driver.pause();
+            driver.pause();
             taking.then(
-                () => this.driver.resume(),
+                () => driver.resume(),
                 (error: unknown) => this.end(error as Error),
             );
         } catch (error) {
@@ -151,17 +134,10 @@ export class Session {
         return (await this.rows(query, seconds))[0]?.[0] ?? "";
     }
 
-    /** Logs out. A server logs a connection that just ends as aborted. */
-    public close(): void {
-        if (this.ended || this.waiting.size > 0) this.end();
-        else this.driver.end(() => undefined);
-        setTimeout(() => this.end(), 1000).unref();
-    }
-
-    public end(reason = new Error("a server has closed the connection")): void {
-        this.ended ??= reason;
-        this.socket.destroy();
-        for (const settle of this.waiting) settle(this.ended);
+    /** A logout would wait for the statement that runs. */
+    public override close(): void {
+        if (this.isBusy) this.end();
+        else super.close();
     }
 }
 

@@ -1,6 +1,6 @@
 // Snapshots of a known commit.
 
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import { qualified } from "./rows";
 import { type Session, tolerating } from "./session";
 
@@ -16,7 +16,7 @@ export const executedBy = async (session: Session): Promise<string> =>
 /** Waits until a server has committed these transactions. False when the time is up. */
 export async function hasReached(session: Session, gtids: string, seconds: number) {
     // With a limit of 0 the server would wait for ever.
-    const wait = `WAIT_FOR_EXECUTED_GTID_SET(${quoted(gtids)}, ${Math.max(seconds, 0.01).toFixed(2)})`;
+    const wait = `WAIT_FOR_EXECUTED_GTID_SET(${quoteString(gtids)}, ${Math.max(seconds, 0.01).toFixed(2)})`;
     return (await session.value(`SELECT ${wait}`, seconds + 30)) === "0";
 }
 

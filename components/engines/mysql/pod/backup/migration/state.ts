@@ -1,7 +1,7 @@
 // What the new cluster remembers of its migration, in one row. The table exists from the copy to the end of the cutover. As long as it
 // exists, the agents enable no scheduled event, and each writes the old server's CA into a file (../../agent/origin.ts).
 
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import { type Session, tolerating } from "./session";
 
 export const ORIGIN = "quorum.origin";
@@ -14,7 +14,7 @@ export async function createState(admin: Session, authority = ""): Promise<void>
     await admin.run(
         `CREATE TABLE ${ORIGIN} (id INT PRIMARY KEY, stage VARCHAR(16) NOT NULL, authority MEDIUMTEXT NOT NULL)`,
     );
-    await admin.run(`INSERT INTO ${ORIGIN} VALUES (1, 'following', ${quoted(authority)})`);
+    await admin.run(`INSERT INTO ${ORIGIN} VALUES (1, 'following', ${quoteString(authority)})`);
 }
 
 const NO_SUCH_TABLE = 1146;
@@ -31,4 +31,4 @@ export const setStage = (admin: Session, stage: Stage): Promise<void> =>
 
 /** An update that changes nothing writes nothing into the binary log. */
 export const setAuthority = (admin: Session, authority = ""): Promise<void> =>
-    admin.run(`UPDATE ${ORIGIN} SET authority = ${quoted(authority)}`);
+    admin.run(`UPDATE ${ORIGIN} SET authority = ${quoteString(authority)}`);

@@ -2,7 +2,7 @@
 // database, or has an unquoted name that the new release reserves. The follower runs such a statement in other words.
 
 import type { Both } from "../../../../../pod/backup/migration/link";
-import { named, quoted } from "../servers";
+import { quoteName, quoteString } from "../../sql";
 import type { Session } from "./session";
 
 export interface Statement {
@@ -28,7 +28,7 @@ export async function statementOf(primary: Session, gtid: string): Promise<State
     let isNext = false;
     for (;;) {
         const show = (from: string, limit: number) =>
-            `SHOW RELAYLOG EVENTS IN ${quoted(file)} FROM ${from} LIMIT ${limit} FOR CHANNEL 'origin'`;
+            `SHOW RELAYLOG EVENTS IN ${quoteString(file)} FROM ${from} LIMIT ${limit} FOR CHANNEL 'origin'`;
         const events = (await primary.bytes(show(position, PAGE))).map((event) =>
             event.map((value) => value?.toString("latin1") ?? ""),
         );
@@ -89,15 +89,15 @@ export async function translate(statement: Statement, servers: Both<Session>) {
     const reserved = new Set(await reservedBy(servers.new));
     for (const word of await reservedBy(servers.old)) reserved.delete(word);
     const [from, to] = [servers.old.database, servers.new.database];
-    const oldNames = from === to ? [] : [from, named(from)].map(asBytes);
+    const oldNames = from === to ? [] : [from, quoteName(from)].map(asBytes);
     const { text } = statement;
     const translated = text.replaceAll(TOKEN, (token, at: number) => {
         const isDatabase =
             oldNames.includes(token) &&
             text[at - 1] !== "." &&
             /^\s*\./.test(text.slice(at + token.length));
-        if (isDatabase) return asBytes(named(to));
-        return reserved.has(token.toUpperCase()) ? named(token) : token;
+        if (isDatabase) return asBytes(quoteName(to));
+        return reserved.has(token.toUpperCase()) ? quoteName(token) : token;
     });
     if (translated === text) return undefined;
     if (AMBIGUOUS.test(text)) {
@@ -105,10 +105,11 @@ export async function translate(statement: Statement, servers: Both<Session>) {
     }
     /** Runs it in a session of the applier, in the place of the old server's transaction. */
     return async (applier: Session): Promise<void> => {
-        if (statement.database === asBytes(named(from))) await applier.run(`USE ${named(to)}`);
+        if (statement.database === asBytes(quoteName(from)))
+            await applier.run(`USE ${quoteName(to)}`);
         // The log does not show the settings of the statement's session. The old server has checked the foreign keys, if it was asked to.
         await applier.run(
-            `SET sql_mode=DEFAULT, time_zone=DEFAULT, foreign_key_checks=OFF, gtid_next=${quoted(statement.gtid)}`,
+            `SET sql_mode=DEFAULT, time_zone=DEFAULT, foreign_key_checks=OFF, gtid_next=${quoteString(statement.gtid)}`,
         );
         await applier.run(Buffer.from(translated, "latin1"), Infinity);
     };

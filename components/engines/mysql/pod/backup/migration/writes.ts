@@ -1,7 +1,8 @@
 // Finds writes to a database in a server's binary log. The database's owner can open a read-only database, write, and close it again.
 
 import { formatTransactions, includes, lacking, parseTransactions } from "../../transactions";
-import { quoted, seriesOf } from "../servers";
+import { seriesOf } from "../servers";
+import { quoteString } from "../../sql";
 import type { Session } from "./session";
 import { executedBy } from "./snapshot";
 
@@ -60,7 +61,7 @@ export async function readLog(
     const files = await session.list("SHOW BINARY LOGS");
     for (const file of files.slice(Math.max(0, files.indexOf(start.file)))) {
         const from = file === start.file ? `FROM ${start.position}` : "";
-        await session.each(`SHOW BINLOG EVENTS IN ${quoted(file)} ${from}`, (row) =>
+        await session.each(`SHOW BINLOG EVENTS IN ${quoteString(file)} ${from}`, (row) =>
             take(row[2]!.toString(), row[5]?.toString() ?? "", `${file}:${row[1]!.toString()}`),
         );
     }

@@ -4,7 +4,7 @@
 // The server does not find such an entry again, and then calls the index corrupt.
 
 import { about } from "../../../../../pod/backup/migration/source";
-import { quoted } from "../servers";
+import { quoteString } from "../../sql";
 import type { Session } from "./session";
 
 export const UTC = "+00:00";
@@ -30,7 +30,7 @@ const plain = (text: string): string => text.replaceAll(/[^\0-\x7f]+/g, "?").toL
 export async function dependentsOf(
     session: Session,
 ): Promise<Record<"tables" | "indexes", string[]>> {
-    const database = quoted(session.database);
+    const database = quoteString(session.database);
     const [tables, indexes] = [new Set<string>(), new Set<string>()];
     const nameOf = (table: string, quotedColumn: string) => table + plain(quotedColumn);
     const all = await session.rows(
@@ -51,9 +51,9 @@ export async function dependentsOf(
     };
     // A generated column can use only those generated columns that precede it.
     const columns =
-        await session.rows(`SELECT table_name, column_name, data_type IN (${TIMES.map(quoted).join()}), generation_expression,
+        await session.rows(`SELECT table_name, column_name, data_type IN (${TIMES.map(quoteString).join()}), generation_expression,
         extra LIKE '%VIRTUAL GENERATED%' FROM information_schema.columns WHERE table_schema = ${database}
-        AND (generation_expression <> '' OR data_type IN (${TIMES.map(quoted).join()})) ORDER BY generation_expression <> '', ordinal_position`);
+        AND (generation_expression <> '' OR data_type IN (${TIMES.map(quoteString).join()})) ORDER BY generation_expression <> '', ordinal_position`);
     const virtual = new Set<string>();
     for (const [table, column, isTime, expression, isVirtual] of columns) {
         if (isTime === "0" && !depends(table!, expression!)) continue;

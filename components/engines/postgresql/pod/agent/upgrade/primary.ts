@@ -7,7 +7,7 @@ import { without } from "../../../../../pod/record";
 import { CommandError } from "../../../../../pod/runner";
 import { waitFor } from "../../../../../pod/wait";
 import { ARCHIVE_SLOT } from "../../backup/slot";
-import { named } from "../../session";
+import { quoteName } from "../../sql";
 import { MARK, readOwners } from "../../upgrade/afterwards";
 import { refuseObstacles } from "../../upgrade/obstacles";
 import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
@@ -176,7 +176,7 @@ const FIRST_WRITE = ["SET synchronous_commit = remote_apply", MARK.create];
 async function confirm(attempt: Attempt, before: Before, seconds: number): Promise<void> {
     const { context, next, sockets, confirming } = attempt;
     const tools = await attempt.tools();
-    const names = confirming.map((member) => named(podOf(member))).join();
+    const names = confirming.map((member) => quoteName(podOf(member))).join();
     await attempt.startServer(tools, next, {
         listen_addresses: "*",
         hba_file: tools.file("pg_hba.conf", ACCESS),

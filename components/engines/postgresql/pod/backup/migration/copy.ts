@@ -21,7 +21,8 @@ import { relations, storedTables } from "./relations";
 import { AUTHORITY_FILE, createSlot, dropPublication, dropSlot, subscribing } from "./replication";
 import { completionOf, creationOf, newName, planRoles, type Role, rolesOf } from "./roles";
 import type { Property } from "./schema";
-import { type Address, named, Session } from "./session";
+import { type Address, Session } from "./session";
+import { quoteName } from "../../sql";
 import { copyBehaviour, copyStored, missingValues } from "./settings";
 import { addEntries, createState, GUARDING_UNTIL_CUTOVER, PAIRS } from "./state";
 
@@ -126,7 +127,7 @@ function prepare(
             (error: unknown) => (outside = messageOf(error)),
         );
         const creation = await target
-            .run(`CREATE DATABASE ${named(database)} ${await old.value(DATABASE_OPTIONS)}`)
+            .run(`CREATE DATABASE ${quoteName(database)} ${await old.value(DATABASE_OPTIONS)}`)
             .then(
                 () => copyBehaviour(old, target, database),
                 (error: unknown) => [
@@ -202,8 +203,8 @@ async function copyDatabaseRights(
     roles: readonly Role[],
 ) {
     const [database, owner] = [
-        named(name),
-        named(roles.find(({ ownsDatabase }) => ownsDatabase)!.name),
+        quoteName(name),
+        quoteName(roles.find(({ ownsDatabase }) => ownsDatabase)!.name),
     ];
     const rights = await old.rows<{
         privilege: string;
@@ -220,7 +221,7 @@ async function copyDatabaseRights(
     );
     const grants = rights.map(
         ({ privilege, grantee, isGrantable }) =>
-            `GRANT ${privilege} ON DATABASE ${database} TO ${grantee === null ? "PUBLIC" : named(grantee)} ${isGrantable ? "WITH GRANT OPTION" : ""};`,
+            `GRANT ${privilege} ON DATABASE ${database} TO ${grantee === null ? "PUBLIC" : quoteName(grantee)} ${isGrantable ? "WITH GRANT OPTION" : ""};`,
     );
     await target.run(`ALTER DATABASE ${database} OWNER TO ${owner}; ALTER DATABASE ${database} CONNECTION LIMIT ${Number(limit)};
         COMMENT ON DATABASE ${database} IS ${comment}; REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);

@@ -24,7 +24,8 @@ import { DEFINERS, GUARDING, LENDS_RIGHTS, TemporaryGrants, UNGUARDING } from ".
 import { FOLLOWER } from "../../accounts";
 import { isSuperuser, type Role } from "./roles";
 import { copyTable } from "./rows";
-import { type Address, AS_CLIENTS, codeOf, loginOptions, named, Session } from "./session";
+import { type Address, AS_CLIENTS, codeOf, loginOptions, Session } from "./session";
+import { quoteName } from "../../sql";
 import { revokeServerRights } from "./system-rights";
 
 /** The superuser of the private server during the load. Its usual name belongs to a role of the old server until then. */
@@ -168,7 +169,8 @@ async function dumpDefinitions({ runner, source, old, snapshot, file }: Load) {
     const names = await old.rows<{ schema: string; name: string }>(
         `SELECT (SELECT nspname FROM pg_namespace WHERE oid = relnamespace) AS schema, relname AS name FROM ${OWN_RELATIONS} AND relkind = 'r'`,
     );
-    const pattern = (name: string) => named(name).replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
+    const pattern = (name: string) =>
+        quoteName(name).replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
     const filter = names.map(
         ({ schema, name }) => `exclude table_data ${pattern(schema)}.${pattern(name)}\n`,
     );

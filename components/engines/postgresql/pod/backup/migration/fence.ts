@@ -4,7 +4,8 @@
 import { about } from "../../../../../pod/backup/migration/source";
 import { type Clock, waitFor } from "../../../../../pod/wait";
 import { SUBSCRIPTION } from "./replication";
-import { type Address, codeOf, named, Session } from "./session";
+import { type Address, codeOf, Session } from "./session";
+import { quoteName } from "../../sql";
 
 /** How long sessions may take to end, in seconds. */
 const PATIENCE = 5;
@@ -23,7 +24,7 @@ const VERSION =
     "SELECT concat_ws(' ', xmin, datallowconn) FROM pg_database WHERE datname = current_database()";
 
 export const opening = (database: string): string =>
-    `ALTER DATABASE ${named(database)} ALLOW_CONNECTIONS true`;
+    `ALTER DATABASE ${quoteName(database)} ALLOW_CONNECTIONS true`;
 
 /** `outside` is a session in another database of the same server. */
 export async function open(outside: Session, database: string): Promise<void> {
@@ -62,7 +63,7 @@ export class Fence {
         slot = "",
     ): Promise<Fence> {
         await outside.run(
-            `SET LOCAL lock_timeout = '${PATIENCE}s'; ALTER DATABASE ${named(address.database)} ALLOW_CONNECTIONS false`,
+            `SET LOCAL lock_timeout = '${PATIENCE}s'; ALTER DATABASE ${quoteName(address.database)} ALLOW_CONNECTIONS false`,
         );
         const fence = new Fence(inside, address.host, await inside.value(VERSION), slot);
         let starting = await inside.column<number>(STARTING);

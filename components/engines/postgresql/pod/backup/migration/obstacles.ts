@@ -16,7 +16,8 @@ import {
     WITHOUT_IDENTITY,
 } from "./relations";
 import { isOwn, newName } from "./roles";
-import { named, type Session } from "./session";
+import type { Session } from "./session";
+import { quoteName } from "../../sql";
 import { hiddenSettings } from "./settings";
 
 const LEAST_MAJOR = 14;
@@ -174,7 +175,7 @@ export async function firstObstacles(
     for (const name of await old.column("SELECT extname FROM pg_extension")) {
         await target
             .run(
-                `BEGIN; SET LOCAL search_path = public; CREATE EXTENSION IF NOT EXISTS ${named(name)} CASCADE`,
+                `BEGIN; SET LOCAL search_path = public; CREATE EXTENSION IF NOT EXISTS ${quoteName(name)} CASCADE`,
             )
             .catch((error: unknown) => unusable.push(`${name} (${messageOf(error)})`));
         await target.run("ROLLBACK");

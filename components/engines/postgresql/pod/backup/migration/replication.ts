@@ -5,7 +5,8 @@ import { log, Refused } from "../../../../../pod/log";
 import type { Source } from "../../../../../pod/backup/migration/source";
 import { type Clock, waitFor } from "../../../../../pod/wait";
 import { FOLLOWER } from "../../accounts";
-import { connectionString, literal, named, Session } from "./session";
+import { connectionString, Session } from "./session";
+import { quoteName, quoteString } from "../../sql";
 
 export const SUBSCRIPTION = FOLLOWER;
 
@@ -31,7 +32,9 @@ export async function renewLogin(primary: Session, source: Source): Promise<void
     await primary.run(
         `SET log_min_error_statement = panic; ${TRACKING.map((name) => `SET ${name} = off`).join("; ")}`,
     );
-    await primary.run(`ALTER SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${literal(loginOf(source))}`);
+    await primary.run(
+        `ALTER SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${quoteString(loginOf(source))}`,
+    );
 }
 
 /**
@@ -39,7 +42,7 @@ export async function renewLogin(primary: Session, source: Source): Promise<void
  * superuser. It writes each table as that table's owner, who cannot become another role meanwhile.
  */
 export const subscribing = (source: Source): string => `
-    CREATE SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${literal(loginOf(source))} PUBLICATION ${source.label}
+    CREATE SUBSCRIPTION ${SUBSCRIPTION} CONNECTION ${quoteString(loginOf(source))} PUBLICATION ${source.label}
         WITH (create_slot = false, slot_name = '${source.label}', copy_data = false, synchronous_commit = 'on', streaming = off);
     ALTER SUBSCRIPTION ${SUBSCRIPTION} OWNER TO ${FOLLOWER}; ALTER ROLE ${FOLLOWER} LOGIN`;
 
@@ -67,7 +70,7 @@ export async function dropSlot(clock: Clock, session: Session, source: Source): 
 }
 
 export const dropPublication = (old: Session, { label }: Source): Promise<void> =>
-    old.run(`DROP PUBLICATION IF EXISTS ${named(label)}`);
+    old.run(`DROP PUBLICATION IF EXISTS ${quoteName(label)}`);
 
 /** How long the creation of the slot may wait for open transactions, and the time between two reports of that. In seconds. */
 const SLOT = { patience: 300, report: 10 };
@@ -86,7 +89,7 @@ export async function createSlot(clock: Clock, old: Session, source: Source): Pr
             const slot = await Promise.race([creation, clock.sleep(SLOT.report)]);
             if (slot) {
                 await old.run(
-                    `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(slot.snapshot_name)}`,
+                    `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${quoteString(slot.snapshot_name)}`,
                 );
                 return await old.value("SELECT pg_export_snapshot()");
             }

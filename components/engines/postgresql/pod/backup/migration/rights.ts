@@ -3,7 +3,8 @@
 import { respelled } from "./keywords";
 import { FOLLOWER } from "../../accounts";
 import { isSuperuser, type Role } from "./roles";
-import { codeOf, named, type Session } from "./session";
+import { codeOf, type Session } from "./session";
+import { quoteName } from "../../sql";
 
 const GUARD = `${FOLLOWER}_guard`;
 
@@ -72,7 +73,7 @@ export class TemporaryGrants {
     public async begin(database: string): Promise<void> {
         for (const [{ name }, role] of this.owners) {
             await this.superuser.run(
-                `CREATE ROLE ${role}; GRANT ${role} TO ${named(name)} WITH INHERIT true; GRANT CREATE ON DATABASE ${named(database)} TO ${role}`,
+                `CREATE ROLE ${role}; GRANT ${role} TO ${quoteName(name)} WITH INHERIT true; GRANT CREATE ON DATABASE ${quoteName(database)} TO ${role}`,
             );
         }
     }
@@ -82,7 +83,7 @@ export class TemporaryGrants {
         for (const [owner, role] of this.owners) {
             const rights = await this.old.column(
                 NEEDED[section],
-                named(owner.name),
+                quoteName(owner.name),
                 isSuperuser(owner),
             );
             // Only an extension creates its own schema.

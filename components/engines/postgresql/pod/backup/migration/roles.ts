@@ -2,7 +2,8 @@
 
 import { about } from "../../../../../pod/backup/migration/source";
 import { isTemporary } from "./relations";
-import { literal, named, type Session } from "./session";
+import type { Session } from "./session";
+import { quoteName, quoteString } from "../../sql";
 
 /** The roles that Quorum creates. A role of the old server with such a name gets another one. */
 export const isOwn = (name: string): boolean =>
@@ -116,12 +117,12 @@ export const creationOf = (roles: readonly Role[]): string =>
     [
         ...roles.map(
             ({ name, attributes }) =>
-                `CREATE ROLE ${named(name)} LOGIN ${attributes.includes("BYPASSRLS") ? "BYPASSRLS" : ""}`,
+                `CREATE ROLE ${quoteName(name)} LOGIN ${attributes.includes("BYPASSRLS") ? "BYPASSRLS" : ""}`,
         ),
         ...roles.flatMap(({ name, memberOf }) =>
             Object.entries(memberOf).map(
                 ([role, options]) =>
-                    `GRANT ${named(role)} TO ${named(name)} WITH ${optionsOf(options)}`,
+                    `GRANT ${quoteName(role)} TO ${quoteName(name)} WITH ${optionsOf(options)}`,
             ),
         ),
     ].join(";\n");
@@ -130,11 +131,11 @@ export const creationOf = (roles: readonly Role[]): string =>
 export const completionOf = (roles: readonly Role[]): string =>
     roles
         .flatMap(({ name, attributes, limits, verifier }) => [
-            `ALTER ROLE ${named(name)} ${attributes.includes("LOGIN") ? "" : "NOLOGIN"} ${attributes.join(" ")} ${limits}
-                PASSWORD ${verifier === null ? "NULL" : literal(verifier)}`,
+            `ALTER ROLE ${quoteName(name)} ${attributes.includes("LOGIN") ? "" : "NOLOGIN"} ${attributes.join(" ")} ${limits}
+                PASSWORD ${verifier === null ? "NULL" : quoteString(verifier)}`,
             ...(newName(name) === name
                 ? []
-                : [`ALTER ROLE ${named(name)} RENAME TO ${named(newName(name))}`]),
+                : [`ALTER ROLE ${quoteName(name)} RENAME TO ${quoteName(newName(name))}`]),
         ])
         .join(";\n");
 

@@ -3,7 +3,8 @@
 import { Checksum } from "../../../../../pod/backup/migration/checksum";
 import type { Both, Description } from "../../../../../pod/backup/migration/link";
 import { relations, type StoredTable, withColumns } from "./relations";
-import { AS_CLIENTS, codeOf, literal, type Session } from "./session";
+import { AS_CLIENTS, codeOf, type Session } from "./session";
+import { quoteString } from "../../sql";
 
 /**
  * Types whose binary form is the same on every server. That of others has OIDs, or the sign of a NaN. A table with those is read as text,
@@ -90,7 +91,7 @@ async function sequencesOf(session: Session) {
             .splice(0, BATCH)
             .map(
                 (name) =>
-                    `SELECT ${literal(name)} AS name, last_value AS last, is_called AS "isCalled" FROM ${name}`,
+                    `SELECT ${quoteString(name)} AS name, last_value AS last, is_called AS "isCalled" FROM ${name}`,
             );
         found.push(...(await session.rows<(typeof found)[number]>(queries.join(" UNION ALL "))));
     }

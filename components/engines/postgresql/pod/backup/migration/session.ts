@@ -5,12 +5,11 @@
 // planner calls the IMMUTABLE functions of its indexes. COPY reads a table without a plan.
 
 import { pipeline } from "node:stream/promises";
-import pg from "pg";
+import type pg from "pg";
 import { from as copyFrom, to as copyTo } from "pg-copy-streams";
 import type { Source } from "../../../../../pod/backup/migration/source";
 import type { Runner } from "../../../../../pod/runner";
-
-export const { escapeIdentifier: named, escapeLiteral: literal } = pg;
+import { copyRows, logOut, newClient, quoteParameter } from "../../sql";
 
 export interface Address extends Pick<
     Source,
@@ -70,19 +69,16 @@ export class Session {
             rejectUnauthorized: tls !== "required",
             ...(tls === "verify-ca" && { checkServerIdentity: () => undefined }),
         };
-        const client = new pg.Client({
+        const client = newClient({
             ...{ host, port, database, user: username, password, ssl, ...more },
             ...(!address.isPlain && {
                 options: START_OPTIONS + (identity ? " -c event_triggers=off" : ""),
             }),
-            application_name: "quorum",
             enableChannelBinding: true,
             connectionTimeoutMillis: 10_000,
             keepAlive: true,
             keepAliveInitialDelayMillis: 10_000,
         });
-        // The next statement reports a lost connection.
-        client.on("error", () => undefined);
         const session = new Session(client);
         if (authority === undefined) session.refuseClearText();
         try {
@@ -127,17 +123,9 @@ export class Session {
         return (await this.client.query<Row>(text)).rows[0]!;
     }
 
-    /** Runs COPY ... TO STDOUT. The server sends each row in a message of its own. */
+    /** Runs COPY ... TO STDOUT. */
     public eachRow(statement: string, use: (row: Buffer) => void): Promise<void> {
-        return new Promise((resolve, reject) => {
-            const query = Object.assign(new pg.Query(statement), {
-                handleCopyData: ({ chunk }: { chunk: Buffer }) => use(chunk),
-            });
-            this.client
-                .query(query)
-                .on("end", () => resolve())
-                .on("error", reject);
-        });
+        return copyRows(this.client, statement, use);
     }
 
     /** Copies a table, with its list of columns, into the same table of another session. `check` ends before that one gets a row. */
@@ -160,7 +148,7 @@ export class Session {
     }
 
     public end(): void {
-        this.client.end().catch(() => undefined);
+        logOut(this.client);
     }
 
     /** A server that was not verified must not get the password itself. */
@@ -199,9 +187,7 @@ export function connectionString(
         require_auth: authority === undefined ? "!password" : undefined,
     };
     return Object.entries(parameters)
-        .flatMap(([name, value]) =>
-            value === undefined ? [] : `${name}='${value.replaceAll(/['\\]/g, "\\$&")}'`,
-        )
+        .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${quoteParameter(value)}`))
         .join(" ");
 }
 

@@ -6,7 +6,8 @@ import type { Both } from "../../../../../pod/backup/migration/link";
 import { about } from "../../../../../pod/backup/migration/source";
 import { isOwn, newName } from "./roles";
 import type { Property } from "./schema";
-import { named, type Session } from "./session";
+import type { Session } from "./session";
+import { quoteName } from "../../sql";
 
 /** The settings by which one statement gives different results on two servers. */
 const BEHAVIOUR = [
@@ -98,7 +99,9 @@ export async function copyBehaviour(
         if (own.get(name) === value) continue;
         await target
             .rows("SELECT set_config($1, $2, false)", name, value)
-            .then(() => target.run(`ALTER DATABASE ${named(database)} SET ${name} FROM CURRENT`))
+            .then(() =>
+                target.run(`ALTER DATABASE ${quoteName(database)} SET ${name} FROM CURRENT`),
+            )
             .catch((error: unknown) =>
                 obstacles.push(
                     `quorum:image cannot have its ${name} (${messageOf(error)}): change it for the old database, or name another image`,

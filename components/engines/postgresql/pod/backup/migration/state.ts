@@ -5,7 +5,8 @@ import { TEMPORARY_LOGIN } from "./temporary-login";
 import { TRACKING } from "./replication";
 import { FOLLOWER } from "../../accounts";
 import { HELD_BACK, newName, READ_ALL, type Role } from "./roles";
-import { named, type Session } from "./session";
+import type { Session } from "./session";
+import { quoteName } from "../../sql";
 
 /** The hashes of printed texts that count as equal (description.ts). */
 export const PAIRS = `public.${FOLLOWER}_pairs`;
@@ -109,8 +110,8 @@ export async function createState(
 ): Promise<void> {
     await superuser.run(`CREATE ROLE ${FOLLOWER} LOGIN IN ROLE ${READ_ALL}, pg_signal_backend;
         ${SETTINGS.map((setting) => `ALTER ROLE ${FOLLOWER} SET ${setting};`).join(" ")}
-        GRANT ${owners.map(named).join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum;
-        GRANT CONNECT ON DATABASE ${named(database)} TO quorum; GRANT SET ON PARAMETER ${PARAMETERS} TO quorum;
+        GRANT ${owners.map(quoteName).join()} TO ${FOLLOWER} WITH ADMIN OPTION; GRANT ${FOLLOWER} TO quorum;
+        GRANT CONNECT ON DATABASE ${quoteName(database)} TO quorum; GRANT SET ON PARAMETER ${PARAMETERS} TO quorum;
         ${TABLES.map((table) => `CREATE TABLE ${table} (name text PRIMARY KEY);`).join(" ")}
         ${ENDING}; REVOKE ALL ON FUNCTION ${END} FROM PUBLIC;
         GRANT ALL ON ${TABLES.join()} TO quorum; GRANT ALL ON FUNCTION ${END} TO quorum`);

@@ -5,7 +5,8 @@ import { Refused } from "../../../../../pod/log";
 import type { UsersJob } from "../../../../../pod/jobs/verbs";
 import { ADMIN } from "../../accounts";
 import { runEach } from "../../network";
-import { named, type Session } from "../../session";
+import type { Session } from "../../session";
+import { quoteName } from "../../sql";
 import { createClosed, opening } from "../new-database";
 import { roleOf } from "./roles";
 
@@ -58,14 +59,14 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
     const owner = roleOf(pod, name, "owner");
     for (const role of roles) {
         const found = await session.rows("SELECT oid FROM pg_roles WHERE rolname = $1", role);
-        if (found.length === 0) await session.rows(`CREATE ROLE ${named(role)}`);
+        if (found.length === 0) await session.rows(`CREATE ROLE ${quoteName(role)}`);
     }
     const [found] = await session.rows<{
         owner: string;
         isOfSuperuser: boolean;
         isPublic: boolean;
     }>(DATABASE, name);
-    const database = `DATABASE ${named(name)}`;
+    const database = `DATABASE ${quoteName(name)}`;
     if (!found) {
         await job.step(`create database ${name}`);
         await createClosed(session, name, owner);
@@ -73,10 +74,10 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
         if (!found.isOfSuperuser) {
             throw new Refused(
                 `database ${name} exists, and belongs to ${found.owner}. Take it out of quorum:databases, or run this in it as the superuser ` +
-                    `(it also hands over other databases of that role): REASSIGN OWNED BY ${named(found.owner)} TO ${named(owner)}`,
+                    `(it also hands over other databases of that role): REASSIGN OWNED BY ${quoteName(found.owner)} TO ${quoteName(owner)}`,
             );
         }
-        await session.rows(`ALTER ${database} OWNER TO ${named(owner)}`);
+        await session.rows(`ALTER ${database} OWNER TO ${quoteName(owner)}`);
     }
     // By default everybody may connect, and create temporary tables. Accounts that people have created keep both, unless the database is new.
     const own = ["replication", "rewind", "kine", pod.cluster.database];
@@ -87,7 +88,7 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
               ...job.plan.users.map((user) => user.name),
           ])
         : [];
-    const [reading, ...writing] = [...roles, ...others.map((other) => other.name)].map(named);
+    const [reading, ...writing] = [...roles, ...others.map((other) => other.name)].map(quoteName);
     // A temporary table can take the place of a real one in the owner's functions, so the access `read` has none.
     await session.rows(`GRANT CONNECT ON ${database} TO ${reading!}, ${ADMIN};
         GRANT CONNECT, TEMPORARY ON ${database} TO ${writing.join(", ")};
@@ -115,25 +116,25 @@ export async function grantPrivileges(job: UsersJob, session: Session, name: str
     if (owned) {
         throw new Refused(
             `user ${owned.owner} owns ${owned.name} in database ${name}, so it can do more than its access allows. Give it the access owner, or ` +
-                `check its functions and run this in that database as the superuser: REASSIGN OWNED BY ${named(owned.owner)} TO ${named(creators[0]!)}`,
+                `check its functions and run this in that database as the superuser: REASSIGN OWNED BY ${quoteName(owned.owner)} TO ${quoteName(creators[0]!)}`,
         );
     }
     for (const level of ["read", "write"] as const) {
-        const role = named(roleOf(pod, name, level));
+        const role = quoteName(roleOf(pod, name, level));
         for (const kind of KINDS) {
             const privileges = PRIVILEGES[level][kind];
             const grant = `GRANT ${privileges.join(", ")} ON`;
             const lacking = () =>
                 session.rows<{ owner: string; names: string }>(LACKING, kind, role, privileges);
             await session.rows(
-                `ALTER DEFAULT PRIVILEGES FOR ROLE ${creators.map(named).join(", ")} ${grant} ${kind}S TO ${role}`,
+                `ALTER DEFAULT PRIVILEGES FOR ROLE ${creators.map(quoteName).join(", ")} ${grant} ${kind}S TO ${role}`,
             );
             // As their owner, because a name may lead to somebody else's table by now. GRANT runs none of the owner's code.
             await runEach(
                 session,
                 (await lacking()).map(
                     ({ owner, names }) =>
-                        `SET LOCAL ROLE ${named(owner)}; ${grant} ${kind} ${names} TO ${role}`,
+                        `SET LOCAL ROLE ${quoteName(owner)}; ${grant} ${kind} ${names} TO ${role}`,
                 ),
             );
             const [left] = await lacking();

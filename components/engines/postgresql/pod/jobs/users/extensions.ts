@@ -8,7 +8,8 @@ import { Refused } from "../../../../../pod/log";
 import type { Database } from "../../../../../pod/plans";
 import type { Job } from "../../../../../pod/jobs/job";
 import { runEach } from "../../network";
-import { named, type Session } from "../../session";
+import type { Session } from "../../session";
+import { quoteName } from "../../sql";
 
 const SCHEMA = "extensions";
 
@@ -48,7 +49,7 @@ export async function createExtensions(job: Job, session: Session, database: Dat
         const schema = extension.schema ?? SCHEMA;
         // CREATE SCHEMA IF NOT EXISTS refuses the name pg_catalog.
         if (!(await hasSchema(session, schema)))
-            await session.rows(`CREATE SCHEMA ${named(schema)}`);
+            await session.rows(`CREATE SCHEMA ${quoteName(schema)}`);
         const searched = await session.rows<{ name: string; isSafe: boolean }>(
             SCHEMAS,
             schema,
@@ -60,13 +61,13 @@ export async function createExtensions(job: Job, session: Session, database: Dat
             : { name: schema };
         if (unsafe && !extension.trusted) {
             throw new Refused(
-                `extension ${name} needs the schema ${named(unsafe.name)} of database ${database.name}, where its owner could have put code that ` +
+                `extension ${name} needs the schema ${quoteName(unsafe.name)} of database ${database.name}, where its owner could have put code that ` +
                     `would run as the superuser. If you trust the owner, run this with quorum sql --admin in that database, and then pulumi up again: ` +
-                    `CREATE EXTENSION ${named(name)} CASCADE`,
+                    `CREATE EXTENSION ${quoteName(name)} CASCADE`,
             );
         }
         await job.step(`create extension ${name} in database ${database.name}`);
-        await session.rows(`CREATE EXTENSION ${named(name)} SCHEMA ${named(schema)}`);
+        await session.rows(`CREATE EXTENSION ${quoteName(name)} SCHEMA ${quoteName(schema)}`);
         created.set(name, extension);
     };
 
@@ -74,14 +75,15 @@ export async function createExtensions(job: Job, session: Session, database: Dat
     const hadSchema = await hasSchema(session, SCHEMA);
     for (const name of database.extensions) await create(name);
     for (const [name, { relocatable }] of [...created].reverse()) {
-        if (relocatable) await tryTo(session, `ALTER EXTENSION ${named(name)} SET SCHEMA public`);
+        if (relocatable)
+            await tryTo(session, `ALTER EXTENSION ${quoteName(name)} SET SCHEMA public`);
     }
     // The schema can be dropped only if it is empty.
     if (!hadSchema && !(await tryTo(session, `DROP SCHEMA IF EXISTS ${SCHEMA}`))) {
         await session.rows(`GRANT USAGE ON SCHEMA ${SCHEMA} TO PUBLIC`);
         if ((await session.rows(HAS_PATH)).length === 0) {
             await session.rows(
-                `ALTER DATABASE ${named(database.name)} SET search_path = "$user", public, ${SCHEMA}`,
+                `ALTER DATABASE ${quoteName(database.name)} SET search_path = "$user", public, ${SCHEMA}`,
             );
         }
     }

@@ -1,6 +1,7 @@
 // The statements that take a user's rights away. PostgreSQL has DROP OWNED for that, but it also drops the user's tables and row policies.
 
-import { named, type Session } from "../../session";
+import type { Session } from "../../session";
+import { quoteName } from "../../sql";
 
 /** Memberships, the right to connect, and the role with which its sessions begin. */
 const OF_SERVER = `SELECT format('REVOKE %s FROM %s GRANTED BY %s CASCADE', roleid::regrole, member::regrole, grantor::regrole) AS text
@@ -26,17 +27,17 @@ const DATABASES = `SELECT DISTINCT datname AS name FROM pg_shdepend JOIN pg_data
     WHERE refobjid = $1::regrole AND deptype = 'a' AND datallowconn`;
 
 const textsOf = async (session: Session, query: string, user: string): Promise<string[]> =>
-    (await session.rows<{ text: string }>(query, named(user))).map(({ text }) => text);
+    (await session.rows<{ text: string }>(query, quoteName(user))).map(({ text }) => text);
 
 /** The statements for the rights that do not belong to one database. */
 export const serverRevocations = async (session: Session, user: string): Promise<string[]> => [
-    `ALTER ROLE ${named(user)} NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS INHERIT`,
+    `ALTER ROLE ${quoteName(user)} NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS INHERIT`,
     ...(await textsOf(session, OF_SERVER, user)),
 ];
 
 /** The databases in which the user has privileges of its own. */
 export const databasesWithGrants = async (session: Session, user: string): Promise<string[]> =>
-    (await session.rows<{ name: string }>(DATABASES, named(user))).map(({ name }) => name);
+    (await session.rows<{ name: string }>(DATABASES, quoteName(user))).map(({ name }) => name);
 
 /** Revokes those privileges in the session's database. Rejects if one stays, as it does if another than the object's owner has granted it. */
 export async function revokeGrants(session: Session, user: string): Promise<void> {

@@ -7,7 +7,8 @@ import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, superuserLogin, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
-import { literal, named, type Session } from "../../session";
+import type { Session } from "../../session";
+import { quoteName, quoteString } from "../../sql";
 import { createDatabase, grantPrivileges } from "./databases";
 import { createExtensions } from "./extensions";
 import { databasesWithGrants, revokeGrants, serverRevocations } from "./revocations";
@@ -38,7 +39,7 @@ const PREPARED_BLOCKERS = `SELECT DISTINCT gid, x.database FROM pg_prepared_xact
 async function refusePrepared(session: Session): Promise<void> {
     const remedies = (
         await session.rows<Record<"gid" | "database", string>>(PREPARED_BLOCKERS)
-    ).map(({ gid, database }) => `ROLLBACK PREPARED ${literal(gid)} in database ${database}`);
+    ).map(({ gid, database }) => `ROLLBACK PREPARED ${quoteString(gid)} in database ${database}`);
     if (remedies.length === 0) return;
     throw new Error(
         `prepared transactions lock the roles. Commit them, or run with quorum sql --admin: ${remedies.join("; ")}`,
@@ -47,7 +48,7 @@ async function refusePrepared(session: Session): Promise<void> {
 
 /** The session of a dropped role has no name any more, but an owner's session keeps its rights. So all of those end too. */
 const disconnection = (user: string): string =>
-    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(user)} OR (usename IS NULL AND usesysid IS NOT NULL)`;
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${quoteString(user)} OR (usename IS NULL AND usesysid IS NOT NULL)`;
 
 export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVerbs {
     const { pod } = job;
@@ -98,12 +99,12 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         note: (user, text) =>
             inSession(async (session) => {
                 const found = await session.rows(`${ACCOUNTS} WHERE rolname = $1`, user);
-                const creation = found.length === 0 ? `CREATE ROLE ${named(user)};` : "";
+                const creation = found.length === 0 ? `CREATE ROLE ${quoteName(user)};` : "";
                 await session.rows(
-                    `${creation} COMMENT ON ROLE ${named(user)} IS ${literal(text)}`,
+                    `${creation} COMMENT ON ROLE ${quoteName(user)} IS ${quoteString(text)}`,
                 );
             }),
-        lock: (user) => change([`ALTER ROLE ${named(user)} NOLOGIN PASSWORD NULL`]),
+        lock: (user) => change([`ALTER ROLE ${quoteName(user)} NOLOGIN PASSWORD NULL`]),
         revoke: async (user) => {
             await change(await inSession((session) => serverRevocations(session, user)));
             // An owner's session could grant the privileges again.
@@ -117,25 +118,25 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         grant: ({ name, access, rights }) =>
             change([
                 ...Object.entries(access).flatMap(([database, level]) => {
-                    const role = named(roleOf(pod, database, level));
+                    const role = quoteName(roleOf(pod, database, level));
                     // So new tables belong to the role, and every owner can change them.
-                    const asOwner = `ALTER ROLE ${named(name)} IN DATABASE ${named(database)} SET role = ${role}`;
+                    const asOwner = `ALTER ROLE ${quoteName(name)} IN DATABASE ${quoteName(database)} SET role = ${role}`;
                     return [
-                        `GRANT ${role} TO ${named(name)}`,
+                        `GRANT ${role} TO ${quoteName(name)}`,
                         ...(level === "owner" ? [asOwner] : []),
                     ];
                 }),
                 ...rights.map((right) =>
                     right === "monitor"
-                        ? `GRANT pg_monitor TO ${named(name)}`
-                        : `ALTER ROLE ${named(name)} REPLICATION`,
+                        ? `GRANT pg_monitor TO ${quoteName(name)}`
+                        : `ALTER ROLE ${quoteName(name)} REPLICATION`,
                 ),
             ]),
         disconnect: async (user, member) => {
             await rows(disconnection(user), member);
         },
         hasDatabase: async (name) => {
-            const query = `SELECT 1 FROM pg_database WHERE datname = ${literal(name)} AND datallowconn`;
+            const query = `SELECT 1 FROM pg_database WHERE datname = ${quoteString(name)} AND datallowconn`;
             return (await rows(query)).length > 0;
         },
         createDatabase: (name) => inSession((session) => createDatabase(job, session, name)),
@@ -152,7 +153,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
             change(
                 passwords.map(
                     ({ user, password }) =>
-                        `ALTER ROLE ${named(user)} LOGIN PASSWORD '${verifierOf(password)}' VALID UNTIL 'infinity'`,
+                        `ALTER ROLE ${quoteName(user)} LOGIN PASSWORD '${verifierOf(password)}' VALID UNTIL 'infinity'`,
                 ),
             ),
         logIn: async (user, password) => {

@@ -1,3 +1,0 @@
-// Text as a value in SQL.
-
-export const literal = (value: string): string => `'${value.replaceAll("'", "''")}'`;

@@ -1,0 +1,51 @@
+// How Quorum writes SQL for PostgreSQL, and its two ways to send it: the driver pg, and the client psql. The driver's sessions have their own
+// settings and checks: session.ts for agents and jobs, backup/migration/session.ts for migrations.
+
+import pg from "pg";
+import type { Runner, RunOptions } from "../../../pod/runner";
+import { SESSION_OPTIONS } from "./session-options";
+
+/** The name of a role, a database or another object. */
+export const quoteName = (name: string): string => pg.escapeIdentifier(name);
+
+/** A string, with any value of `standard_conforming_strings`. */
+export const quoteString = (text: string): string => pg.escapeLiteral(text);
+
+/** The value of a parameter in a connection string. It is no SQL. */
+export const quoteParameter = (value: string): string => `'${value.replaceAll(/['\\]/g, "\\$&")}'`;
+
+/** A client of the driver that has not connected yet, so that the caller can watch the login. */
+export function newClient(config: pg.ClientConfig): pg.Client {
+    const client = new pg.Client({ ...config, application_name: "quorum" });
+    // The next statement reports a lost connection.
+    client.on("error", () => undefined);
+    return client;
+}
+
+export const logOut = (client: pg.Client): void => void client.end().catch(() => undefined);
+
+/** Runs COPY ... TO STDOUT. The server sends each row in a message of its own. */
+export const copyRows = (client: pg.Client, statement: string, use: (row: Buffer) => void) =>
+    new Promise<void>((resolve, reject) => {
+        const query = Object.assign(new pg.Query(statement), {
+            handleCopyData: ({ chunk }: { chunk: Buffer }) => use(chunk),
+        });
+        client
+            .query(query)
+            .on("end", () => resolve())
+            .on("error", reject);
+    });
+
+const PSQL_OPTIONS = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--no-password"];
+
+/**
+ * Runs statements, and resolves to the output: a line for each row, with `|` between values. Settings of a database's owner do not reach
+ * the session. A login without privileges can have them by `options=''` in its connection string.
+ */
+export async function psql(runner: Runner, connection: string, input: string, limit?: RunOptions) {
+    const strict = ["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
+    const session = `options=${quoteParameter(SESSION_OPTIONS)} ${connection}`;
+    return (
+        await runner.run(["psql", ...PSQL_OPTIONS, ...strict, session], { input, ...limit })
+    ).trim();
+}
