@@ -1,5 +1,5 @@
 // The add-on backup and `origin` in the whole program, on a fake engine: what they create, and in which order. The tests do not prove that
-// anything can be restored: test/pods/backup/backup.test.ts does.
+// anything can be restored: test/pods/steps/backup.ts does.
 import { spawnSync } from "node:child_process";
 import { beforeAll, expect, test } from "vitest";
 import { parseQuantity } from "../../components/specification/quantity.js";

@@ -1,5 +1,5 @@
 // The add-on Kine in the whole program, on a fake engine: its resources, their rights, and the secrecy of its password and endpoint.
-// The tests do not prove that a control plane works with it: test/harness/pods/kine.ts does.
+// The tests do not prove that a control plane works with it: test/pods/steps/kine.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import {

@@ -1,5 +1,5 @@
 // The add-on pooler in the whole program, on a fake engine: its resources, their rights, and the places of the passwords. The tests do
-// not prove that transactions wait in the pooler: test/pods/engines/postgresql-pooler.test.ts does.
+// not prove that transactions wait in the pooler: test/pods/steps/pooler.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
 import { type Description, DESCRIPTION_ANNOTATION } from "../../components/plan/description.js";
 import {

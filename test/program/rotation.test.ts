@@ -1,5 +1,5 @@
 // New passwords in the whole program, on a fake engine: the order of the steps, the rights of the job, and outputs that follow the Secret
-// in the same update. test/unit/engines shows what the job does, and test/pods/engines/rotation.test.ts shows it on real pods.
+// in the same update. test/unit/engines shows what the job does, and test/pods/steps/rotation.ts shows it on real pods.
 import { beforeAll, describe, expect, test } from "vitest";
 import {
     dependsOnTransitively,

@@ -127,7 +127,7 @@ export class Database {
     public readonly namespace: Namespace;
     public config: Config;
 
-    private constructor(
+    public constructor(
         public readonly subject: Subject,
         public readonly name: string,
         public readonly stack: Stack,

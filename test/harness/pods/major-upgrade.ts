@@ -65,10 +65,14 @@ export async function inApp(database: Database, statements: string, member?: str
     return (await database.asSuperuser(on, `\\connect app\n${statements}`)).trim();
 }
 
+/** Loads the shop's schema, and so many megabytes of rows. */
+export const fillShop = (database: Database, megabytes: number): Promise<string> =>
+    inApp(database, SHOP + ballast(megabytes));
+
 export async function openShop(name: string, megabytes: number, config: Config) {
     const database = await Database.open(postgresql, name);
     succeeded(await database.up(config));
-    await inApp(database, SHOP + ballast(megabytes));
+    await fillShop(database, megabytes);
     await database.ask(NUMBERED);
     return database;
 }
@@ -80,7 +84,7 @@ export async function shopOn(database: Database, member?: string): Promise<strin
             database,
             statements.replace(
                 "WHERE schemaname",
-                "WHERE tablename NOT IN ('cache', 'numbered') AND schemaname",
+                "WHERE tablename NOT IN ('cache', 'writes') AND schemaname",
             ),
             member,
         );

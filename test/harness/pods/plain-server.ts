@@ -35,24 +35,12 @@ const postgresql = {
         database,
     ],
     creation: "CREATE DATABASE shop",
-    obstacles:
-        "CREATE TABLE bare (a int); CREATE UNLOGGED TABLE fleeting (a int PRIMARY KEY); SELECT lo_create(7)",
-    refusal:
-        /REFUSED: nothing was copied .*\(1\) public.bare have no primary key.*\(2\) public.fleeting are unlogged.*\(3\) it has large objects/,
-    remedies: "ALTER TABLE bare REPLICA IDENTITY FULL; DROP TABLE fleeting; SELECT lo_unlink(7)",
     ballast: (megabytes: number) =>
         `CREATE TABLE ballast AS SELECT n, repeat(md5(n::text), 31) AS pad FROM generate_series(1, ${megabytes * 1000}) n;
         ALTER TABLE ballast ADD PRIMARY KEY (n)`,
-    /** Statements that make the new cluster differ, and equal again. */
-    difference: [
-        "GRANT SELECT ON public.orders TO billing",
-        "REVOKE SELECT ON public.orders FROM billing",
-    ].map((text) => `\\connect app\n${text}`) as [string, string],
     opening: "ALTER DATABASE shop ALLOW_CONNECTIONS true",
     leftovers:
         "SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)",
-    /** A user that may read and may not write, whose password is its name; and a query for it. */
-    reader: ["analyst", "SELECT count(*) > 0 FROM best"] as [user: string, query: string],
 };
 
 const mysqlDialect: typeof postgresql = {
@@ -71,24 +59,14 @@ const mysqlDialect: typeof postgresql = {
         database,
     ],
     creation: `CREATE DATABASE shop; CREATE USER root@'%' IDENTIFIED BY ${mysql.escape(PASSWORD)}; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION`,
-    obstacles:
-        "CREATE TABLE old (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE bare (a INT); CREATE DEFINER=gone VIEW orphan AS SELECT 1",
-    refusal:
-        /REFUSED: nothing was copied .*\(1\) old are not InnoDB.*\(2\) bare have no primary key.*\(3\) the definers gone@% are no accounts/,
-    remedies: "ALTER TABLE old ENGINE=InnoDB; DROP TABLE bare; DROP VIEW orphan",
     // The test reads a LONGTEXT by its checksum.
     ballast: (
         megabytes,
     ) => `SET sql_log_bin=0, cte_max_recursion_depth=1000; CREATE TABLE ballast (n INT PRIMARY KEY, pad LONGTEXT);
         INSERT INTO ballast WITH RECURSIVE t (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM t WHERE n < 999)
         SELECT a.n * 1000 + b.n AS n, REPEAT(SHA2(a.n * 1000 + b.n, 256), 15) FROM t a STRAIGHT_JOIN t b WHERE a.n < ${megabytes}`,
-    difference: [6, 5].map(
-        (total) =>
-            `ALTER SCHEMA app READ ONLY = 0; UPDATE app.orders SET total = ${total} WHERE id = 2`,
-    ) as [string, string],
     opening: "ALTER SCHEMA shop READ ONLY = 0",
     leftovers: "SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name LIKE 'quorum%'",
-    reader: ["reader", "SELECT COUNT(*) > 0 FROM sums"],
 };
 
 export class PlainServer {

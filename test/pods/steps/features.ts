@@ -1,13 +1,20 @@
 // The steps for users, passwords, the pooler and backups.
 import type { Step } from "../../harness/pods/journey.js";
 import type { FaultSubject } from "../../harness/pods/faults.js";
+import { baseFromSecondary, restored, storeAway, verified, wholeArchive } from "./backup.js";
+import { movingPrimary } from "./pooler.js";
+import { newCertificate, newPasswords } from "./rotation.js";
+import { changedUsers, confinedUsers } from "./users.js";
+
+/** Each engine has code of its own for these. */
+const OF_EACH_ENGINE = [changedUsers, newPasswords, newCertificate, wholeArchive, restored];
 
 export const featureSteps: Record<
     "postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb",
     Step<FaultSubject>[]
 > = {
-    postgresql: [],
-    mysqlGroup: [],
-    mysqlAsync: [],
-    mongodb: [],
+    postgresql: [...OF_EACH_ENGINE, confinedUsers, movingPrimary, storeAway, verified],
+    mysqlGroup: OF_EACH_ENGINE,
+    mysqlAsync: [newPasswords, wholeArchive],
+    mongodb: [...OF_EACH_ENGINE, baseFromSecondary],
 };

@@ -1,4 +1,4 @@
-// The pure parts of a rehearsal: the copy's specification, the client, the comparison, and the change rule. test/pods/engines/rehearsal.test.ts
+// The pure parts of a rehearsal: the copy's specification, the client, the comparison, and the change rule. test/pods/steps/rehearsal.ts
 // shows that they work on pods.
 import { describe, expect, test } from "vitest";
 import { compare, reasonOf } from "../../../automation/rehearsal/comparison.js";

@@ -1,5 +1,5 @@
 // The major upgrade without servers: the files of a replica, a start after a kill at each point, the job, and the change rules.
-// test/pods/backup/major-upgrade.test.ts and test/pods/faults/killed-major-upgrade.test.ts run it on real pods.
+// test/pods/postgresql/major-upgrade.test.ts runs it on real pods.
 import {
     createReadStream,
     existsSync,

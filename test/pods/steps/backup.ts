@@ -1,0 +1,214 @@
+// Steps for the archive, with a real S3 server, and for clusters that start from an archive or from a running cluster. test/servers/backup
+// damages archives, and the simulation has the receiver's outages.
+import { expect } from "vitest";
+import {
+    SANDBOX_STORE,
+    startObjectStore,
+    stopObjectStore,
+    storeKeys,
+} from "../../../sandbox/index.js";
+import { Database } from "../../harness/pods/backup.js";
+import { status } from "../../harness/pods/command.js";
+import type { Journey, Step } from "../../harness/pods/journey.js";
+import { eventually } from "../../harness/pods/kubernetes.js";
+import { isAllowed, runAs } from "../../harness/pods/logins.js";
+import { mongodbClient } from "../../harness/pods/mongodb-in-sandbox.js";
+import { type Config, OTHER_STORAGE, succeeded } from "../../harness/pods/stack.js";
+import { countingHere, differenceOf, sleep } from "../../harness/pods/workload.js";
+import { loginOf, readOf } from "./users.js";
+
+export const databaseOf = ({ subject, name, stack }: Journey): Database =>
+    new Database(subject, name, stack);
+
+/** Waits until the archive reaches the present, and checks that it has had no gap since the cluster was formed. */
+async function expectNoGap(journey: Journey): Promise<void> {
+    await databaseOf(journey).archived(180);
+    const { ranges, lastGap } = (await databaseOf(journey).status()).receiver!;
+    expect({ ranges: ranges.length, lastGap }).toEqual({ ranges: 1, lastGap: undefined });
+}
+
+/** A time between two writes. */
+export interface Moment {
+    readonly time: string;
+    /** The writes that were acknowledged before it. */
+    readonly ids: readonly number[];
+    /** Every write with a higher id was sent after it. */
+    readonly lastId: number;
+}
+
+/** Resolves when the writer has written both before and after the moment. */
+export async function momentOf(journey: Journey): Promise<Moment> {
+    await journey.acceptsWrites();
+    const ids = [...journey.acknowledged];
+    await sleep(10);
+    const time = new Date().toISOString();
+    await sleep(100);
+    const lastId = (await journey.acceptsWrites()).ids.at(-1)!;
+    await journey.acceptsWrites();
+    return { time, ids, lastId };
+}
+
+/** Forms a second cluster with one member, which must have the writes until that moment. Then runs `check`, and removes the cluster. */
+export async function withCopy(
+    { subject, name }: Journey,
+    config: Config,
+    { ids, lastId }: Omit<Moment, "time">,
+    check: (copy: Database, output: string) => Promise<unknown>,
+): Promise<void> {
+    const copy = await Database.open(subject, `${name}-copy`);
+    try {
+        const result = await copy.up({ replicas: 1, storage: OTHER_STORAGE, ...config });
+        succeeded(result);
+        const client = subject.engine === "mongodb" ? mongodbClient(copy.name) : subject.client;
+        const host = await copy.namespace.serviceIp(copy.name);
+        const rows = await countingHere(client(await copy.password())).ids(host);
+        expect(differenceOf(rows, ids)).toEqual({ lost: [], doubled: [] });
+        expect(rows.filter((id) => id > lastId)).toEqual([]);
+        await check(copy, result.output);
+    } finally {
+        await copy.lose();
+    }
+}
+
+/** The configuration of a restore from the journey's archive. */
+export const restoreOf = ({ name }: Journey, { time }: Moment): Config => ({
+    origin: { archive: name, store: SANDBOX_STORE, time },
+});
+
+export const wholeArchive: Step = {
+    title: "the archive has no gap, and the store's keys are in no object, argument, log or container of the database",
+    run: async (journey) => {
+        const { namespace, name, subject } = journey;
+        await expectNoGap(journey);
+        expect(await status(namespace)).toMatch(
+            /^Encryption +none by Quorum\n.*\nRecovery window +20.*\nLast base backup +20.*iB\n/m,
+        );
+        const receiver = `deployment/${name}-backup-receiver`;
+        const seen = await Promise.all([
+            namespace.kubectl("get", "all,configmaps", "--output=json"),
+            namespace.kubectl("logs", receiver, "--all-containers"),
+            namespace.kubectl(
+                ...["exec", receiver, "--container", subject.container, "--", "bash", "-c"],
+                "cat /proc/[0-9]*/{cmdline,environ}; find /quorum/run /var/run/secrets -type f -exec cat {} +; true",
+            ),
+        ]);
+        expect(seen).not.toContain("");
+        expect(seen.join()).not.toContain(storeKeys().AWS_SECRET_ACCESS_KEY);
+        // With the account's token, a container could read the Secret.
+        expect(seen[2]).not.toMatch(/eyJ[\w-]+\.eyJ/);
+    },
+};
+
+export const storeAway: Step = {
+    title: "a store that is away for 20 s raises an alarm, fails no write, and makes no gap",
+    run: async (journey) => {
+        const hasAlarm = async () =>
+            /: The log has not been archived .*refused/.test(await status(journey.namespace));
+        await journey.acceptsWrites();
+        await stopObjectStore();
+        await Promise.all([sleep(20_000), eventually("an alarm", 60, hasAlarm)]).finally(() =>
+            startObjectStore(),
+        );
+        await expectNoGap(journey);
+        expect(await hasAlarm()).toBe(false);
+        expect((await journey.acceptsWrites()).failures).toEqual([]);
+    },
+};
+
+export const verified: Step = {
+    title: "a verification restores a random time, and the status shows it",
+    run: async (journey) => {
+        const said = await databaseOf(journey).command("verifyNow");
+        expect(await status(journey.namespace), said).toMatch(
+            /^Last verification +20.*restored to 20\S+ and checked in \d+ s$/m,
+        );
+    },
+};
+
+export const baseFromSecondary: Step = {
+    title: "a base backup comes from the secondary that has caught up",
+    run: async (journey) => {
+        const [behind, current] = await journey.followers();
+        // A locked member applies no more writes.
+        await journey.admin(behind!, "--eval", "db.fsyncLock()");
+        try {
+            await journey.acceptsWrites();
+            await databaseOf(journey).archived();
+            const said = await databaseOf(journey).command("backupNow");
+            expect(said).toContain(`copy the data of ${current!}`);
+        } finally {
+            await journey.admin(behind!, "--eval", "db.fsyncUnlock()");
+        }
+    },
+};
+
+/** For each engine: settings of the restored cluster, and a question to its member with the answer. */
+const RESTORED: Readonly<Record<string, { settings?: Config; ask: string; answer: string }>> = {
+    postgresql: { settings: { work_mem: "5MB" }, ask: "SHOW work_mem", answer: "5MB" },
+    mysql: {
+        ask: "SELECT COUNT(*) FROM mysql.slave_master_info WHERE host LIKE '%.svc%' AND host NOT LIKE '%-copy%'",
+        answer: "0",
+    },
+    mongodb: {
+        settings: {
+            "operationProfiling.slowOpThresholdMs": 250,
+            "setParameter.ttlMonitorEnabled": false,
+        },
+        ask: "[db.getProfilingStatus().slowms, db.adminCommand({ getParameter: 1, ttlMonitorEnabled: 1 }).ttlMonitorEnabled].join()",
+        answer: "250,false",
+    },
+};
+
+export const restored: Step = {
+    title: "a restore to a time has exactly the rows of that time, with its own passwords, users and backups",
+    run: async (journey) => {
+        const { settings, ask, answer } = RESTORED[journey.subject.engine]!;
+        const moment = await momentOf(journey);
+        await databaseOf(journey).archived();
+        const config = {
+            ...restoreOf(journey, moment),
+            settings,
+            addons: ["backup"],
+            // The journey's own backups use the nodes' disks.
+            backup: { store: SANDBOX_STORE, scratch: { className: "sandbox-disk", size: "1Gi" } },
+            databases: { billing: {} },
+            users: { reports: { access: { app: "read" } } },
+        };
+        await withCopy(journey, config, moment, async (copy, output) => {
+            expect(output).toContain("every write that the log has until");
+            expect(output).toMatch(/These are locked: .*billing/);
+            for (const user of ["app", "reports"]) {
+                const own = await loginOf(copy, user);
+                const old = { ...own, password: (await loginOf(journey, user)).password };
+                expect(await runAs(own, "app", readOf(own))).toHaveLength(1);
+                expect(await isAllowed(runAs(old, "app", readOf(own)))).toBe(false);
+            }
+            expect(await copy.asSuperuser(`${copy.name}-a-0`, ask)).toBe(answer);
+            await copy.archived();
+            // A member must not keep the limits of the private server that has restored its data.
+            expect(await status(copy.namespace)).not.toMatch(/^Needs a person +yes/m);
+        });
+    },
+};
+
+export const copied: Step = {
+    title: "a copy of a cluster under load comes from a replica, fails no write, and keeps no access",
+    run: async (journey) => {
+        const { name, namespace } = journey;
+        const consent = `reader.quorum.dev/${name}-copy=true`;
+        await namespace.kubectl("annotate", "secret", `${name}-credentials`, consent);
+        await journey.acceptsWrites();
+        const written = { ids: [...journey.acknowledged], lastId: Infinity };
+        await withCopy(journey, { origin: { cluster: name } }, written, async (copy) => {
+            const job = ["--selector=quorum.dev/task=origin", "--tail=-1"];
+            const log = await copy.namespace.kubectl("logs", ...job);
+            expect(await journey.followers()).toContain(/copy the data of ([\w-]+)/.exec(log)?.[1]);
+            const own = `app.kubernetes.io/instance=${copy.name}`;
+            expect(await namespace.names("rolebindings", own)).toEqual([]);
+            succeeded(await copy.up());
+            const origin = "app.kubernetes.io/component=origin";
+            expect(await copy.namespace.names("jobs", origin)).toEqual([]);
+        });
+        expect((await journey.acceptsWrites()).failures).toEqual([]);
+    },
+};
