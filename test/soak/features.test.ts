@@ -1,5 +1,5 @@
 // The features' steps with the other engines, larger data, and more kinds of changes and faults than test/pods has.
-import * as fc from "fast-check";
+import { hash } from "node:crypto";
 import { describe } from "vitest";
 import { PREVIOUS_MYSQL } from "../../sandbox/images/mysql.js";
 import { SEED } from "../harness/depth.js";
@@ -58,13 +58,12 @@ describe.each([
 );
 
 describe(`major upgrades (seed ${SEED})`, () => {
-    const moments = fc
-        .constantFrom(...(Object.keys(major.SECONDS) as major.Kill["step"][]))
-        .chain((step) => fc.nat(major.SECONDS[step] - 1).map((delay) => ({ step, delay })));
-    const victims = Object.keys(major.KILLS) as major.Kill["victim"][];
-    const steps = fc
-        .sample(moments, { seed: SEED, numRuns: victims.length, unbiased: true })
-        .map((moment, at) => major.killedUpgrade({ ...moment, victim: victims[at]! }, "after"));
+    const names = Object.keys(major.SECONDS) as major.Kill["step"][];
+    const steps = (Object.keys(major.KILLS) as major.Kill["victim"][]).map((victim) => {
+        const [first, second] = hash("sha256", `${SEED} ${victim}`, "buffer");
+        const step = names[first! % names.length]!;
+        return major.killedUpgrade({ victim, step, delay: second! % major.SECONDS[step] }, "after");
+    });
     journey(major.ofVersion17, { features: major.UPGRADED_FEATURES, steps });
 });
 
