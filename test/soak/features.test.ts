@@ -1,7 +1,8 @@
 // The features' steps with the other engines, larger data, and more kinds of changes and faults than test/pods has.
 import { hash } from "node:crypto";
-import { describe } from "vitest";
+import { afterAll, describe } from "vitest";
 import { PREVIOUS_MYSQL } from "../../sandbox/images/mysql.js";
+import { stopKubernetesOnKine } from "../../sandbox/kine.js";
 import { SEED } from "../harness/depth.js";
 import { NO_MICROMAMBA } from "../harness/lacks.js";
 import { allFeatures } from "../harness/pods/features.js";
@@ -68,6 +69,7 @@ describe(`major upgrades (seed ${SEED})`, () => {
 });
 
 describe("Kine", () => {
+    afterAll(stopKubernetesOnKine);
     const faults = (upgrade: Config) => [switchover, lostZone, update(upgrade)].map(kine.underKine);
     journey(older(postgresql, "kine-pgsql"), {
         features: kine.withKine(OLD, OLD.image),

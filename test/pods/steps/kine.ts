@@ -22,12 +22,11 @@ import { nextRotation } from "./rotation.js";
 /** The namespace of the workload's ConfigMaps. */
 const WRITES = "writes";
 
-/** `images` are those that `config` names. */
+/** `images` are those that `config` names. A file with such a journey stops the second Kubernetes at its end. */
 export const withKine = (config: Config = {}, ...images: string[]): Features => ({
     images: ["kine", ...images],
     config: { ...WITH_KINE, ...config },
     prepare: stopKubernetesOnKine,
-    remove: stopKubernetesOnKine,
 });
 
 /** A journey has another stack each time that its cluster is formed. */
