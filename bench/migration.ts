@@ -1,4 +1,5 @@
 // Benchmark: how long the comparison of a migration takes, and how long its cutover stops writes.
+import { tmpdir } from "node:os";
 import type { Progress } from "../components/pod/backup/migration/progress.js";
 import { PlainServer } from "../test/harness/pods/plain-server.js";
 import { differenceOf } from "../test/harness/pods/workload.js";
@@ -37,7 +38,7 @@ export const migration: Section = {
     needsSandbox: false,
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
-            const bench = new Bench();
+            const bench = new Bench(tmpdir());
             atEnd(() => bench.close());
             await measure(run, bench, engine);
             await bench.close();

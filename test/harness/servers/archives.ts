@@ -2,17 +2,18 @@
 // a file.
 import { execa } from "execa";
 import * as fs from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readStatus, type Status } from "../../../components/pod/backup/status.js";
 import type { BackupTask, OriginTask, Role } from "../../../components/pod/backup/task.js";
 import type { Engine } from "../../../components/engines/engine.js";
 import { backup } from "../../../sandbox/images/backup.js";
-import { ensureRoot } from "../../../sandbox/roots.js";
 import { binary, ensureTools } from "../../../sandbox/tools.js";
-import { eventually } from "../pods/kubernetes.js";
-import type { Container } from "./container.js";
-import { type Bench, LocalCluster } from "./pods.js";
+import { type Container, rootOf } from "./container.js";
+import { type Bench, hurry, LocalCluster } from "./pods.js";
+import { remove, scratchFolder } from "./scratch.js";
 import { Server } from "./servers.js";
+import { until } from "./waiting.js";
 
 export const KEY = "0123456789abcdef".repeat(4);
 const LOGIN = { AWS_ACCESS_KEY_ID: "bench", AWS_SECRET_ACCESS_KEY: "secret-of-the-store" };
@@ -38,15 +39,18 @@ const NUMBERED = {
 };
 const numberedOf = ({ name }: Engine) => NUMBERED[name === "mongodb" ? name : "sql"];
 
+/** The store ends with the bench. */
 export async function startStore(bench: Bench) {
     await ensureTools(["versitygw"], () => undefined);
-    const [folder, address] = [bench.newFolder(), `${bench.address("store")}:7070`];
+    // It needs extended attributes, which a file system in memory has only since Linux 6.6.
+    const [folder, address] = [scratchFolder(tmpdir()), `${bench.address("store")}:7070`];
     fs.mkdirSync(join(folder, "backups"));
     const server = execa(binary("versitygw"), ["--port", address, "--quiet", "posix", folder], {
         env: { ROOT_ACCESS_KEY: "bench", ROOT_SECRET_KEY: LOGIN.AWS_SECRET_ACCESS_KEY },
         reject: false,
     });
-    await eventually("the store", 30, () => fetch(`http://${address}`).then(Boolean));
+    bench.endings.push(() => (server.kill("SIGKILL"), server.then(() => remove(folder))));
+    await until("the store", () => fetch(`http://${address}`));
     return {
         bucket: join(folder, "backups"),
         stop: () => server.kill("SIGKILL"),
@@ -79,12 +83,28 @@ export function accountsOf(cluster: LocalCluster): string {
             ALTER USER root@localhost IDENTIFIED BY ${of("root")};`;
 }
 
+interface Setup {
+    /** Default: the engine's, and whether there is a key. One for MySQL has at most 13 characters, because it is part of passwords. */
+    readonly name?: string;
+    /** `quorum:settings`. */
+    readonly settings?: Readonly<Record<string, string>>;
+    /** Further options of the member, and of restored ones. */
+    readonly options?: readonly string[];
+}
+
+type Restore = Partial<OriginTask & { from: "archive" }> & Pick<Setup, "settings">;
+
+/** The keys of a specification with these settings. */
+export const withSettings = (settings: Setup["settings"]) =>
+    settings && { settings, allowChanges: Object.keys(settings).map((name) => `setting:${name}`) };
+
 /** A cluster of one member with the table `numbered`, and its archive. */
 export class Archived {
     public readonly folder: string;
     public member!: Server;
     public receiver: Container | undefined;
     public backup: BackupTask;
+    private options: readonly string[];
     private restores = 0;
 
     public constructor(
@@ -93,21 +113,24 @@ export class Archived {
         key?: string,
     ) {
         this.folder = join(store.bucket, cluster.spec.name, cluster.record);
+        this.options = OPTIONS[cluster.engine.name] ?? [];
         const periods = { base: 86_400, verification: 604_800 };
         this.backup = { store: store.withKey(cluster.spec.name, key), keepDays: 1, periods };
     }
 
     /** Starts the member and the receiver. */
-    public static async start(bench: Bench, store: ObjectStore, engine: Engine, key?: string) {
-        // The name is part of the passwords, and one for MySQL's replication has at most 32 characters.
-        const name = `${engine.name}-${key ? "key" : "plain"}`;
-        const cluster = new LocalCluster(bench, engine, { name, namespace: name });
+    public static async start(
+        bench: Bench,
+        store: ObjectStore,
+        engine: Engine,
+        key?: string,
+        { name = `${engine.name}-${key ? "key" : "plain"}`, settings, options = [] }: Setup = {},
+    ) {
+        const changes = { name, namespace: name, ...withSettings(settings) };
+        const cluster = new LocalCluster(bench, engine, changes);
         const archived = new Archived(cluster, store, key);
-        archived.member = await Server.empty(
-            cluster,
-            accountsOf(cluster),
-            ...OPTIONS[engine.name]!,
-        );
+        archived.options = [...archived.options, ...options];
+        archived.member = await Server.empty(cluster, accountsOf(cluster), ...archived.options);
         await archived.member.run(numberedOf(engine).create, "app");
         await archived.startReceiver();
         return archived;
@@ -117,6 +140,11 @@ export class Archived {
         const start = Date.now() * 1000;
         this.receiver = await this.cluster.startPod("receive", { backup: this.backup });
         await this.until("a report", ({ receiver }) => receiver!.at > start);
+    }
+
+    /** Ends the receiver and the member. The archive stays. */
+    public async stop(): Promise<void> {
+        await Promise.all([this.receiver?.kill(), this.member.remove()]);
     }
 
     public get status(): Status {
@@ -133,14 +161,9 @@ export class Archived {
         return spec?.replicas === 1;
     }
 
-    public async until(what: string, holds: (status: Status) => boolean): Promise<void> {
-        await eventually(what, 120, () => Promise.resolve(holds(this.status))).catch(
-            (error: unknown) => {
-                throw new Error(
-                    `${String(error)}\n${JSON.stringify(this.status)}\n${this.receiver?.output()}`,
-                );
-            },
-        );
+    public until(what: string, holds: (status: Status) => boolean): Promise<void> {
+        const log = () => `${JSON.stringify(this.status)}\n${this.receiver?.output()}`;
+        return until(what, () => holds(this.status), log);
     }
 
     public run(role: Role, change: Partial<BackupTask> = {}) {
@@ -148,10 +171,12 @@ export class Archived {
     }
 
     public async takeBase(): Promise<void> {
-        await eventually("the log to begin", 120, () =>
-            Promise.resolve(this.objects().some((path) => path.startsWith("index/log"))),
+        await this.until("the log to begin", () =>
+            this.objects().some((path) => path.startsWith("index/log")),
         );
-        const { exitCode, output } = await this.run("base");
+        // The job waits until the log has passed its copy.
+        const hurrying = setInterval(() => hurry(this.receiver!), 3000);
+        const { exitCode, output } = await this.run("base").finally(() => clearInterval(hurrying));
         if (exitCode !== 0) throw new Error(output + this.receiver!.output());
     }
 
@@ -162,8 +187,19 @@ export class Archived {
     /** Writes a row, and waits until the archive has it. */
     public async write(id: number): Promise<void> {
         await this.insert(id);
+        await this.catchUp();
+    }
+
+    /** Waits until the archive has all that was written so far. Each round of the receiver is followed by the next one at once. */
+    public async catchUp(): Promise<void> {
         const time = Date.now() * 1000;
-        await this.until(`row ${id}`, ({ receiver }) => receiver!.ranges.at(-1)!.to >= time);
+        let round = 0;
+        await this.until("the log", ({ receiver }) => {
+            if (receiver!.ranges.at(-1)!.to >= time) return true;
+            if (receiver!.at !== round) hurry(this.receiver!);
+            round = receiver!.at;
+            return false;
+        });
     }
 
     /** The paths of the archive's objects, as the store has them. */
@@ -175,7 +211,7 @@ export class Archived {
     /** Runs `work` while objects have another content, or are deleted. */
     public async with<T>(changes: Record<string, Buffer | undefined>, work: () => Promise<T>) {
         const files = Object.keys(changes).map((path) => join(this.folder, path));
-        const aside = this.cluster.bench.newFolder();
+        const aside = scratchFolder(tmpdir());
         for (const [at, content] of Object.values(changes).entries()) {
             if (fs.existsSync(files[at]!)) fs.renameSync(files[at]!, join(aside, `${at}`));
             if (content) fs.writeFileSync(files[at]!, content);
@@ -187,6 +223,7 @@ export class Archived {
                 fs.rmSync(file, { force: true });
                 if (fs.existsSync(join(aside, `${at}`))) fs.renameSync(join(aside, `${at}`), file);
             }
+            remove(aside);
         }
     }
 
@@ -201,7 +238,7 @@ export class Archived {
 
     /** The content of an encrypted object. */
     public async decrypted(path: string, key: string): Promise<Uint8Array> {
-        const rclone = `${await ensureRoot(backup)}/usr/bin/rclone`;
+        const rclone = `${await rootOf(backup)}/usr/bin/rclone`;
         const obscured = async (input: string) =>
             (await execa(rclone, ["obscure", "--config=", "-"], { input })).stdout;
         const remote = `:crypt,remote='${this.folder}',filename_encryption=off,password='${await obscured(key)}',password2='${await obscured(this.id)}':`;
@@ -209,21 +246,27 @@ export class Archived {
         return (await execa(rclone, ["cat", "--config=", remote + path], options)).stdout;
     }
 
-    /** Restores into a new cluster, and asks its member. `answer` is left out if the job has failed. */
-    public async restore(
-        { store = this.backup.store, ...how }: Partial<OriginTask & { from: "archive" }> = {},
-        query = numberedOf(this.cluster.engine).all,
-    ): Promise<{ output: string; answer?: string }> {
+    /** Runs the origin job of a new cluster. Default: with the original's settings. */
+    public async runOrigin({ settings, ...how }: Restore = {}) {
         const { bench, engine, spec } = this.cluster;
         const name = `${spec.name}-${++this.restores}`;
-        const cluster = new LocalCluster(bench, engine, { name, namespace: name });
+        const changes = { name, namespace: name, ...withSettings(settings ?? spec.settings) };
+        const cluster = new LocalCluster(bench, engine, changes);
+        const { store } = this.backup;
         const origin = { from: "archive", store, archive: spec.name, ...how } as const;
-        const { exitCode, output } = await cluster.runPod("origin", { origin });
-        const member =
-            exitCode === 0 ? await Server.member(cluster, ...OPTIONS[engine.name]!) : undefined;
+        return { cluster, ...(await cluster.runPod("origin", { origin })) };
+    }
+
+    /** Restores into a new cluster, and asks its member. `answer` is left out if the job has failed. */
+    public async restore(
+        how: Restore = {},
+        query = numberedOf(this.cluster.engine).all,
+    ): Promise<{ output: string; answer?: string }> {
+        const { cluster, exitCode, output } = await this.runOrigin(how);
+        const member = exitCode === 0 ? await Server.member(cluster, ...this.options) : undefined;
         const answer = await member?.run(query, "app");
         await member?.container.kill();
-        fs.rmSync(cluster.disk, { recursive: true, maxRetries: 10 });
+        remove(cluster.disk);
         return { output, ...(answer !== undefined && { answer: answer.replaceAll("\n", ",") }) };
     }
 }

@@ -34,8 +34,16 @@ export interface Container {
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
+const roots = new Map<ImageRecipe, Promise<string>>();
+
+/** The folder with an image's files. Containers that start together would wait for one another at the lock of `ensureRoot`. */
+export function rootOf(image: ImageRecipe): Promise<string> {
+    if (!roots.has(image)) roots.set(image, ensureRoot(image));
+    return roots.get(image)!;
+}
+
 export async function startContainer(plan: ContainerPlan): Promise<Container> {
-    const root = await ensureRoot(plan.image);
+    const root = await rootOf(plan.image);
     const user = [`--reuid=${DATABASE_USER_ID}`, `--regid=${DATABASE_USER_ID}`, "--clear-groups"];
     const env = [
         ...(plan.image.tags[0]!.config.Env ?? []),

@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import postgres from "postgres";
+import { withLock } from "../../../sandbox/lock.js";
 import { cacheDirectory } from "../../../sandbox/places.js";
 
 /** The statement that creates the table, on both engines. */
@@ -64,6 +65,8 @@ const IDS = 10_000_000;
 export interface Writers {
     /** Driver -> the ids whose commit it has acknowledged. */
     readonly acknowledged: Readonly<Record<string, readonly number[]>>;
+    /** The acknowledged writes that are not among these ids, as "DRIVER ID". */
+    readonly missingIn: (ids: readonly unknown[]) => string[];
     readonly stop: () => Promise<void>;
 }
 
@@ -102,7 +105,13 @@ export async function startWriters(engine: string, login: Login, pause = 20): Pr
         if (left === 0) await stop().then(() => Promise.reject(new Error("a driver cannot write")));
         await sleep(100);
     }
-    return { acknowledged, stop };
+    const missingIn = (ids: readonly unknown[]) => {
+        const stored = new Set(ids.map(Number));
+        return Object.entries(acknowledged).flatMap(([driver, own]) =>
+            own.filter((id) => !stored.has(id)).map((id) => `${driver} ${id}`),
+        );
+    };
+    return { acknowledged, missingIn, stop };
 }
 
 async function startGoWriter(
@@ -112,10 +121,13 @@ async function startGoWriter(
     ids: number[],
 ) {
     const program = cacheDirectory("tools", "go-writer");
-    await execa("go", ["build", "-o", program, "."], {
-        cwd: join(import.meta.dirname, "go-writer"),
-        env: { CGO_ENABLED: "0", GOFLAGS: "-buildvcs=false" },
-    });
+    const [cwd, env] = [
+        join(import.meta.dirname, "go-writer"),
+        { CGO_ENABLED: "0", GOFLAGS: "-buildvcs=false" },
+    ];
+    await withLock(`${program}.lock`, () =>
+        execa("go", ["build", "-o", program, "."], { cwd, env }),
+    );
     const [name, word, path] = [user, password, database].map(encodeURIComponent);
     const target =
         engine === "mysql"

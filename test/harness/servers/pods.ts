@@ -1,8 +1,8 @@
 // The pods that back up, restore and migrate, without Kubernetes. The bundled program and runner.sh run in the sandbox's images, against a
 // stand-in for the API server. The cluster's only member is a plain server (servers.ts): there is no Patroni, no agent and no failover.
 import { randomInt, randomUUID } from "node:crypto";
+import dns from "node:dns";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { archiveContainers } from "../../../components/addons/archive-pod.js";
 import type {
@@ -28,23 +28,72 @@ import { backup } from "../../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { node } from "../../../sandbox/images/node.js";
-import { ensureRoot } from "../../../sandbox/roots.js";
+import { withLock } from "../../../sandbox/lock.js";
+import { cacheDirectory } from "../../../sandbox/places.js";
 import { Authority } from "../../../sandbox/test/authority.js";
 import { given } from "../../unit/given.js";
 import { ApiServer } from "./api-server.js";
-import { type Container, type ContainerPlan, type Ending, startContainer } from "./container.js";
+import {
+    type Container,
+    type ContainerPlan,
+    type Ending,
+    rootOf,
+    startContainer,
+} from "./container.js";
+import { remove, scratchFolder } from "./scratch.js";
+
+/**
+ * Node.js loads this before each of Quorum's programs. All pods share this machine's network, so a program listens only on its cluster's
+ * address. The signal is that of {@link hurry}.
+ */
+const PRELOAD = `const { prototype } = require("node:net").Server;
+const { listen } = prototype;
+prototype.listen = function (port) { return listen.call(this, port, process.env.QUORUM_POD_IP); };
+const now = performance.now.bind(performance);
+let skipped = 0;
+performance.now = () => now() + skipped;
+process.on("SIGUSR2", () => (skipped += 10_000));`;
+
+/** Ends a program's pause between two rounds: its waits count ten seconds more. The time of day stays. */
+export function hurry(program: Container): void {
+    try {
+        program.signal("SIGUSR2");
+    } catch {
+        // It has ended.
+    }
+}
+
+/** The server that copies MongoDB's data has a fixed port on 127.0.0.1, so the machine runs one at a time. */
+export const withMongodbCopy = <T>(work: () => Promise<T>): Promise<T> =>
+    withLock(cacheDirectory("mongodb-copy.lock"), work);
+
+/** The names of the benches, which this process finds as their containers do. */
+const addresses = new Map<string, string>();
+const lookup = dns.lookup as (...all: unknown[]) => void;
+Object.assign(dns, {
+    lookup: (host: string, ...rest: unknown[]) => lookup(addresses.get(host) ?? host, ...rest),
+});
 
 /** What the clusters and servers of one test file share: a folder, names, a CA and the API server. */
 export class Bench {
-    public readonly folder = fs.mkdtempSync(join(tmpdir(), "quorum-servers-"));
-    public readonly authority = new Authority(join(this.folder, "authority"));
-    public readonly api = new ApiServer(this.authority.issue("api", "IP:127.0.0.1"));
-    public readonly apiPort = this.api.listen();
-    public readonly authorityText = fs.readFileSync(this.authority.file("ca.crt"), "utf8");
-    private readonly hosts = join(this.folder, "hosts");
-    private readonly containers: Container[] = [];
+    public readonly folder: string;
+    public readonly authority: Authority;
+    public readonly authorityText: string;
+    public readonly api: ApiServer;
+    public readonly apiPort: Promise<number>;
+    /** What {@link close} ends. */
+    public readonly endings: (() => unknown)[] = [];
+    private readonly hosts: string;
+    private readonly bundles = new Map<string, string>();
 
-    public constructor() {
+    /** `place` is the parent of its folder. Default: one in memory. */
+    public constructor(place?: string) {
+        this.folder = scratchFolder(place);
+        this.authority = new Authority(join(this.folder, "authority"));
+        this.authorityText = fs.readFileSync(this.authority.file("ca.crt"), "utf8");
+        this.api = new ApiServer(this.authority.issue("api", "IP:127.0.0.1"));
+        this.apiPort = this.api.listen();
+        this.hosts = join(this.folder, "hosts");
         fs.writeFileSync(this.hosts, "127.0.0.1 localhost\n");
     }
 
@@ -52,6 +101,7 @@ export class Bench {
     public address(...names: readonly string[]): string {
         const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
         fs.appendFileSync(this.hosts, `${address} ${names.join(" ")}\n`);
+        for (const name of names) addresses.set(name, address);
         return address;
     }
 
@@ -75,6 +125,15 @@ export class Bench {
         return this.newFolder(files);
     }
 
+    /** The folder with the bundle of a program or a driver. */
+    public bundle(name: string, source: string): string {
+        if (!this.bundles.has(source)) {
+            const files = { [`${name}.js`]: bundleOf(source).text, "preload.js": PRELOAD };
+            this.bundles.set(source, this.newFolder(files));
+        }
+        return this.bundles.get(source)!;
+    }
+
     /** What a container needs to reach the API server. */
     public async apiAccess() {
         const files = { token: "token-of-the-pod", "ca.crt": this.authorityText };
@@ -88,15 +147,19 @@ export class Bench {
     }
 
     public async start(plan: Omit<ContainerPlan, "hosts">): Promise<Container> {
-        const container = await startContainer({ ...plan, hosts: this.hosts });
-        this.containers.push(container);
+        const preload = PATHS.program in plan.mounts && {
+            NODE_OPTIONS: `--require=${PATHS.program}/preload.js`,
+        };
+        const env = { ...preload, ...plan.env };
+        const container = await startContainer({ ...plan, env, hosts: this.hosts });
+        this.endings.push(container.kill);
         return container;
     }
 
     public async close(): Promise<void> {
-        await Promise.all(this.containers.map((container) => container.kill()));
+        await Promise.all(this.endings.map((end) => end()));
         this.api.close();
-        fs.rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+        remove(this.folder);
     }
 }
 
@@ -150,11 +213,9 @@ export class LocalCluster {
     /** The folders with a bundled program and with the engine's driver, by the paths at which pods have them. */
     public programMounts(program: ProgramName): Record<string, string> {
         const { bench, engine } = this;
-        const holding = (name: string, source: string) =>
-            bench.newFolder({ [`${name}.js`]: bundleOf(source).text });
         return {
-            [PATHS.program]: holding(program, sourceOf(engine, program)),
-            ...(engine.driver && { [PATHS.driver]: holding(engine.driver, engine.driver) }),
+            [PATHS.program]: bench.bundle(program, sourceOf(engine, program)),
+            ...(engine.driver && { [PATHS.driver]: bench.bundle(engine.driver, engine.driver) }),
         };
     }
 
@@ -162,7 +223,8 @@ export class LocalCluster {
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
         const { bench, engine, spec } = this;
         const plans = archiveContainers(this, role);
-        const [scratch, rclone] = [bench.newFolder(), await this.rcloneFolder()];
+        const [scratch, rclone] = [bench.newFolder(), bench.newFolder()];
+        fs.symlinkSync("/quorum/backup-image/rclone", `${rclone}/rclone`);
         const shared = {
             [FOLDERS.run]: bench.newFolder(),
             [FOLDERS.work]: role === "origin" ? this.disk : scratch,
@@ -191,6 +253,7 @@ export class LocalCluster {
                 ...this.programMounts("backup"),
                 ...api.mounts,
                 [FOLDERS.rclone]: rclone,
+                "/quorum/backup-image": `${await rootOf(backup)}/usr/bin`,
             },
             env: {
                 ...api.env,
@@ -201,13 +264,12 @@ export class LocalCluster {
                     ...task,
                 }),
                 QUORUM_ARCHIVE: this.record,
+                QUORUM_POD_IP: this.address,
             },
         });
         const ended = program.ended.finally(async () => {
             await tools.kill();
-            // Each has some 100 MB, and one file of tests starts hundreds of pods.
-            for (const folder of [scratch, rclone])
-                fs.rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+            remove(scratch);
         });
         return { ...program, ended, kill: () => program.kill().then(() => ended) };
     }
@@ -223,7 +285,9 @@ export class LocalCluster {
 
     /** Runs a pod of the program to its end. */
     public async runPod(role: Role, task: Omit<Task, "cluster">): Promise<Ending> {
-        return (await this.startPod(role, task)).ended;
+        const run = async () => (await this.startPod(role, task)).ended;
+        const copies = role === "base" || task.origin?.from === "cluster";
+        return this.engine.name === "mongodb" && copies ? withMongodbCopy(run) : run();
     }
 
     /** Those of {@link files} that a container has in a real pod. */
@@ -235,12 +299,6 @@ export class LocalCluster {
         return Object.fromEntries(
             Object.entries(this.files).filter(([path]) => !lacking.includes(path)),
         );
-    }
-
-    private async rcloneFolder(): Promise<string> {
-        const folder = this.bench.newFolder();
-        fs.copyFileSync(`${await ensureRoot(backup)}/usr/bin/rclone`, `${folder}/rclone`);
-        return folder;
     }
 
     private createObjects(): void {

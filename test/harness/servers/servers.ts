@@ -1,13 +1,17 @@
 // Plain database servers for the tests of this folder: the member of a LocalCluster, and an old server that Quorum has not made. Both
 // accept TLS, with a certificate of the bench's CA.
-import { existsSync } from "node:fs";
+import { execa } from "execa";
+import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { PATHS } from "../../../components/pod/paths.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { type OlderRelease, olderServers } from "../../../sandbox/images/older-servers.js";
-import type { ImageRecipe } from "../../../sandbox/images/recipe.js";
-import { eventually } from "../pods/kubernetes.js";
+import { hashOf, hashOfData, type ImageRecipe } from "../../../sandbox/images/recipe.js";
+import { withLock } from "../../../sandbox/lock.js";
+import { cacheDirectory } from "../../../sandbox/places.js";
 import type { Container } from "./container.js";
 import type { Bench, LocalCluster } from "./pods.js";
+import { remove } from "./scratch.js";
+import { until } from "./waiting.js";
 
 type EngineName = "postgresql" | "mysql" | "mongodb";
 type SqlEngine = Exclude<EngineName, "mongodb">;
@@ -34,7 +38,8 @@ const DIALECTS = {
     },
     mysql: {
         data: "data",
-        initialise: `mysqld --no-defaults --initialize-insecure --datadir=${DISK}/data`,
+        // Without auto.cnf, each copy gets a UUID of its own.
+        initialise: `mysqld --no-defaults --initialize-insecure --datadir=${DISK}/data && rm ${DISK}/data/auto.cnf`,
         serve: (address: string) =>
             `exec mysqld --no-defaults --datadir=${DISK}/data --bind-address=${address} --socket=${SOCKETS}/mysql.sock --mysqlx=OFF \\
                 --secure-file-priv=NULL --gtid-mode=ON --enforce-gtid-consistency=ON --log-bin=binlog --relay-log=relay \\
@@ -208,13 +213,38 @@ export class Server {
 
     /** Starts the server, also after `container.kill()`. A disk without data is initialised. */
     public async start(): Promise<this> {
-        const { data, initialise, serve } = this.dialect;
-        const { mounts, address, options } = this.plan;
-        if (!existsSync(`${mounts[DISK]!}/${data}`)) await this.execute(["sh", "-c", initialise]);
+        const { data, serve } = this.dialect;
+        const { address, options } = this.plan;
+        if (!existsSync(`${this.disk}/${data}`)) await this.initialise();
         const command = ["bash", "-c", serve(address), "serve", ...options];
         this.container = await this.bench.start({ ...this.plan, command });
         const probe = this.plan.engine === "mongodb" ? formed(this.plan.member!) : "SELECT 1";
-        await eventually(`the server ${this.host}`, 120, () => this.run(probe).then(Boolean));
+        const answers = () => readdirSync(this.sockets).length > 0 && this.run(probe);
+        await until(`the server ${this.host}`, answers, this.container.output);
         return this;
+    }
+
+    /** Empty data is made once for each image, and kept in the cache. So all servers of PostgreSQL have one system identifier. */
+    private async initialise(): Promise<void> {
+        const { data, initialise } = this.dialect;
+        const { image, env } = this.plan;
+        const key = hashOfData([hashOf(image), env["PATH"], initialise]);
+        const kept = cacheDirectory("empty-data", `${image.name}-${key}`);
+        const copy = (from: string, to: string) => execa("cp", ["-a", `${from}/${data}`, to]);
+        if (existsSync(kept)) return void (await copy(kept, this.disk));
+        await this.execute(["sh", "-c", initialise]);
+        await withLock(`${kept}.lock`, async () => {
+            if (existsSync(kept)) return;
+            remove(`${kept}.part`);
+            mkdirSync(`${kept}.part`);
+            await copy(this.disk, `${kept}.part`);
+            renameSync(`${kept}.part`, kept);
+        });
+    }
+
+    /** Kills the server, and deletes its data. */
+    public async remove(): Promise<void> {
+        await this.container.kill();
+        remove(`${this.disk}/${this.dialect.data}`);
     }
 }
