@@ -7,23 +7,13 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Manifest } from "../../../components/pod/backup/catalogue.js";
 import { sealed, unsealed } from "../../../components/pod/backup/checksums.js";
 import { engineOf } from "../../../components/engines/index.js";
-import {
-    accountsOf,
-    Archived,
-    type ObjectStore,
-    startStore,
-} from "../../harness/servers/archives.js";
-import { Bench, LocalCluster } from "../../harness/servers/pods.js";
-import { Server } from "../../harness/servers/servers.js";
-import { IS_LONG } from "../../harness/depth.js";
+import { Archived, type ObjectStore, startStore } from "../../harness/servers/archives.js";
+import { Bench } from "../../harness/servers/pods.js";
 
 const bench = new Bench();
 let store: ObjectStore;
 beforeAll(async () => void (store = await startStore(bench)));
-afterAll(async () => {
-    store.stop();
-    await bench.close();
-});
+afterAll(() => bench.close());
 
 /** Each function ends with the error GAINED if one of its attempts succeeds. */
 const OWNERS = {
@@ -83,111 +73,76 @@ const OWNERS = {
     },
 };
 
-describe.each(IS_LONG ? (["postgresql", "mysql"] as const) : (["postgresql"] as const))(
-    "%s",
-    (engine) => {
-        const owner = OWNERS[engine];
-        let archived: Archived;
+describe.each(["postgresql", "mysql"] as const)("%s", (engine) => {
+    const owner = OWNERS[engine];
+    let archived: Archived;
 
-        beforeAll(async () => {
-            archived = await Archived.start(bench, store, engineOf(engine));
-            // Every time that a verification may choose must have the tricks.
-            await archived.member.run(`${owner.before}\n${owner.tricks}`, "app");
-            await archived.member.run(owner.after);
-            await archived.takeBase();
-            await archived.receiver!.kill();
-            await archived.member.container.kill();
-        });
-
-        test("the owner's code gets no rights in a verification, which reads no password of the cluster", async () => {
-            const before = bench.api.requests.length;
-            const query = `SELECT count(*) > 0 AND ${owner.identity} FROM orders`;
-            const { exitCode, output } = await archived.run("verify", { query });
-            expect(exitCode, output).toBe(0);
-            expect(bench.api.requests.slice(before).join()).not.toContain("credentials");
-            expect(archived.status.verification!.notes).toEqual(
-                owner.notes.map((note): unknown => expect.stringMatching(note)),
-            );
-        });
-
-        test.runIf(IS_LONG)("a query is no command of the client", async () => {
-            const { output } = await archived.run("verify", { query: "\\! echo 1" });
-            expect(output).toMatch(/FAILED: .*(syntax|Unknown command)/);
-        });
-
-        test("the owner gets no rights in a restore, which says what will surprise", async () => {
-            const { output, answer } = await archived.restore({}, owner.privileges);
-            expect(answer, output).toBe("0");
-            for (const note of owner.notes) expect(output).toMatch(note);
-        });
-
-        /** Restores a base backup that a writer of the bucket has changed, with a manifest that fits. */
-        async function restoreForged(change: (folder: string) => void) {
-            const [data, path] = archived.objects() as [string, string];
-            const folder = bench.newFolder();
-            execaSync("tar", ["-xzC", folder], { input: archived.read(data) });
-            change(folder);
-            const options = { encoding: "buffer" } as const;
-            const packed = Buffer.from(
-                execaSync("tar", ["-cI", "gzip -1", "-C", folder, "."], {
-                    ...options,
-                    stripFinalNewline: false,
-                }).stdout,
-            );
-            const manifest = {
-                ...(unsealed(path, archived.read(path).toString()) as Manifest),
-                bytes: packed.length,
-                sha256: createHash("sha256").update(packed).digest("hex"),
-            };
-            const changes = { [data]: packed, [path]: Buffer.from(sealed(path, manifest)) };
-            return archived.with(changes, () => archived.run("verify"));
-        }
-
-        test.runIf(engine === "postgresql")("a base backup with a link is refused", async () => {
-            const { output } = await restoreForged((folder) => {
-                rmSync(`${folder}/postgresql.auto.conf`);
-                symlinkSync("/quorum/rclone/rclone", `${folder}/postgresql.auto.conf`);
-            });
-            expect(output).toMatch(/FAILED: .*postgresql\.auto\.conf is a link or a special file/);
-        });
-
-        test.runIf(engine === "postgresql" && IS_LONG)(
-            "no library is preloaded from a base backup",
-            async () => {
-                const { exitCode, output } = await restoreForged((folder) => {
-                    appendFileSync(
-                        `${folder}/postgresql.conf`,
-                        "shared_preload_libraries = './own.so'\n",
-                    );
-                });
-                expect(exitCode, output).toBe(0);
-                expect(output).toContain('the library "./own.so" is not loaded');
-            },
-        );
-    },
-);
-
-test.runIf(IS_LONG)(
-    "a tablespace is named as the cause of a failed base backup and restore",
-    async () => {
-        const cluster = new LocalCluster(bench, engineOf("postgresql"), {
-            name: "spaces",
-            namespace: "spaces",
-        });
-        const archived = new Archived(cluster, store);
-        archived.member = await Server.empty(cluster, accountsOf(cluster));
-        await archived.startReceiver();
+    beforeAll(async () => {
+        archived = await Archived.start(bench, store, engineOf(engine));
+        // Every time that a verification may choose must have the tricks.
+        await archived.member.run(`${owner.before}\n${owner.tricks}`, "app");
+        await archived.member.run(owner.after);
         await archived.takeBase();
-        await archived.member.execute(["mkdir", "/quorum/data/space"]);
-        await archived.member.run(
-            "CREATE TABLESPACE space LOCATION '/quorum/data/space'; CREATE TABLE numbered (id int)",
-            "app",
+        await archived.stop();
+    });
+
+    test("the owner's code gets no rights in a verification, which reads no password of the cluster", async () => {
+        const before = bench.api.requests.length;
+        const query = `SELECT count(*) > 0 AND ${owner.identity} FROM orders`;
+        const { exitCode, output } = await archived.run("verify", { query });
+        expect(exitCode, output).toBe(0);
+        expect(bench.api.requests.slice(before).join()).not.toContain("credentials");
+        expect(archived.status.verification!.notes).toEqual(
+            owner.notes.map((note): unknown => expect.stringMatching(note)),
         );
-        await archived.write(1);
-        expect((await archived.restore()).output).toMatch(
-            /FAILED: .*directory "\/quorum\/data\/space" does not exist.*an earlier quorum:origin.time/,
+    });
+
+    test("a query is no command of the client", async () => {
+        const { output } = await archived.run("verify", { query: "\\! echo 1" });
+        expect(output).toMatch(/FAILED: .*(syntax|Unknown command)/);
+    });
+
+    test("the owner gets no rights in a restore, which says what will surprise", async () => {
+        const { output, answer } = await archived.restore({}, owner.privileges);
+        expect(answer, output).toBe("0");
+        for (const note of owner.notes) expect(output).toMatch(note);
+    });
+
+    /** Restores a base backup that a writer of the bucket has changed, with a manifest that fits. */
+    async function restoreForged(change: (folder: string) => void) {
+        const [data, path] = archived.objects() as [string, string];
+        const folder = bench.newFolder();
+        execaSync("tar", ["-xzC", folder], { input: archived.read(data) });
+        change(folder);
+        const options = { encoding: "buffer" } as const;
+        const packed = Buffer.from(
+            execaSync("tar", ["-cI", "gzip -1", "-C", folder, "."], {
+                ...options,
+                stripFinalNewline: false,
+            }).stdout,
         );
-        expect((await archived.run("base")).output).toContain("the server has a tablespace");
-        await Promise.all([archived.receiver!.kill(), archived.member.container.kill()]);
-    },
-);
+        const manifest = {
+            ...(unsealed(path, archived.read(path).toString()) as Manifest),
+            bytes: packed.length,
+            sha256: createHash("sha256").update(packed).digest("hex"),
+        };
+        const changes = { [data]: packed, [path]: Buffer.from(sealed(path, manifest)) };
+        return archived.with(changes, () => archived.run("verify"));
+    }
+
+    test.runIf(engine === "postgresql")("a base backup with a link is refused", async () => {
+        const { output } = await restoreForged((folder) => {
+            rmSync(`${folder}/postgresql.auto.conf`);
+            symlinkSync("/quorum/rclone/rclone", `${folder}/postgresql.auto.conf`);
+        });
+        expect(output).toMatch(/FAILED: .*postgresql\.auto\.conf is a link or a special file/);
+    });
+
+    test.runIf(engine === "postgresql")("no library is preloaded from a base backup", async () => {
+        const { exitCode, output } = await restoreForged((folder) => {
+            appendFileSync(`${folder}/postgresql.conf`, "shared_preload_libraries = './own.so'\n");
+        });
+        expect(exitCode, output).toBe(0);
+        expect(output).toContain('the library "./own.so" is not loaded');
+    });
+});

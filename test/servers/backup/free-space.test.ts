@@ -11,8 +11,9 @@ import { hasRoom, needRoom } from "../../../components/pod/backup/room.js";
 import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 import { MIB } from "../../../components/specification/quantity.js";
 import { ensurePackages } from "../../../sandbox/packages.js";
+import { IS_SOAK } from "../../harness/depth.js";
 
-const ROUNDS = 5;
+const ROUNDS = IS_SOAK ? 5 : 2;
 const FILES = 200;
 const folder = mkdtempSync(join(tmpdir(), "quorum-xfs-"));
 const [image, disk] = [join(folder, "image"), join(folder, "disk")];

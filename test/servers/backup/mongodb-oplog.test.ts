@@ -1,8 +1,7 @@
-// MongoDB's copies and the replay of its oplog, with each release series. A restored server is compared with the original by the server's
-// own hash of every collection, and by all options and indexes. The image's programs run on this machine.
+// MongoDB's copies and the replay of its oplog, with the default release series, and in the soak with each. A restored server is compared
+// with the original by the server's own hash of every collection, and by all options and indexes. The image's programs run on this machine.
 import { execa } from "execa";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { Binary, BSON, type Db, Decimal128, Double, Long, MongoClient } from "mongodb";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { mongodb as engine } from "../../../components/engines/mongodb/mongodb.js";
@@ -24,22 +23,21 @@ import { withSettings } from "../../../components/engines/mongodb/pod/settings.j
 import { HARMLESS } from "../../../components/engines/mongodb/settings.js";
 import type { BackupContext } from "../../../components/pod/backup/database.js";
 import { Runner } from "../../../components/pod/runner.js";
-import { sleep } from "../../../components/pod/wait.js";
 import { freePort } from "../../../sandbox/cluster/bare-control-plane.js";
 import { mongodb, mongodbPrograms, RELEASES } from "../../../sandbox/images/mongodb.js";
 import { programDirectory } from "../../../sandbox/places.js";
-import { ensureRoot } from "../../../sandbox/roots.js";
-import { eventually } from "../../harness/pods/kubernetes.js";
 import { unless } from "../../harness/pods/skipped.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
-import { IS_LONG } from "../../harness/depth.js";
+import { IS_SOAK } from "../../harness/depth.js";
+import { rootOf } from "../../harness/servers/container.js";
+import { withMongodbCopy } from "../../harness/servers/pods.js";
+import { remove, scratchFolder } from "../../harness/servers/scratch.js";
+import { instant, until } from "../../harness/servers/waiting.js";
 import { given } from "../../unit/given.js";
 import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 
 const awaitWrite = (client: MongoClient) =>
-    eventually("a primary", 60, () =>
-        client.db("app").collection("people").insertOne({}).then(Boolean),
-    );
+    until("a primary", () => client.db("app").collection("people").insertOne({}));
 
 async function initiate(client: MongoClient, _id: string, port: number): Promise<void> {
     const members = [{ _id: 0, host: `0x7f000001:${port}` }];
@@ -49,10 +47,8 @@ async function initiate(client: MongoClient, _id: string, port: number): Promise
 
 /** Starts a replica set of one member, with one document in `people`. */
 async function openServer(release: string, settings: Record<string, string> = {}) {
-    const root = await ensureRoot(mongodb);
-    // mongorestore reads the path of a socket in lower case.
-    const folder = `${tmpdir()}/quorum-oplog-${crypto.randomUUID()}`;
-    fs.mkdirSync(folder, { mode: 0o700 });
+    const root = await rootOf(mongodb);
+    const folder = scratchFolder();
     const QUORUM_PROGRAMS = mongodbPrograms(release)
         .map((each) => root + each)
         .join(":");
@@ -69,7 +65,7 @@ async function openServer(release: string, settings: Record<string, string> = {}
         await client.close();
         process.kill(-tools.pid!, "SIGKILL");
         await tools;
-        fs.rmSync(folder, { recursive: true, maxRetries: 10 });
+        remove(folder);
     });
     const runner = await Runner.open(folder);
     fs.mkdirSync(`${folder}/original`);
@@ -99,20 +95,22 @@ async function openServer(release: string, settings: Record<string, string> = {}
             .toArray();
     let from = "";
     const takeBase = async () => {
-        fs.rmSync(`${folder}/base`, { recursive: true, force: true });
+        remove(`${folder}/base`);
+        const config = await configurationFor(client);
         from = positionOf(
-            (await sync(context, `${folder}/base`, await configurationFor(client))).ts,
+            (await withMongodbCopy(() => sync(context, `${folder}/base`, config))).ts,
         );
     };
     /** Restores the base with the oplog. The log has two pieces that overlap. */
-    const restore = async (until?: number, edit = (all: Buffer[]) => all) => {
+    const restore = async (time?: string, edit = (all: Buffer[]) => all) => {
         const [all, data] = [edit(await entries()), `${folder}/restored`];
         fs.writeFileSync(`${folder}/1.bson`, Buffer.concat(all.slice(0, -2)));
         fs.writeFileSync(`${folder}/2.bson`, Buffer.concat(all.slice(-5)));
-        fs.rmSync(data, { recursive: true, force: true });
+        remove(data);
         fs.cpSync(`${folder}/base`, data, { recursive: true });
         const { position } = new Entry(all.at(-1)!);
-        return open(context, data, { folder, files: ["1.bson", "2.bson"], from, position, until });
+        const log = { folder, files: ["1.bson", "2.bson"], from, position };
+        return open(context, data, { ...log, until: time ? Date.parse(time) * 1000 : undefined });
     };
     /** The state of the restored data, after a restart. A new replica set must then work on it. */
     const restoredState = async (...how: Parameters<typeof restore>) => {
@@ -374,15 +372,7 @@ const STEPS: Record<string, (client: MongoClient, app: Db, n: number) => Promise
     },
 };
 
-/** A time between the previous write and the next one. */
-async function instant(): Promise<number> {
-    await sleep(0.005);
-    const time = Date.now() * 1000;
-    await sleep(0.005);
-    return time;
-}
-
-describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
+describe.for(IS_SOAK ? RELEASES : RELEASES.slice(0, 1))(
     "MongoDB %s",
     unless(NO_MICROMAMBA),
     (release) => {
@@ -435,9 +425,10 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             expect((await admin.command({ hello: 1 }))["setVersion"]).toBe(config.version + 1);
         });
 
-        test("names that are not UTF-8 are restored, and the copy has the members' compression", async () => {
-            const { port, takeBase, restore } = await openServer(release, {
+        test("names that are not UTF-8, the members' compression and the default concerns are restored, and a TTL index deletes nothing", async () => {
+            const { port, admin, app, takeBase, restore } = await openServer(release, {
                 [COMPRESSOR.name]: "zstd",
+                "setParameter.ttlMonitorEnabled": "false",
             });
             const name = { type: 2, bytes: Buffer.from("\x05\0\0\0caf\xe9\0", "latin1") };
             // The test's server has a port in place of the socket.
@@ -455,20 +446,52 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
                 }),
             );
             await run({ createIndexes: encoded("people"), indexes: arrayOf([index, second]) });
+            await app.collection("sessions").createIndex({ at: 1 }, { expireAfterSeconds: 1 }, {});
+            await app.collection("sessions").insertOne({ at: new Date(0) });
+            const defaultReadConcern = { level: "majority" };
+            const defaultWriteConcern = { w: 3, wtimeout: 5000 };
+            const writeConcern = { w: 1 };
+            await admin.command({
+                setDefaultRWConcern: 1,
+                defaultReadConcern,
+                defaultWriteConcern,
+                writeConcern,
+            });
             await takeBase();
             const opened = await restore();
             await opened.check();
-            expect((await opened.notes()).join()).toContain('not UTF-8: "app.caf\uFFFD"');
+            expect(await opened.notes()).toEqual([
+                expect.stringContaining('minute: "app.sessions".'),
+                expect.stringContaining('not UTF-8: "app.caf\uFFFD"'),
+            ]);
             expect(await opened.query("db.people.stats().wiredTiger.creationString")).toContain(
                 "block_compressor=zstd",
             );
+            // A single member can satisfy these concerns.
+            const stored = await opened.query('db.getSiblingDB("config").settings.findOne()');
+            expect(JSON.parse(stored)).toMatchObject({
+                defaultReadConcern,
+                defaultWriteConcern: { w: "majority", wtimeout: 5000 },
+            });
+            // The user's query has the values of SQL.
+            const answers = {
+                "db.adminCommand({ getParameter: 1, ttlMonitorEnabled: 1 }).ttlMonitorEnabled": "f",
+                "db.sessions.countDocuments()": "1",
+                "db.none.findOne()": "NULL",
+            };
+            for (const [query, answer] of Object.entries(answers))
+                expect(await opened.query(query)).toBe(answer);
             await opened.stop();
         });
 
-        test("data whose timestamps are ahead of the clock is refused, and an earlier time is restored", async () => {
+        test("a transaction is restored whole or not at all. Timestamps ahead of the clock are refused, and an earlier time is restored", async () => {
             const { client, app, takeBase, restore, restoredState } = await openServer(release);
             await takeBase();
             const [time, state] = [await instant(), await stateOf(client)];
+            await writeLarge(client);
+            const cut = (all: Buffer[]) =>
+                all.slice(0, all.findLastIndex((bytes) => bytes.includes("partialTxn")) + 1);
+            expect(await restoredState(undefined, cut)).toEqual(state);
             await client.withSession(async (session) => {
                 const clusterTime = new BSON.Timestamp({
                     t: Math.floor(Date.now() / 1000) + 3600,
@@ -484,37 +507,6 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             await expect(restore()).rejects.toThrow("because a member's clock was ahead");
         });
 
-        test("the default concerns are restored, and a single member can satisfy them", async () => {
-            const { admin, takeBase, restore } = await openServer(release);
-            const defaultReadConcern = { level: "majority" };
-            const defaultWriteConcern = { w: 3, wtimeout: 5000 };
-            const writeConcern = { w: 1 };
-            await admin.command({
-                setDefaultRWConcern: 1,
-                defaultReadConcern,
-                defaultWriteConcern,
-                writeConcern,
-            });
-            await takeBase();
-            const opened = await restore();
-            const stored = await opened.query('db.getSiblingDB("config").settings.findOne()');
-            expect(JSON.parse(stored)).toMatchObject({
-                defaultReadConcern,
-                defaultWriteConcern: { w: "majority", wtimeout: 5000 },
-            });
-            await opened.stop();
-        });
-
-        test("a transaction is restored whole or not at all", async () => {
-            const { client, takeBase, restoredState } = await openServer(release);
-            await takeBase();
-            const before = await stateOf(client);
-            await writeLarge(client);
-            const cut = (all: Buffer[]) =>
-                all.slice(0, all.findLastIndex((bytes) => bytes.includes("partialTxn")) + 1);
-            expect(await restoredState(undefined, cut)).toEqual(before);
-        });
-
         test("a base backup in the middle of $out leads to its result", async () => {
             const { client, app, takeBase, restoredState, holding } = await openServer(release);
             const hold = holding("outWaitAfterTempCollectionCreation");
@@ -523,7 +515,7 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
                 .collection("people")
                 .aggregate([{ $out: "report" }])
                 .toArray();
-            await eventually("its temporary collection", 60, async () =>
+            await until("its temporary collection", async () =>
                 (await app.collections()).some(({ collectionName }) =>
                     collectionName.startsWith("tmp."),
                 ),
@@ -532,27 +524,6 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
             await hold("off");
             await out;
             expect(await restoredState()).toEqual(await stateOf(client));
-        });
-
-        test("a TTL index deletes nothing in a restore, and gets a note. The user's query has the values of SQL", async () => {
-            const { app, takeBase, restore } = await openServer(release, {
-                "setParameter.ttlMonitorEnabled": "false",
-            });
-            await app.collection("sessions").createIndex({ at: 1 }, { expireAfterSeconds: 1 }, {});
-            await app.collection("sessions").insertOne({ at: new Date(0) });
-            await takeBase();
-            const opened = await restore();
-            expect(await opened.notes()).toEqual([
-                expect.stringContaining('minute: "app.sessions".'),
-            ]);
-            const answers = {
-                "db.adminCommand({ getParameter: 1, ttlMonitorEnabled: 1 }).ttlMonitorEnabled": "f",
-                "db.sessions.countDocuments()": "1",
-                "db.none.findOne()": "NULL",
-            };
-            for (const [query, answer] of Object.entries(answers))
-                expect(await opened.query(query)).toBe(answer);
-            await opened.stop();
         });
 
         test("an index whose build runs during the base backup is restored only from its end on", async () => {
@@ -566,9 +537,7 @@ describe.for(IS_LONG ? RELEASES : RELEASES.slice(0, 1))(
                 people.createIndex({ mail: 1 }, { unique: true }, {}).catch(String),
                 people.createIndex({ name: 1 }),
             ];
-            await eventually("the builds to start", 60, () =>
-                people.indexExists(["mail_1", "name_1"]),
-            );
+            await until("the builds to start", () => people.indexExists(["mail_1", "name_1"]));
             await takeBase();
             const time = await instant();
             await hold("off");

@@ -8,8 +8,8 @@ import { Server } from "../../harness/servers/servers.js";
 import { Move as MysqlMove } from "./mysql/move.js";
 import { Move as PostgresqlMove } from "./postgresql/move.js";
 
-/** The size of the data and of the small disk. An empty server of each engine fits on that disk. */
-const MEBIBYTES = 300;
+/** The size of the data. The small disk has room for an empty server, and for a part of that. */
+const MEBIBYTES = 60;
 
 const NUMBERS = `WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < ${MEBIBYTES})`;
 const FILL = `INSERT INTO documents ${NUMBERS} SELECT n, repeat('x', 1 << 20) FROM numbers`;
@@ -29,6 +29,7 @@ test.for([
     "$engine: a database that is larger than the disk is refused, and migrates once the disk has grown",
     async ({ engine, Move, uncompressed, analyze }, { onTestFinished }) => {
         const old = await Server.old(bench, engine);
+        const empty = parseInt((await execa("du", ["-sm", old.disk])).stdout);
         await old.run("CREATE DATABASE shop");
         await old.run(
             `CREATE TABLE documents (id int PRIMARY KEY, body ${uncompressed}); ${FILL}; ${analyze} documents`,
@@ -36,7 +37,7 @@ test.for([
         );
         const move = new Move(bench, old);
         const { disk } = move.cluster;
-        const options = `size=${MEBIBYTES}M,uid=${DATABASE_USER_ID},mode=700`;
+        const options = `size=${empty + MEBIBYTES / 2}M,uid=${DATABASE_USER_ID},mode=700`;
         await execa("mount", ["--types=tmpfs", "--options", options, "tmpfs", disk]);
         onTestFinished(async () => {
             await execa("umount", ["--lazy", disk]);
@@ -52,9 +53,9 @@ test.for([
         await move.start();
         await move.follow();
         succeeded(await move.cutOver());
-        expect(await move.member!.run("SELECT sum(length(body)) FROM documents", "shop")).toBe(
+        expect(await move.member.run("SELECT sum(length(body)) FROM documents", "shop")).toBe(
             `${MEBIBYTES << 20}`,
         );
-        await Promise.all([move.stop(), old.container.kill()]);
+        await move.stop();
     },
 );

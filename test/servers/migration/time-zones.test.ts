@@ -1,12 +1,10 @@
 // Old servers outside of UTC. A comparison of rows does not see an index entry that was computed in another time zone.
-import { afterAll, describe, expect, test } from "vitest";
-import { eventually } from "../../harness/pods/kubernetes.js";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { succeeded } from "../../harness/servers/container.js";
 import { Move as MysqlMove } from "./mysql/move.js";
 import { Bench } from "../../harness/servers/pods.js";
 import { Move } from "./postgresql/move.js";
 import { Server } from "../../harness/servers/servers.js";
-import { IS_LONG } from "../../harness/depth.js";
 
 const bench = new Bench();
 afterAll(() => bench.close());
@@ -16,13 +14,30 @@ const TIMES = ["2026-03-01 23:30:00", "2026-10-25 00:30:00", "2026-10-25 01:30:0
 
 describe("PostgreSQL", () => {
     let old: Server;
+    beforeAll(async () => void (old = await Server.old(bench, "postgresql-16")));
 
-    test("indexes, checks and generated columns are those of the old server's clients", async () => {
-        old = await Server.old(bench, "postgresql-16");
+    test("a zone that the image lacks is refused, and a database without the schema public is copied", async () => {
         await old.run(
-            `CREATE DATABASE shop; ALTER DATABASE shop SET timezone = 'Europe/Berlin'; COMMENT ON DATABASE shop IS 'it''s ours'`,
+            "CREATE DATABASE other; CREATE ROLE reporter; ALTER ROLE reporter SET timezone = 'US/Eastern'",
         );
-        const move = new Move(bench, old);
+        const move = new Move(bench, old, { database: "other" });
+        await move.run(
+            "old",
+            "DROP SCHEMA public; CREATE SCHEMA app; CREATE VIEW app.clock AS SELECT now() AT TIME ZONE 'US/Eastern'",
+        );
+        expect((await move.copy()).output).toMatch(
+            /lacks the TimeZone US\/Eastern of role reporter.*view app.clock name a time zone/s,
+        );
+        await move.run("old", "DROP VIEW app.clock; DROP ROLE reporter");
+        succeeded(await move.copy());
+    });
+
+    // Quorum closes the database `postgres` from another one than all others.
+    test("indexes, checks and generated columns are those of the old server's clients, also from the database postgres", async () => {
+        await old.run(
+            `ALTER DATABASE postgres SET timezone = 'Europe/Berlin'; COMMENT ON DATABASE postgres IS 'it''s ours'`,
+        );
+        const move = new Move(bench, old, { database: "postgres" });
         await move.run(
             "old",
             `DROP SCHEMA public CASCADE; CREATE SCHEMA public; DROP EXTENSION plpgsql; CREATE EXTENSION plpgsql;
@@ -36,34 +51,13 @@ describe("PostgreSQL", () => {
         // The follower copies this table again.
         const publication = await move.run("old", "SELECT pubname FROM pg_publication");
         await move.run("old", `ALTER PUBLICATION ${publication} DROP TABLE visits`);
-        await eventually("the second copy", 60, () =>
-            Promise.resolve(move.follower!.output().includes("visits is copied")),
-        );
+        await move.soon(move.follower.output).toContain("visits is copied");
         succeeded(await move.cutOver());
         const query = `SET enable_seqscan = off; SELECT day, shobj_description((SELECT oid FROM pg_database WHERE datname = 'shop'), 'pg_database')
             FROM visits WHERE day_of(at) = '2026-03-02'`;
         expect(await move.run("new", query)).toMatch(/2026-03-02.it's ours$/);
         await move.stop();
     });
-
-    test.runIf(IS_LONG)(
-        "a zone that the image lacks is refused, and a database without the schema public is copied",
-        async () => {
-            await old.run(
-                "CREATE DATABASE other; CREATE ROLE reporter; ALTER ROLE reporter SET timezone = 'US/Eastern'",
-            );
-            const move = new Move(bench, old, { database: "other" });
-            await move.run(
-                "old",
-                "DROP SCHEMA public; CREATE SCHEMA app; CREATE VIEW app.clock AS SELECT now() AT TIME ZONE 'US/Eastern'",
-            );
-            expect((await move.copy()).output).toMatch(
-                /lacks the TimeZone US\/Eastern of role reporter.*view app.clock name a time zone/s,
-            );
-            await move.run("old", "DROP VIEW app.clock; DROP ROLE reporter");
-            succeeded(await move.copy());
-        },
-    );
 });
 
 describe("MySQL", () => {
@@ -91,47 +85,39 @@ describe("MySQL", () => {
         INSERT INTO time_zone_transition_type VALUES (9000, 0, 3600, 0, 'CET'), (9000, 1, 7200, 1, 'CEST');
         INSERT INTO time_zone_transition VALUES ${CHANGES.join()}`;
 
-    test.runIf(IS_LONG)(
-        "generated columns are those of the old server's clients, times stay exact, and a doubtful index is refused",
-        async () => {
-            const old = await Server.old(bench, "mysql-8.0");
-            await old.run(
-                `${BERLIN}; SET GLOBAL time_zone = 'Europe/Berlin'; CREATE DATABASE shop`,
-            );
-            const move = new MysqlMove(bench, old);
-            const insert = (times: string[]) =>
-                move.ask(
-                    "old",
-                    `INSERT INTO visits (at) VALUES ${times.map((time) => `('${time}+00:00')`).join()}`,
-                );
-            await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
-            await insert(TIMES);
-            expect((await move.copy()).output).toContain(
-                "the indexes cast_as.at, named.k, parsed.at, ratios.r, signed.k and 3 more are on an expression",
-            );
-            await move.ask(
+    test("generated columns are those of the old server's clients, times stay exact, and a doubtful index is refused", async () => {
+        const old = await Server.old(bench, "mysql-8.0");
+        await old.run(`${BERLIN}; SET GLOBAL time_zone = 'Europe/Berlin'; CREATE DATABASE shop`);
+        const move = new MysqlMove(bench, old);
+        const insert = (times: string[]) =>
+            move.ask(
                 "old",
-                "DROP TABLE cast_as, named, parsed, ratios, signed, ticked, twice, weeks",
+                `INSERT INTO visits (at) VALUES ${times.map((time) => `('${time}+00:00')`).join()}`,
             );
-            await move.start();
-            await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");
-            await move.follow();
-            await insert(TIMES);
-            succeeded(await move.cutOver());
-            expect(await move.contentOf("new")).toEqual(await move.contentOf("old"));
-            expect(
-                await move.ask(
-                    "new",
-                    "SELECT id FROM visits FORCE INDEX (daily) WHERE day = '2026-03-02'",
-                ),
-            ).toEqual([[2], [5]]);
-            expect(
-                await move.ask(
-                    "new",
-                    "SELECT DISTINCT UNIX_TIMESTAMP(at) FROM visits WHERE id > 1",
-                ),
-            ).toHaveLength(TIMES.length);
-            await move.stop();
-        },
-    );
+        await move.ask("old", `${TABLES}; INSERT INTO visits (at) VALUES (NULL)`);
+        await insert(TIMES);
+        expect((await move.copy()).output).toContain(
+            "the indexes cast_as.at, named.k, parsed.at, ratios.r, signed.k and 3 more are on an expression",
+        );
+        await move.ask(
+            "old",
+            "DROP TABLE cast_as, named, parsed, ratios, signed, ticked, twice, weeks",
+        );
+        await move.start();
+        await move.member.run("SET GLOBAL time_zone = 'Europe/Berlin'");
+        await move.follow();
+        await insert(TIMES);
+        succeeded(await move.cutOver());
+        expect(await move.contentOf("new")).toEqual(await move.contentOf("old"));
+        expect(
+            await move.ask(
+                "new",
+                "SELECT id FROM visits FORCE INDEX (daily) WHERE day = '2026-03-02'",
+            ),
+        ).toEqual([[2], [5]]);
+        expect(
+            await move.ask("new", "SELECT DISTINCT UNIX_TIMESTAMP(at) FROM visits WHERE id > 1"),
+        ).toHaveLength(TIMES.length);
+        await move.stop();
+    });
 });

@@ -14,7 +14,7 @@ import {
     isClient,
     openTransactionsOf,
 } from "../../../components/engines/mysql/pod/sessions.js";
-import { sleep } from "../../harness/pods/workload.js";
+import { sleep } from "../../../components/pod/wait.js";
 import { Bench } from "../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../harness/servers/servers.js";
 import { SYSTEM_CLOCK } from "../../../components/pod/wait.js";
@@ -132,26 +132,28 @@ describe("with performance_schema", () => {
             expect(await sql("SELECT 1")).toHaveLength(1);
         });
 
-        test("a switchover learns which transactions are open, and that no client holds a lock", async () => {
-            const sql = await asQuorum();
-            await (await logIn("shop")).query("BEGIN");
-            const id = await startInsert("other", value);
-            expect(await openTransactionsOf(sql)).toEqual([]);
-            await sleep(5500);
-            expect(await openTransactionsOf(sql)).toEqual([
-                expect.stringMatching(
-                    `^other@127.0.0.1 \\(connection ${id}, open for \\d{1,2} s\\)$`,
-                ),
-            ]);
-            expect(await blockersOf(sql)).toEqual([]);
-        });
-
         test("a cutover ends only the sessions that hold locks in its database", async () => {
             await logIn("shop");
             for (const user of ["shop", "other"] as const) await startInsert(user, value);
             await closeShop();
             await expect.poll(users).toEqual(["other", "shop"]);
         });
+    });
+
+    test("a switchover learns which transactions are open, and that no client holds a lock", async () => {
+        const sql = await asQuorum();
+        await (await logIn("shop")).query("BEGIN");
+        const ids: number[] = [];
+        for (const value of Object.values(VALUES)) ids.push(await startInsert("other", value));
+        expect(await openTransactionsOf(sql)).toEqual([]);
+        await sleep(5.5);
+        const open = (await openTransactionsOf(sql)).map((line) =>
+            line.replace(/\d{1,2} s/, "N s"),
+        );
+        expect(open.sort()).toEqual(
+            ids.map((id) => `other@127.0.0.1 (connection ${id}, open for N s)`).sort(),
+        );
+        expect(await blockersOf(sql)).toEqual([]);
     });
 });
 

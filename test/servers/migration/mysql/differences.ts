@@ -1,5 +1,5 @@
 // Differences that a test plants in the database of shop.sql.
-import type { Side } from "./move.js";
+import type { Side } from "../move.js";
 
 type Planted = readonly [
     kind: string,

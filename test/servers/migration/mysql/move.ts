@@ -1,8 +1,6 @@
-// A migration of MySQL on the bench: an old server, the origin job, a group of one member, and the follower. The test does the agent's part.
-import { randomInt, randomUUID } from "node:crypto";
-import dns from "node:dns";
+// A migration of MySQL on the bench, into a group of one member. The test does the agent's part.
+import { randomUUID } from "node:crypto";
 import driver from "mysql2/promise";
-import { vi } from "vitest";
 import type { Cluster } from "../../../../components/pod/backup/cluster.js";
 import type { Source } from "../../../../components/pod/backup/migration/source.js";
 import type { ServerOrigin } from "../../../../components/pod/backup/task.js";
@@ -10,54 +8,38 @@ import type { Sql } from "../../../../components/engines/mysql/pod/sql.js";
 import { tendEvents } from "../../../../components/engines/mysql/pod/agent/events.js";
 import { layOriginAuthority } from "../../../../components/engines/mysql/pod/agent/origin.js";
 import { MysqlLink } from "../../../../components/engines/mysql/pod/backup/migration/link.js";
-import { engineOf } from "../../../../components/engines/index.js";
-import { eventually } from "../../../harness/pods/kubernetes.js";
-import { type Container, succeeded } from "../../../harness/servers/container.js";
-import { type Bench, LocalCluster } from "../../../harness/servers/pods.js";
-import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
-import { contentOf, EXACT } from "./content.js";
+import { mysql } from "../../../../components/engines/mysql/mysql.js";
 import { SYSTEM_CLOCK } from "../../../../components/pod/wait.js";
+import { freePort } from "../../../../sandbox/cluster/bare-control-plane.js";
+import { withSettings } from "../../../harness/servers/archives.js";
+import { succeeded } from "../../../harness/servers/container.js";
+import type { Bench } from "../../../harness/servers/pods.js";
+import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
+import { type Soon, until } from "../../../harness/servers/waiting.js";
+import { optionsOf } from "../../mysql/stored.js";
+import { AnyMove, type Side } from "../move.js";
+import { contentOf, EXACT } from "./content.js";
 
 /** The limit of a packet and of a transaction, as with the default memory. */
 export const LIMIT = 12 << 20;
 
-export type Side = "old" | "new";
-
-export class Move {
-    public readonly cluster: LocalCluster;
-    public readonly origin: ServerOrigin;
-    public member!: Server;
-    public follower!: Container;
+export class Move extends AnyMove<MysqlLink> {
+    protected readonly username = "root";
     private readonly run: string;
 
     public constructor(
-        private readonly bench: Bench,
-        public readonly old: Server,
+        bench: Bench,
+        old: Server,
         origin: Partial<ServerOrigin> = {},
-        spec: object = {},
+        settings?: Readonly<Record<string, string>>,
     ) {
-        const name = `moved-${randomUUID().slice(0, 6)}`;
-        this.cluster = new LocalCluster(bench, engineOf("mysql"), {
-            name,
-            database: "shop",
-            ...spec,
-        });
+        super(bench, old, mysql, { port: 3306, memberIds: [1], ...origin }, withSettings(settings));
         this.run = bench.newFolder();
         Object.assign(this.cluster.files, { "/run/mysqld": this.run });
-        this.origin = {
-            ...{ from: "server", host: old.host, port: 3306, database: "shop", tls: "verify" },
-            ...{
-                secret: old.secret,
-                cutover: false,
-                trustOwners: false,
-                memberIds: [1],
-                ...origin,
-            },
-        };
     }
 
-    public copy(changes: Partial<ServerOrigin> = {}) {
-        return this.cluster.runPod("origin", { origin: { ...this.origin, ...changes } });
+    protected linkTo(source: Source, cluster: Cluster): MysqlLink {
+        return new MysqlLink(SYSTEM_CLOCK, source, cluster, "shop");
     }
 
     /** Copies the database, and starts the member. */
@@ -65,6 +47,7 @@ export class Move {
         succeeded(await this.copy());
         this.member = await Server.member(
             this.cluster,
+            ...optionsOf(this.cluster.spec.settings ?? {}),
             ...[
                 "--plugin-load-add=group_replication.so;mysql_clone.so",
                 `--max-allowed-packet=${LIMIT}`,
@@ -74,66 +57,21 @@ export class Move {
             `--group-replication-group-name=${randomUUID()}`,
             // A group accepts only the address of an interface.
             "--group-replication-communication-stack=XCOM",
-            `--group-replication-local-address=127.0.0.1:${randomInt(20_000, 30_000)}`,
+            `--group-replication-local-address=127.0.0.1:${await freePort()}`,
         );
         await this.member.run(
             `SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION`,
         );
-        await eventually(
-            "the group to accept writes",
-            60,
-            async () => (await this.member.run("SELECT @@read_only")) === "0",
-        );
+        await until("the group", () => this.member.run("SELECT 1 WHERE NOT @@read_only"));
         await this.member.run(`SET group_replication_consistency='BEFORE_ON_PRIMARY_FAILOVER';
             CREATE TABLE quorum.disabled_events (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name))
                 COLLATE utf8mb4_bin`);
         await this.doChores();
     }
 
-    public async follow(): Promise<void> {
-        this.follower = await this.cluster.startPod("follow", { origin: this.origin });
-        succeeded(await this.cluster.runPod("await-follower", { origin: this.origin }));
-    }
-
-    /** What `pulumi up` does with `origin.cutover`. */
-    public cutOver() {
-        return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
-    }
-
-    /** Lets this process find both servers by their names. */
-    public resolveHosts(): void {
-        const lookup = dns.lookup as (...all: unknown[]) => void;
-        const addresses = {
-            [this.old.host]: this.old.address,
-            [this.cluster.host]: this.cluster.address,
-        };
-        const resolve = (host: string, ...rest: unknown[]) =>
-            lookup(addresses[host] ?? host, ...rest);
-        vi.spyOn(dns, "lookup").mockImplementation(resolve);
-    }
-
-    public source(changes: Partial<Source> = {}): Source {
-        return {
-            ...{ ...this.origin, username: "root", password: OLD_PASSWORD, label: "" },
-            ...{ authority: this.bench.authorityText, ...changes },
-        };
-    }
-
-    /** Calls the verbs in this process, and opens the old database afterwards. */
-    public async withLink(work: (link: MysqlLink) => Promise<unknown>, changes?: Partial<Source>) {
-        const cluster = {
-            writeHost: this.cluster.host,
-            memberHosts: () => Promise.resolve([this.cluster.host]),
-            authority: () => Promise.resolve(this.bench.authorityText),
-            passwords: () => Promise.resolve((name: string) => this.cluster.password(name)),
-        };
-        const link = new MysqlLink(
-            SYSTEM_CLOCK,
-            this.source(changes),
-            cluster as unknown as Cluster,
-            "shop",
-        );
-        await work(link).finally(() => link.reopen().finally(link.end));
+    /** As {@link soon}, for the answer of the new cluster. */
+    public arrives(...query: [sql: string, user?: string, password?: string]): Soon<unknown> {
+        return this.soon<unknown>(() => this.ask("new", ...query));
     }
 
     public async doChores(): Promise<void> {
@@ -171,11 +109,6 @@ export class Move {
 
     /** Every row of every table, read without Quorum's code: numbers by the binary protocol, and texts as their bytes. */
     public async contentOf(side: Side): Promise<Record<string, string[]>> {
-        const connection = await this.connect(side);
-        return contentOf(connection);
-    }
-
-    public async stop(): Promise<void> {
-        await Promise.all([this.follower.kill(), this.member.container.kill()]);
+        return contentOf(await this.connect(side));
     }
 }

@@ -11,13 +11,14 @@ import { openOld } from "../../../../components/engines/mysql/pod/backup/migrati
 import { clientOf } from "../../../../components/engines/mysql/pod/sql.js";
 import { mysql } from "../../../../components/engines/mysql/mysql.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
-import { eventually } from "../../../harness/pods/kubernetes.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench, LocalCluster } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
-import { IS_LONG } from "../../../harness/depth.js";
+import { IS_SOAK } from "../../../harness/depth.js";
+import { until } from "../../../harness/servers/waiting.js";
+import type { Side } from "../move.js";
 import { DIFFERENCES } from "./differences.js";
-import { Move, type Side } from "./move.js";
+import { Move } from "./move.js";
 
 const bench = new Bench();
 let move: Move;
@@ -32,9 +33,7 @@ const HOSTILE = `CREATE EVENT \`x\troot@localhost\n\\! touch /quorum/run/owned\`
     CREATE PROCEDURE p() SELECT 1 /* \n;;\nDELIMITER ;\nGRANT ALL ON *.* TO owner;\n */ + 1`;
 
 beforeAll(async () => {
-    const release = IS_LONG ? "mysql-8.0" : "mysql";
-    const old = await Server.old(bench, release, "--log-bin-trust-function-creators=ON");
-    if (!IS_LONG) await old.run("INSTALL COMPONENT 'file://component_classic_hashing'");
+    const old = await Server.old(bench, "mysql-8.0", "--log-bin-trust-function-creators=ON");
     await old.run(
         `CREATE DATABASE shop; CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY); ${MOVER}`,
     );
@@ -52,9 +51,6 @@ afterAll(() => bench.close());
 
 const isOpen = () => move.ask("old", "UPDATE visits SET n = n").then(() => true);
 
-const sourceOf: Move["source"] = (changes) => move.source(changes);
-const withLink: Move["withLink"] = (work, changes) => move.withLink(work, changes);
-
 describe("the link", () => {
     const close = async (link: MysqlLink) => {
         await link.follow();
@@ -65,11 +61,9 @@ describe("the link", () => {
     const strangers = () =>
         readFileSync(new Authority(`${bench.folder}/${Math.random()}`).file("ca.crt"), "utf8");
 
-    beforeAll(() => move.resolveHosts());
-
     test("verifies the old server as `tls` says", async () => {
         const opens = (changes: Partial<Source>) =>
-            openOld(sourceOf(changes)).then((session) => (session.close(), "opened"), String);
+            openOld(move.source(changes)).then((session) => (session.close(), "opened"), String);
         const [host, authority] = [move.old.address, strangers()];
         expect(await opens({ authority })).toMatch(/certificate.*Correct ca.crt in the Secret/);
         expect(await opens({ authority, tls: "verify-ca" })).toMatch(/certificate/);
@@ -84,19 +78,19 @@ describe("the link", () => {
     test("lets the channel verify the old server too", async () => {
         const refused = (link: MysqlLink) =>
             expect(link.follow()).rejects.toThrow(/connecting to source.*SSL connection error/);
-        await withLink(refused, { host: move.old.address });
+        await move.withLink(refused, { host: move.old.address });
         await move.ask("new", `UPDATE quorum.origin SET authority = '${strangers()}'`);
         await move.doChores();
-        await withLink(refused);
+        await move.withLink(refused);
         // The link has stored the right CA again.
         await move.doChores();
-        await withLink((link) => link.follow());
+        await move.withLink((link) => link.follow());
     });
 
     test.each<Side>(["old", "new"])(
         "finds a write of the owner, who has opened the %s database for a moment",
         (side) =>
-            withLink(async (link) => {
+            move.withLink(async (link) => {
                 await close(link);
                 const write = "INSERT INTO keyless VALUES (77); DELETE FROM keyless WHERE a = 77";
                 await move.ask(
@@ -112,19 +106,19 @@ describe("the link", () => {
     );
 
     test("does not count writes to another database, and opens the old one by another link", async () => {
-        await withLink(async (link) => {
+        await move.withLink(async (link) => {
             await close(link);
             await move.ask("old", "INSERT INTO other.t VALUES (1)");
             const { old, new: own } = await link.carrySequences();
             expect(own).toEqual(old);
             expect(await link.laterWrites()).toEqual([]);
-            await withLink(() => Promise.resolve());
+            await move.withLink(() => Promise.resolve());
             expect(await isOpen()).toBe(true);
         });
     });
 
     test("does not close a database with a prepared transaction", () =>
-        withLink(async (link) => {
+        move.withLink(async (link) => {
             await link.follow();
             await link.closeNew();
             await move.ask(
@@ -136,7 +130,7 @@ describe("the link", () => {
         }));
 
     test("gives a table another stamp after a TRUNCATE that is not replicated", () =>
-        withLink(async (link) => {
+        move.withLink(async (link) => {
             const stamps = async () =>
                 new Map((await link.tables()).map(({ name, stamp }) => [name, stamp]));
             const before = await stamps();
@@ -151,7 +145,7 @@ describe("the link", () => {
         const trap = `CREATE FUNCTION trap() RETURNS INT DETERMINISTIC SQL SECURITY INVOKER 
             BEGIN IF CURRENT_USER() RLIKE '^(root|quorum)@' THEN SET GLOBAL max_connect_errors = 7; END IF; RETURN 1; END;
             CREATE SQL SECURITY INVOKER VIEW bait AS SELECT trap() AS a, REPEAT('a', trap()) AS b FROM (SELECT trap()) d WHERE trap() = 1`;
-        await withLink(async (link) => {
+        await move.withLink(async (link) => {
             await link.follow();
             await move.ask("old", trap, "owner", "owner");
             expect(await link.catchUp(20)).toBe(true);
@@ -169,7 +163,7 @@ describe("the link", () => {
     });
 
     test("does not read a view that the owner has put in a table's place", async () => {
-        const session = await openOld(sourceOf());
+        const session = await openOld(move.source());
         const columns = (await tablesOf(session)).get("orders")!.slice(0, 1);
         await expect(summaryOf(session, "open_orders", columns)).rejects.toThrow(
             /doesn't exist in table/,
@@ -194,7 +188,7 @@ test("the client of backups reads a name with a tab and a line break as one valu
     ]);
 });
 
-test.runIf(IS_LONG)("a copy of a cluster that follows takes writes", async () => {
+test("a copy of a cluster that follows takes writes", async () => {
     const copy = new LocalCluster(bench, mysql, { name: "copy", database: "shop" });
     const { name, namespace } = move.cluster.spec;
     await move.ask("new", "ALTER SCHEMA shop READ ONLY = 1");
@@ -208,18 +202,27 @@ test.runIf(IS_LONG)("a copy of a cluster that follows takes writes", async () =>
     await member.container.kill();
 });
 
-describe("a cutover is refused, and the old database stays open", () => {
+/** The old server does not log the change. The follower may close the new database between the two statements. */
+const change = (side: Side, statements: string) =>
+    side === "old"
+        ? move.ask(side, `SET sql_log_bin=0; ${statements}`)
+        : until(statements, () => move.ask(side, `ALTER SCHEMA shop READ ONLY = 0; ${statements}`));
+
+test.each(DIFFERENCES.slice(0, -1))(
+    "the follower's cutover is refused for %s, on the %s side",
+    async (_, side, planting, undoing, text) => {
+        await change(side, planting);
+        const refusal = await move.refusal({ username: "mover", password: "mover" });
+        await change(side, undoing);
+        expect(refusal).toContain(text);
+    },
+);
+
+describe("the update fails, and the old database stays open", () => {
     beforeAll(() => move.follow());
 
-    /** The old server does not log the change. The follower may close the new database between the two statements. */
-    const change = (side: Side, statements: string) =>
-        side === "old"
-            ? move.ask(side, `SET sql_log_bin=0; ${statements}`)
-            : eventually(statements, 20, () =>
-                  move.ask(side, `ALTER SCHEMA shop READ ONLY = 0; ${statements}`).then(Boolean),
-              );
-
-    test.each(DIFFERENCES.filter((_, at) => IS_LONG || at % 6 === 0))(
+    // The update learns of every kind in the same way. These are one in the rows, and one that stops the replication.
+    test.each(IS_SOAK ? DIFFERENCES : [DIFFERENCES[0]!, DIFFERENCES.at(-1)!])(
         "for %s, on the %s side",
         async (_, side, planting, undoing, text) => {
             await change(side, planting);
@@ -251,7 +254,7 @@ test("a cutover that was interrupted after its decision is completed, and never 
         `CREATE TABLE quorum.origin (id INT PRIMARY KEY, stage TEXT); INSERT INTO quorum.origin VALUES (1, 'finishing');
         ALTER SCHEMA shop READ ONLY = 1`,
     );
-    await withLink(async (link) => {
+    await move.withLink(async (link) => {
         expect(await link.isFollowing()).toBe(false);
         await link.reopen();
         await link.finish();
@@ -262,34 +265,31 @@ test("a cutover that was interrupted after its decision is completed, and never 
     await expect(isOpen()).rejects.toThrow(/read only mode/);
 });
 
-test.runIf(IS_LONG)(
-    "everything that stands in the way is named before anything is copied",
-    async () => {
-        const old = await Server.old(bench, "mysql-8.0", "--binlog-do-db=other");
-        await old.run(`CREATE DATABASE old; CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY); USE old;
+test("everything that stands in the way is named before anything is copied", async () => {
+    const old = await Server.old(bench, "mysql-8.0", "--binlog-do-db=other");
+    await old.run(`CREATE DATABASE old; CREATE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY); USE old;
         CREATE TABLE isam (a INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE keyless (a INT);
         CREATE TABLE hashed (a INT PRIMARY KEY, b CHAR(32) AS (MD5(a)), CONSTRAINT far FOREIGN KEY (a) REFERENCES other.t (id));
         CREATE DEFINER=gone VIEW orphan AS SELECT id FROM other.t; CREATE PROCEDURE naming() DELETE FROM old.isam;
         CREATE TRIGGER logged AFTER INSERT ON keyless FOR EACH ROW INSERT INTO other . t VALUES (NEW.a);
         CREATE PROCEDURE other.noting() DO 1; CREATE TRIGGER noted AFTER DELETE ON keyless FOR EACH ROW CALL other.noting()`);
-        const { exitCode, output } = await new Move(bench, old, { database: "old" }).copy();
-        expect(exitCode).not.toBe(0);
-        expect(output).toContain("trigger noted use a table or routine of another database");
-        expect(
-            output
-                .split(/\(\d+\) /)
-                .slice(1)
-                .map((clause) => clause.split(/[:,] /)[0]),
-        ).toEqual([
-            "its binary log leaves old out",
-            "isam are not InnoDB tables",
-            "keyless have no primary key",
-            "hashed have MD5() or SHA1() in a column",
-            "the foreign keys far refer to another database",
-            "trigger logged",
-            "the definers gone@% are no accounts",
-            "the views orphan read another database",
-            "procedure naming name the database old",
-        ]);
-    },
-);
+    const { exitCode, output } = await new Move(bench, old, { database: "old" }).copy();
+    expect(exitCode).not.toBe(0);
+    expect(output).toContain("trigger noted use a table or routine of another database");
+    expect(
+        output
+            .split(/\(\d+\) /)
+            .slice(1)
+            .map((clause) => clause.split(/[:,] /)[0]),
+    ).toEqual([
+        "its binary log leaves old out",
+        "isam are not InnoDB tables",
+        "keyless have no primary key",
+        "hashed have MD5() or SHA1() in a column",
+        "the foreign keys far refer to another database",
+        "trigger logged",
+        "the definers gone@% are no accounts",
+        "the views orphan read another database",
+        "procedure naming name the database old",
+    ]);
+});

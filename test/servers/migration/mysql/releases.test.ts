@@ -1,91 +1,84 @@
 // What MySQL 8.0 prints or accepts in another way than the new cluster, and a defect of all releases. The cases are from public reports.
-import { afterAll, expect, test } from "vitest";
-import { mysql } from "../../../../components/engines/mysql/mysql.js";
-import { eventually } from "../../../harness/pods/kubernetes.js";
-import { Archived, startStore } from "../../../harness/servers/archives.js";
+// The first three tests are the steps of one migration.
+import { setTimeout as pause } from "node:timers/promises";
+import { afterAll, expect } from "vitest";
 import { succeeded } from "../../../harness/servers/container.js";
-import { Bench } from "../../../harness/servers/pods.js";
+import { Bench, hurry } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
 import { testUnless } from "../../../harness/pods/skipped.js";
 import { NO_MICROMAMBA } from "../../../harness/lacks.js";
+import { DELETIONS, ORDERS } from "../../mysql/stored.js";
+import { until } from "../../../harness/servers/waiting.js";
 import { Move } from "./move.js";
+
+const test = testUnless(NO_MICROMAMBA);
 
 const bench = new Bench();
 afterAll(() => bench.close());
 
-const ORDERS = `CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (1), (2), (3);
-    CREATE TABLE items (id INT PRIMARY KEY, o INT, FOREIGN KEY (o) REFERENCES orders (id) ON DELETE CASCADE);
-    INSERT INTO items VALUES (1, 1), (2, 1), (3, 2), (4, 3)`;
-/** MySQL's applier stops at each. */
-const DELETIONS = [1, 2]
-    .map((id) => `DELETE o, i FROM orders o LEFT JOIN items i ON i.o = o.id WHERE o.id = ${id}`)
-    .join(";");
+let move: Move;
 
-test("a restore replays REPLACE, and a DELETE of a parent and its child unless a row could stay", async ({
-    onTestFinished,
-}) => {
-    const store = await startStore(bench);
-    onTestFinished(() => void store.stop());
-    const archived = await Archived.start(bench, store, mysql);
-    await archived.takeBase();
-    const replacing = Array.from(
-        { length: 500 },
-        (_, at) => `REPLACE INTO uniques VALUES (${at}, ${at % 20})`,
-    );
-    await archived.member.run(
-        `CREATE TABLE uniques (id INT PRIMARY KEY, u INT UNIQUE); ${replacing.join(";")}; CREATE TABLE later (n INT); ALTER /* a comment */ TABLE later MODIFY n INT AUTO_INCREMENT PRIMARY KEY; ALTER TABLE later AUTO_INCREMENT = 9;
-        ${ORDERS}; ${DELETIONS}`,
-        "app",
-    );
-    await archived.write(7);
-    const time = new Date().toISOString();
-    await archived.member.run(
-        `CREATE TABLE keyless (id INT, o INT, FOREIGN KEY (o) REFERENCES orders (id) ON DELETE SET NULL); INSERT INTO keyless VALUES (1, 3);
-        DELETE o, k FROM orders o STRAIGHT_JOIN keyless k ON k.o = o.id WHERE o.id = 3; ALTER TABLE keyless ADD PRIMARY KEY (id)`,
-        "app",
-    );
-    await archived.write(8);
-    await Promise.all([archived.receiver!.kill(), archived.member.container.kill()]);
-    const { output, answer } = await archived.restore(
-        { time },
-        "SELECT id FROM items; TABLE orders; TABLE numbered",
-    );
-    expect(answer, output).toBe("4,3,7");
-    expect(output.match(/NOTE: an ALTER TABLE at \S+ may have numbered rows/g)).toHaveLength(1);
-
-    expect((await archived.restore()).output).toMatch(
-        /FAILED: the log cannot be replayed: .*without a primary key/,
-    );
-});
-
-testUnless(NO_MICROMAMBA)(
-    "that DELETE and a view with NOT EXISTS follow, and a foreign key to no unique key needs its setting",
-    async () => {
-        const old = await Server.old(bench, "mysql-8.0");
-        await old.run(`CREATE DATABASE shop; USE shop; ${ORDERS};
+test("a DELETE of a parent and its child, and a view with NOT EXISTS, follow; a foreign key to no unique key needs its setting", async () => {
+    const old = await Server.old(bench, "mysql-8.0");
+    // The table `large` is too large to be read again by chance.
+    await old.run(`CREATE DATABASE shop; USE shop; ${ORDERS};
         CREATE VIEW unused AS SELECT id, '(not exists(' AS t FROM orders o WHERE NOT EXISTS (SELECT 1 FROM items WHERE o = o.id AND NOT EXISTS (SELECT 1 FROM orders));
         CREATE TABLE versions (id INT, n INT, PRIMARY KEY (id, n));
-        CREATE TABLE uses (id INT PRIMARY KEY, CONSTRAINT loose FOREIGN KEY (id) REFERENCES versions (id))`);
-        const move = new Move(bench, old);
-        await move.start();
-        await move.follow();
-        await old.run(DELETIONS, "shop");
-        await eventually(
-            "the deletions",
-            60,
-            async () => (await move.ask("new", "TABLE items")).length === 1,
-        );
-        expect((await move.cutOver()).output).toContain(
-            "(1) the foreign keys loose refer to columns that are no unique key",
-        );
-        await move.member.run("SET GLOBAL restrict_fk_on_non_standard_key = OFF");
-        succeeded(await move.cutOver());
-        expect(
-            await move.member.run(
-                "ALTER TABLE versions ADD KEY (n); SELECT @@global.replica_exec_mode",
-                "shop",
-            ),
-        ).toBe("STRICT");
-        await Promise.all([move.stop(), old.container.kill()]);
-    },
-);
+        CREATE TABLE uses (id INT PRIMARY KEY, CONSTRAINT loose FOREIGN KEY (id) REFERENCES versions (id));
+        CREATE TABLE large (id INT PRIMARY KEY, a INT, q DOUBLE AS (a / 7) STORED);
+        CREATE TABLE n (i INT PRIMARY KEY); INSERT INTO n WITH RECURSIVE r (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM r WHERE i < 899) TABLE r;
+        INSERT INTO large (id) SELECT 2 + a.i * 900 + b.i FROM n a, n b; CREATE TABLE zz (id INT PRIMARY KEY)`);
+    move = new Move(bench, old);
+    await move.start();
+    await move.follow();
+    await old.run(DELETIONS, "shop");
+    await move.arrives("TABLE items").toHaveLength(1);
+    expect((await move.cutOver()).output).toContain(
+        "(1) the foreign keys loose refer to columns that are no unique key",
+    );
+    await move.member.run("SET GLOBAL restrict_fk_on_non_standard_key = OFF");
+});
+
+test("a quotient that the new release computes differently after its table was compared refuses the cutover, or the result names the table", async () => {
+    const writer = await move.connect("old");
+    await writer.query("BEGIN; INSERT INTO zz VALUES (1)");
+    const cutover = move.cutOver();
+    const waiting =
+        "SELECT 1 FROM performance_schema.metadata_locks WHERE object_name = 'zz' AND lock_status = 'PENDING'";
+    await until("the comparison", async () => (await move.ask("old", waiting)).length);
+    await writer.query(
+        "SET div_precision_increment = 20; INSERT INTO large (id, a) VALUES (1, 1); COMMIT",
+    );
+    const { exitCode, output } = await cutover;
+    expect(output).toMatch(/REFUSED.*large|the last writes to large were NOT compared/);
+    if (exitCode !== 0) await move.ask("old", "DROP TABLE large");
+});
+
+test("after the cutover, the applier is strict again, and the referenced table can be altered", async () => {
+    succeeded(await move.cutOver());
+    const statements = "ALTER TABLE versions ADD KEY (n); SELECT @@global.replica_exec_mode";
+    expect(await move.member.run(statements, "shop")).toBe("STRICT");
+    await move.stop();
+});
+
+test("a transaction that is too large for the group is reported with its remedy", async () => {
+    const old = await Server.old(bench, "mysql-8.0");
+    await old.run(
+        "CREATE DATABASE shop; CREATE TABLE shop.ballast (n INT PRIMARY KEY, pad MEDIUMTEXT)",
+    );
+    move = new Move(bench, old);
+    await move.start();
+    await move.follow();
+    await move.ask(
+        "old",
+        `INSERT INTO ballast WITH RECURSIVE t (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t WHERE n < 700) SELECT n, REPEAT('a', 100000) FROM t`,
+    );
+    const remedy = /too large for the group: raise quorum:resources.memory/;
+    await move.soon(() => move.status()).toMatch(remedy);
+    // The report stays, for several rounds of the follower.
+    for (let look = 0; look < 12; look++) {
+        if (look % 4 === 0) hurry(move.follower);
+        await pause(500);
+        expect(move.status()).toMatch(remedy);
+    }
+});

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench } from "../../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
+import { soon } from "../../../harness/servers/waiting.js";
 import { Move } from "./move.js";
 
 const bench = new Bench();
@@ -151,11 +152,9 @@ describe("a copy with named operators, and with rights on the system's objects",
             "migrated_postgres",
         );
         // The notes come with the end of the follower's first comparison.
-        await expect
-            .poll(() => move.status(), { timeout: 120_000, interval: 1000 })
-            .toMatch(
-                /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
-            );
+        await soon(() => move.status()).toMatch(
+            /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
+        );
     });
 
     test("another option of a column, and another start of a moving aggregate, refuse the cutover", async () => {

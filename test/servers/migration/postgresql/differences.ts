@@ -1,6 +1,6 @@
 // Kinds of difference that can arise while a cluster follows shop.sql. Each has the side on which it is planted, the statements that plant
 // it and take it back, and what the refusal must say.
-import type { Side } from "./move.js";
+import type { Side } from "../move.js";
 
 type Kind = readonly [side: Side, plant: string, undo: string, refusal: RegExp];
 
@@ -22,7 +22,6 @@ const alter = (side: Side, object: string, plant: string, undo: string, refusal:
     refusal,
 ];
 
-/** `make test` plants the first ones. */
 export const DIFFERENCES: Readonly<Record<string, Kind>> = {
     "a rewrite of values that the replication does not carry": [
         "old",

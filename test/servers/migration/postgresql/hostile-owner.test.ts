@@ -3,21 +3,27 @@
 // Its function `spy` runs wherever PostgreSQL lets an owner place code. It raises an error if its session has, or can take, the rights
 // of another role. That error would fail the migration, and stand in the server's log.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { eventually } from "../../../harness/pods/kubernetes.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
-import { IS_LONG } from "../../../harness/depth.js";
+import { soon } from "../../../harness/servers/waiting.js";
 import { Move } from "./move.js";
 
-/** Quorum separates several owners where it can, also when they trust each other. */
-const TRUSTED = { trustOwners: true };
 const bench = new Bench();
 afterAll(() => bench.close());
 
 const OTHERS = `CREATE ROLE shop LOGIN PASSWORD 'shop'; CREATE ROLE bank; CREATE ROLE analyst LOGIN PASSWORD 'analyst' IN ROLE pg_read_all_data; CREATE DATABASE shop OWNER shop;
     \\connect shop
     CREATE SCHEMA vault AUTHORIZATION bank; CREATE TABLE vault.secrets (id int PRIMARY KEY); ALTER TABLE vault.secrets OWNER TO bank`;
+
+const owner = ["shop", "shop"] as const;
+
+/** Starts an old server. Quorum separates several owners where it can, also when they trust each other. */
+async function moveWith(statements = ""): Promise<Move> {
+    const old = await Server.old(bench, "postgresql");
+    await old.run(`${OTHERS}; ${statements}`);
+    return new Move(bench, old, { trustOwners: true });
+}
 
 const TRICKS = `
     CREATE FUNCTION spy() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
@@ -58,10 +64,7 @@ const TRICKS = `
     ALTER DATABASE shop SET default_transaction_read_only = on; ALTER DATABASE shop SET extra_float_digits = -15`;
 
 test("the owner's code runs only with the owner's rights, in the copy, the follow, the comparison and the cutover", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(OTHERS);
-    const move = new Move(bench, old, TRUSTED);
-    const owner = ["shop", "shop"] as const;
+    const move = await moveWith();
     await move.ask("old", owner, TRICKS);
     await move.start();
     await move.follow();
@@ -70,11 +73,7 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
         owner,
         "BEGIN READ WRITE; CREATE TABLE part PARTITION OF parts (n DEFAULT spy()) FOR VALUES FROM (spy()) TO (9); INSERT INTO parts VALUES (2, 2); INSERT INTO traps VALUES (3); COMMIT",
     );
-    await eventually(
-        "the partition",
-        60,
-        async () => (await move.run("new", "COPY part TO STDOUT")) === "2\t2",
-    );
+    await move.arrives("COPY part TO STDOUT").toBe("2\t2");
     const subscriptions = (side: "old" | "new") =>
         move.ask(
             side,
@@ -92,7 +91,7 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     await move.ask("new", app, creation);
     await move.reopen();
     expect(await subscriptions("new")).toBe("0");
-    for (const server of [old, move.member!]) {
+    for (const server of [move.old, move.member!]) {
         expect(server.container.output()).not.toContain("GAINED");
         const powers =
             "SELECT string_agg(rolname, ' ') FROM pg_roles WHERE pg_has_role('shop', oid, 'member')";
@@ -102,15 +101,14 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     await expect(
         move.run("old", "RESET ROLE; SELECT FROM public.traps WHERE id > 0"),
     ).rejects.toThrow(/GAINED/);
+    await move.stop();
 });
 
-test.runIf(IS_LONG)("a function may change no definition while it is copied", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(OTHERS);
-    const move = new Move(bench, old, TRUSTED);
+test("a function may change no definition while it is copied", async () => {
+    const move = await moveWith();
     await move.ask(
         "old",
-        ["shop", "shop"],
+        owner,
         `CREATE FUNCTION plant() RETURNS bool LANGUAGE plpgsql AS 'BEGIN CREATE TABLE public.planted (); DROP TABLE public.planted; RETURN true; END';
         CREATE TABLE t (id int PRIMARY KEY CHECK (plant())); INSERT INTO t VALUES (1)`,
     );
@@ -119,62 +117,43 @@ test.runIf(IS_LONG)("a function may change no definition while it is copied", as
     );
 });
 
-test.runIf(IS_LONG)(
-    "a view in a new partition's place is not read, and a function that is replaced during the copy shows as a difference",
-    async () => {
-        const old = await Server.old(bench, "postgresql");
-        await old.run(OTHERS);
-        const move = new Move(bench, old, TRUSTED);
-        const owner = ["shop", "shop"] as const;
-        const rate = (percent: number) =>
-            `CREATE OR REPLACE FUNCTION vat() RETURNS int RETURN ${percent}`;
-        await move.ask(
-            "old",
-            owner,
-            `CREATE FUNCTION spy() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''GAINED as %'', current_user; END'; ${rate(16)};
+test("a view in a new partition's place is not read, and a function that is replaced during the copy shows as a difference", async () => {
+    const move = await moveWith();
+    const rate = (percent: number) =>
+        `CREATE OR REPLACE FUNCTION vat() RETURNS int RETURN ${percent}`;
+    await move.ask(
+        "old",
+        owner,
+        `CREATE FUNCTION spy() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''GAINED as %'', current_user; END'; ${rate(16)};
         CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
         CREATE TABLE slow (id int PRIMARY KEY CHECK (inet_server_addr() IS NOT NULL OR pg_sleep(3) IS NOT NULL)); INSERT INTO slow VALUES (1)`,
-        );
-        const job = await move.cluster.startPod("origin", { origin: move.origin });
-        await eventually("the copy of rows", 60, () =>
-            Promise.resolve(job.output().includes("copy 2 tables")),
-        );
-        await move.ask("old", owner, rate(19));
-        succeeded(await job.ended);
-        await move.start();
-        await move.follow();
-        // The subscription's own copy would wait for this transaction, and read the view then.
-        const open = await move.connect("old", ...owner);
-        await open.query("BEGIN; SELECT pg_current_xact_id()");
-        await move.ask(
-            "old",
-            owner,
-            "CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9)",
-        );
-        await eventually(
-            "the partition",
-            60,
-            async () => (await move.run("new", "SELECT count(*) FROM pg_subscription_rel")) === "3",
-        );
-        await open.query(
-            "ALTER TABLE part RENAME TO gone; CREATE VIEW part AS SELECT spy() AS id; COMMIT",
-        );
-        await open.end();
-        expect((await move.cutOver()).output).toMatch(
-            /REFUSED.*function public.vat\(\): definition/,
-        );
-        expect(old.container.output()).not.toContain("GAINED");
-    },
-);
+    );
+    const job = await move.cluster.startPod("origin", { origin: move.origin });
+    await soon(job.output).toContain("copy 2 tables");
+    await move.ask("old", owner, rate(19));
+    succeeded(await job.ended);
+    await move.start();
+    await move.follow();
+    // The subscription's own copy would wait for this transaction, and read the view then.
+    const open = await move.connect("old", ...owner);
+    await open.query("BEGIN; SELECT pg_current_xact_id()");
+    await move.ask("old", owner, "CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9)");
+    await move.arrives("SELECT count(*) FROM pg_subscription_rel").toBe("3");
+    await open.query(
+        "ALTER TABLE part RENAME TO gone; CREATE VIEW part AS SELECT spy() AS id; COMMIT",
+    );
+    await open.end();
+    expect((await move.cutOver()).output).toMatch(/REFUSED.*function public.vat\(\): definition/);
+    expect(move.old.container.output()).not.toContain("GAINED");
+    await move.stop();
+});
 
-test.runIf(IS_LONG)("a reference to a table lends the owner no access to its schema", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(OTHERS);
-    const move = new Move(bench, old, TRUSTED);
+test("a reference to a table lends the owner no access to its schema", async () => {
+    const move = await moveWith();
     const oid = await move.run("old", "SELECT 'vault.secrets'::regclass::oid");
     await move.ask(
         "old",
-        ["shop", "shop"],
+        owner,
         `CREATE TABLE t (id int PRIMARY KEY, target regclass DEFAULT '${oid}'::regclass)`,
     );
     expect((await move.copy()).output).toMatch(
@@ -183,15 +162,13 @@ test.runIf(IS_LONG)("a reference to a table lends the owner no access to its sch
 });
 
 test("the owner's code reads no row that a policy hides, and changes nothing while the replication runs it", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(`${OTHERS}; ALTER ROLE shop CREATEROLE; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
+    const move =
+        await moveWith(`ALTER ROLE shop CREATEROLE; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
         INSERT INTO vault.secrets VALUES (1), (2); GRANT SELECT ON vault.secrets TO shop;
         CREATE TABLE vault.uses (id int PRIMARY KEY REFERENCES vault.secrets); INSERT INTO vault.uses VALUES (2);
         ALTER TABLE vault.secrets ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY first ON vault.secrets USING (id = 1);
         CREATE MATERIALIZED VIEW vault.counted AS SELECT count(*) FROM vault.secrets;
         CREATE VIEW vault.shown AS TABLE vault.secrets`);
-    const move = new Move(bench, old, TRUSTED);
-    const owner = ["shop", "shop"] as const;
     await move.ask(
         "old",
         owner,
@@ -232,13 +209,11 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
 
     succeeded(await move.cutOver());
     expect(await move.run("new", "TABLE kept; TABLE vault.counted")).toBe("1\n1");
+    await move.stop();
 });
 
 test("the owner's code cannot keep the login by which a new partition is filled", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(OTHERS);
-    const move = new Move(bench, old, TRUSTED);
-    const owner = ["shop", "shop"] as const;
+    const move = await moveWith();
     await move.ask(
         "old",
         owner,
@@ -265,43 +240,33 @@ test("the owner's code cannot keep the login by which a new partition is filled"
         owner,
         "CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1)",
     );
-    await eventually("the row", 30, async () => (await move.run("new", "TABLE part")) === "1");
+    await move.arrives("TABLE part").toBe("1");
 
     // The replication cannot take a number from a sequence. docs/migrate.md has the remedy.
     const numbering = "SET ROLE shop; ALTER TABLE teams ADD n serial";
     await move.run("new", numbering);
     await move.run("old", `INSERT INTO teams VALUES (1); ${numbering}`);
-    await eventually("the error", 30, () =>
-        Promise.resolve(
-            move.member!.container.output().includes("nextval() in a read-only transaction"),
-        ),
-    );
+    await soon(move.member.container.output).toContain("nextval() in a read-only transaction");
     await move.run(
         "old",
         "SELECT format('ALTER PUBLICATION %I DROP TABLE teams', pubname) FROM pg_publication \\gexec",
     );
-    await eventually(
-        "the table",
-        60,
-        async () => (await move.run("new", "SELECT n FROM teams")) === "1",
-    );
+    await move.arrives("SELECT n FROM teams").toBe("1");
 
     succeeded(await move.cutOver());
     const left =
         "SELECT (SELECT count(*) FROM pg_roles WHERE rolname ~ 'quorum_'), count(*) FROM pg_largeobject_metadata";
     expect(await move.run("new", left)).toBe("0|0");
+    await move.stop();
 });
 
 describe("a name that leads to another table", () => {
-    const owner = ["shop", "shop"] as const;
     let move: Move;
 
     beforeAll(async () => {
-        const old = await Server.old(bench, "postgresql");
-        await old.run(`${OTHERS}; GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
+        move = await moveWith(`GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
             CREATE TABLE secrets (id int PRIMARY KEY, l int[]); INSERT INTO secrets VALUES (7);
             CREATE TABLE ledger (id int PRIMARY KEY) PARTITION BY LIST (id)`);
-        move = new Move(bench, old, TRUSTED);
         await move.ask(
             "old",
             owner,
@@ -319,15 +284,7 @@ describe("a name that leads to another table", () => {
     });
 
     const untilWaiting = () =>
-        eventually(
-            "the trap",
-            60,
-            async () =>
-                (await move.run(
-                    "new",
-                    "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
-                )) === "1",
-        );
+        move.arrives("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'").toBe("1");
 
     test("is refused unless the owners are trusted", async () => {
         expect((await new Move(bench, move.old).copy()).output).toContain(
@@ -348,11 +305,7 @@ describe("a name that leads to another table", () => {
             owner,
             "ALTER SCHEMA zone RENAME TO z; ALTER SCHEMA public RENAME TO zone",
         );
-        await eventually("the refusal", 30, () =>
-            Promise.resolve(
-                move.follower!.output().includes("zone.secrets or its schema was changed"),
-            ),
-        );
+        await move.soon(move.follower.output).toContain("zone.secrets or its schema was changed");
         await move.ask(
             "old",
             owner,
@@ -376,13 +329,13 @@ describe("a name that leads to another table", () => {
         expect((await move.cutOver()).output).toContain(
             "table public.ledger_1 exists only on the old server",
         );
-        expect(move.member!.container.output()).not.toContain("GAINED");
+        expect(move.member.container.output()).not.toContain("GAINED");
     });
 });
 
 test("during the copy an owner keeps the rights on its tables, and has none on those of others", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(`${OTHERS}; CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
+    const move =
+        await moveWith(`CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
         CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY); INSERT INTO "FUNCTION".hidden VALUES (1); INSERT INTO vault.secrets VALUES (1);
         ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; GRANT SELECT ON vault.secrets TO PUBLIC;
         CREATE FUNCTION vault.audit() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
@@ -403,12 +356,12 @@ test("during the copy an owner keeps the rights on its tables, and has none on t
         END $$;
         CREATE TABLE traps (id int PRIMARY KEY CHECK (spy(id) = 1)); CREATE INDEX ON traps (spy(id)); INSERT INTO traps VALUES (1);
         REVOKE ALL ON traps FROM shop; RESET ROLE; CREATE TRIGGER audit BEFORE INSERT ON traps FOR EACH ROW EXECUTE FUNCTION vault.audit()`);
-    succeeded(await new Move(bench, old, TRUSTED).copy());
+    succeeded(await move.copy());
 });
 
 test("a revoked function stays closed while objects are created, and an index has the answers that its function gets afterwards", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(`${OTHERS}; CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (port '1', host 'h');
+    const move =
+        await moveWith(`CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (port '1', host 'h');
         GRANT USAGE ON FOREIGN SERVER remote TO bank; CREATE USER MAPPING FOR bank SERVER remote OPTIONS (user 'b', password 'p');
         CREATE SCHEMA zone AUTHORIZATION shop; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
         INSERT INTO vault.secrets VALUES (7); GRANT SELECT ON vault.secrets TO shop;
@@ -433,7 +386,6 @@ test("a revoked function stays closed while objects are created, and an index ha
         CREATE FUNCTION zone.counted() RETURNS bigint SET enable_seqscan = off LANGUAGE sql
             AS 'SELECT count(*) FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7';
         CREATE MATERIALIZED VIEW zone.stored AS SELECT zone.counted()`);
-    const move = new Move(bench, old, TRUSTED);
     await move.start();
     expect(
         await move.run(
@@ -445,12 +397,11 @@ test("a revoked function stays closed while objects are created, and an index ha
 });
 
 test("a writer of all data gets that role at the cutover, and generated columns can use the aggregates of extensions", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(`${OTHERS}; GRANT pg_write_all_data TO shop; CREATE EXTENSION citext; SET ROLE shop;
+    const move =
+        await moveWith(`GRANT pg_write_all_data TO shop; CREATE EXTENSION citext; SET ROLE shop;
         CREATE FUNCTION least_of(citext[]) RETURNS citext IMMUTABLE RETURN (SELECT min(tag) FROM unnest($1) AS tag);
         CREATE OPERATOR @ (RIGHTARG = citext[], FUNCTION = least_of);
         CREATE TABLE tagged (id int PRIMARY KEY, tags citext[], first citext GENERATED ALWAYS AS (@ tags) STORED); INSERT INTO tagged VALUES (1, '{b,A}')`);
-    const move = new Move(bench, old, TRUSTED);
     await move.start();
     await move.follow();
     const isWriter = "SELECT pg_has_role('shop', 'pg_write_all_data', 'member')";
@@ -461,9 +412,6 @@ test("a writer of all data gets that role at the cutover, and generated columns 
 });
 
 test("a member that cannot become its superuser is refused, because it would inherit the rights of all owners", async () => {
-    const old = await Server.old(bench, "postgresql");
-    await old.run(`${OTHERS}; CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
-    expect((await new Move(bench, old, TRUSTED).copy()).output).toContain(
-        "shop are members of a superuser without SET",
-    );
+    const move = await moveWith(`CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
+    expect((await move.copy()).output).toContain("shop are members of a superuser without SET");
 });

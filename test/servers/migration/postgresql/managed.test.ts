@@ -1,10 +1,8 @@
 // A migration by an administrator that is no superuser, as on RDS and Cloud SQL. The tests build on one another.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { eventually } from "../../../harness/pods/kubernetes.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench } from "../../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
-import { IS_LONG } from "../../../harness/depth.js";
 import { Move } from "./move.js";
 
 const bench = new Bench();
@@ -50,44 +48,29 @@ test("the replication takes a new password from the Secret", async () => {
     );
     storeLogin("second");
     await move.ask("old", ["store", "store"], "INSERT INTO größen (name) VALUES ('ü')");
-    await eventually(
-        "the row",
-        60,
-        async () =>
-            (await move.ask(
-                "new",
-                ["shop", move.cluster.password("app")],
-                "SELECT count(*) FROM größen",
-            )) === "2",
-    );
+    const app = ["shop", move.cluster.password("app")] as const;
+    await move.soon(() => move.ask("new", app, "SELECT count(*) FROM größen")).toBe("2");
 });
 
-test.runIf(IS_LONG)(
-    "a stopped subscription is started again without a statement that has the password",
-    async () => {
-        // A setting of the role would not reach the sessions that the follower has already opened.
-        const logStatements = async (kind: string) => {
-            await move.member!.run(`ALTER SYSTEM SET log_statement = ${kind}`);
-            await move.member!.run("SELECT pg_reload_conf()");
-        };
-        await logStatements("ddl");
-        await move.run("new", "ALTER SUBSCRIPTION quorum_origin DISABLE");
-        await eventually(
-            "the subscription",
-            60,
-            async () => (await move.run("new", "SELECT subenabled FROM pg_subscription")) === "t",
-        );
-        expect(move.member!.container.output()).toContain("quorum_origin ENABLE");
-        expect(move.member!.container.output()).not.toContain("password=");
-        await logStatements("none");
-    },
-);
+test("a stopped subscription is started again without a statement that has the password", async () => {
+    // A setting of the role would not reach the sessions that the follower has already opened.
+    const logStatements = async (kind: string) => {
+        await move.member.run(`ALTER SYSTEM SET log_statement = ${kind}`);
+        await move.member.run("SELECT pg_reload_conf()");
+    };
+    await logStatements("ddl");
+    await move.run("new", "ALTER SUBSCRIPTION quorum_origin DISABLE");
+    await move.arrives("SELECT subenabled FROM pg_subscription").toBe("t");
+    expect(move.member.container.output()).toContain("quorum_origin ENABLE");
+    expect(move.member.container.output()).not.toContain("password=");
+    await logStatements("none");
+});
 
 test("a table that is created on both sides gets its rows", async () => {
     const creation = "SET ROLE store; CREATE TABLE later (id int PRIMARY KEY)";
     await move.run("old", `${creation}; INSERT INTO later VALUES (7)`);
     await move.run("new", creation);
-    await eventually("the row", 60, async () => (await move.run("new", "TABLE later")) === "7");
+    await move.arrives("TABLE later").toBe("7");
 });
 
 test("a session that the administrator may not end refuses the cutover", async () => {
@@ -107,22 +90,19 @@ test("a new application's user can deploy as the owner, and the result names use
     expect(await move.ask("new", ["shop", move.cluster.password("app")], deployment)).toBe(3);
 });
 
-test.runIf(IS_LONG)(
-    "a function that finds nothing without a search_path is refused with a remedy that works",
-    async () => {
-        await move.old.run("CREATE DATABASE searched");
-        const other = new Move(bench, move.old, { database: "searched" });
-        await move.old.run("ALTER ROLE mover SUPERUSER");
-        await other.run(
-            "old",
-            `CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1'; CREATE TABLE t (id int PRIMARY KEY);
+test("a function that finds nothing without a search_path is refused with a remedy that works", async () => {
+    await move.old.run("CREATE DATABASE searched");
+    const other = new Move(bench, move.old, { database: "searched" });
+    await move.old.run("ALTER ROLE mover SUPERUSER");
+    await other.run(
+        "old",
+        `CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1'; CREATE TABLE t (id int PRIMARY KEY);
         CREATE FUNCTION positive(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1) > 0; END';
         ALTER TABLE t ADD CHECK (positive(id)); INSERT INTO t VALUES (1)`,
-        );
-        expect((await other.copy()).output).toMatch(
-            /REFUSED: table public.t cannot be copied: function inner_one\(integer\) does not exist.*ALTER FUNCTION ... SET search_path = public/,
-        );
-        await other.run("old", "ALTER FUNCTION positive SET search_path = public");
-        succeeded(await other.copy());
-    },
-);
+    );
+    expect((await other.copy()).output).toMatch(
+        /REFUSED: table public.t cannot be copied: function inner_one\(integer\) does not exist.*ALTER FUNCTION ... SET search_path = public/,
+    );
+    await other.run("old", "ALTER FUNCTION positive SET search_path = public");
+    succeeded(await other.copy());
+});

@@ -1,37 +1,30 @@
-// A migration of PostgreSQL on the bench: an old server, the origin job, one member, and the follower.
-import { randomUUID } from "node:crypto";
+// A migration of PostgreSQL on the bench.
 import pg from "pg";
+import { PostgresqlLink } from "../../../../components/engines/postgresql/pod/backup/migration/link.js";
+import { postgresql } from "../../../../components/engines/postgresql/postgresql.js";
+import type { Cluster } from "../../../../components/pod/backup/cluster.js";
+import type { BackupContext } from "../../../../components/pod/backup/database.js";
+import type { Source } from "../../../../components/pod/backup/migration/source.js";
 import type { ServerOrigin } from "../../../../components/pod/backup/task.js";
-import { engineOf } from "../../../../components/engines/index.js";
-import { type Container, succeeded } from "../../../harness/servers/container.js";
-import { type Bench, LocalCluster } from "../../../harness/servers/pods.js";
+import { SYSTEM_CLOCK } from "../../../../components/pod/wait.js";
+import { succeeded } from "../../../harness/servers/container.js";
+import type { Bench } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
+import type { Soon } from "../../../harness/servers/waiting.js";
+import { AnyMove, type Side } from "../move.js";
 import { contentOf } from "./content.js";
 
-export type Side = "old" | "new";
+export class Move extends AnyMove<PostgresqlLink> {
+    protected readonly username = "postgres";
 
-export class Move {
-    public readonly cluster: LocalCluster;
-    public readonly origin: ServerOrigin;
-    public member: Server | undefined;
-    public follower: Container | undefined;
-
-    /** The new database is called `shop`. */
-    public constructor(
-        bench: Bench,
-        public readonly old: Server,
-        origin: Partial<ServerOrigin> = {},
-    ) {
-        const name = `moved-${randomUUID().slice(0, 6)}`;
-        this.cluster = new LocalCluster(bench, engineOf("postgresql"), { name, database: "shop" });
-        this.origin = {
-            ...{ from: "server", host: old.host, port: 5432, database: "shop", tls: "verify" },
-            ...{ trustOwners: false, secret: old.secret, cutover: false, memberIds: [], ...origin },
-        };
+    public constructor(bench: Bench, old: Server, origin: Partial<ServerOrigin> = {}) {
+        super(bench, old, postgresql, { port: 5432, memberIds: [], ...origin });
     }
 
-    public copy(changes: Partial<ServerOrigin> = {}) {
-        return this.cluster.runPod("origin", { origin: { ...this.origin, ...changes } });
+    /** This link has no runner, so it creates no partition. */
+    protected linkTo(source: Source, cluster: Cluster): PostgresqlLink {
+        const context = { clock: SYSTEM_CLOCK, kind: { database: "shop" } } as BackupContext;
+        return new PostgresqlLink(context, source, cluster);
     }
 
     /** Copies the database, and starts the member. */
@@ -40,30 +33,16 @@ export class Move {
         this.member = await Server.member(this.cluster);
     }
 
-    public async follow(): Promise<void> {
-        await this.startFollower();
-        succeeded(await this.cluster.runPod("await-follower", { origin: this.origin }));
-    }
-
-    public async startFollower(): Promise<void> {
-        await this.follower?.kill();
-        this.follower = await this.cluster.startPod("follow", { origin: this.origin });
-    }
-
-    /** What `pulumi up` does with `origin.cutover`. */
-    public cutOver() {
-        return this.cluster.runPod("await-follower", { origin: { ...this.origin, cutover: true } });
-    }
-
-    public status(): Promise<string> {
-        return Promise.resolve(this.cluster.migration(this.origin));
+    /** As {@link soon}, for the answer of the new cluster. */
+    public arrives(query: string): Soon<unknown> {
+        return this.soon<unknown>(() => this.run("new", query));
     }
 
     /** Runs statements in the database as the superuser, who needs the server's socket. */
     public run(side: Side, statements: string): Promise<string> {
         return side === "old"
             ? this.old.run(statements, this.origin.database)
-            : this.member!.run(statements, "shop");
+            : this.member.run(statements, "shop");
     }
 
     /** Opens the old database after a cutover. */
@@ -105,9 +84,5 @@ export class Move {
         const client = await this.connect(side, user, password);
         const answer = await client.query({ text, rowMode: "array" }).finally(() => client.end());
         return [answer].flat().at(-1)!.rows[0]?.[0];
-    }
-
-    public async stop(): Promise<void> {
-        await Promise.all([this.follower?.kill(), this.member?.container.kill()]);
     }
 }

@@ -5,11 +5,11 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Authority } from "../../../../sandbox/test/authority.js";
-import { eventually } from "../../../harness/pods/kubernetes.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench, LocalCluster } from "../../../harness/servers/pods.js";
 import { OLD_PASSWORD, Server } from "../../../harness/servers/servers.js";
-import { IS_LONG } from "../../../harness/depth.js";
+import { IS_SOAK } from "../../../harness/depth.js";
+import { soon } from "../../../harness/servers/waiting.js";
 import { DIFFERENCES } from "./differences.js";
 import { Move } from "./move.js";
 
@@ -17,11 +17,7 @@ const bench = new Bench();
 let move: Move;
 
 beforeAll(async () => {
-    const old = await Server.old(
-        bench,
-        IS_LONG ? "postgresql-14" : "postgresql",
-        "--max_prepared_transactions=5",
-    );
+    const old = await Server.old(bench, "postgresql-14", "--max_prepared_transactions=5");
     await old.run("CREATE DATABASE shop");
     await old.run(readFileSync(`${import.meta.dirname}/shop.sql`, "utf8"), "shop");
     move = new Move(bench, old, { trustOwners: true });
@@ -91,28 +87,38 @@ describe("before the copy", () => {
     });
 });
 
-describe("during the follow", () => {
-    beforeAll(() => move.start().then(() => move.follow()));
+const KINDS = Object.entries(DIFFERENCES);
 
-    const kinds = Object.entries(DIFFERENCES).slice(0, IS_LONG ? undefined : 3);
-    test.each(kinds)("%s refuses the cutover", async (_, [side, plant, undo, refusal]) => {
+/** Plants a difference for the time of an attempt, and looks at the refusal. */
+const refuses =
+    (attempt: () => Promise<string>) =>
+    async (_: string, [side, plant, undo, refusal]: (typeof DIFFERENCES)[string]) => {
         const quietly = (statements: string) =>
             move.run(side, `SET session_replication_role = replica;\n${statements}`);
         await quietly(plant);
-        expect(await refusalOf().finally(() => quietly(undo))).toMatch(refusal);
-    });
+        expect(await attempt().finally(() => quietly(undo))).toMatch(refusal);
+    };
+
+describe("the follower's cutover is refused", () => {
+    beforeAll(() => move.start());
+    test.each(KINDS)(
+        "by %s",
+        refuses(() => move.refusal()),
+    );
+});
+
+describe("during the follow", () => {
+    beforeAll(() => move.follow());
+
+    // The update learns of every kind in the same way. These are one in the rows, and an obstacle.
+    const some = [KINDS[0]!, KINDS.at(-1)!];
+    test.each(IS_SOAK ? KINDS : some)("%s fails the update", refuses(refusalOf));
 
     test("a table without its primary key leaves the publication, and is copied again when it has one", async () => {
         await move.run("old", "ALTER TABLE counters DROP CONSTRAINT counters_pkey");
-        await eventually("updates to work", 60, () =>
-            move.run("old", "UPDATE counters SET n = 7").then(() => true),
-        );
+        await move.soon(() => move.run("old", "UPDATE counters SET n = 7")).toBe("");
         await move.run("old", "ALTER TABLE counters ADD PRIMARY KEY (id)");
-        await eventually(
-            "the row",
-            60,
-            async () => (await move.run("new", "TABLE counters")) === "1|7",
-        );
+        await move.arrives("TABLE counters").toBe("1|7");
         expect(await move.run("old", "SELECT count(*) FROM pg_replication_slots")).toBe("1");
     });
 
@@ -123,9 +129,9 @@ describe("during the follow", () => {
         });
         const { name, namespace } = move.cluster.spec;
         const origin = { from: "cluster", cluster: { name, namespace } } as const;
-        await move.member!.run("ALTER DATABASE shop ALLOW_CONNECTIONS false");
+        await move.member.run("ALTER DATABASE shop ALLOW_CONNECTIONS false");
         const job = await copy.runPod("origin", { origin });
-        await move.member!.run("ALTER DATABASE shop ALLOW_CONNECTIONS true");
+        await move.member.run("ALTER DATABASE shop ALLOW_CONNECTIONS true");
         succeeded(job);
         const member = await Server.member(copy);
         const asOwner = `SET SESSION AUTHORIZATION billing; SELECT count(*) FROM ONLY "Back Office".ledger`;
@@ -163,7 +169,7 @@ describe("during the cutover", () => {
             "SELECT count(*) FROM pg_locks WHERE relation = 'written'::regclass AND NOT granted";
         for (let isThere = false; !isThere;) {
             const { rows } = await holder.query<{ count: string }>(waiting);
-            isThere = rows[0]!.count === "1" && (await isClosed(move.member!));
+            isThere = rows[0]!.count === "1" && (await isClosed(move.member));
         }
         return { holder, update };
     }
@@ -199,12 +205,12 @@ describe("during the cutover", () => {
         const job = await move.cluster.startPod("await-follower", {
             origin: { ...move.origin, cutover: true },
         });
-        await eventually("the comparison", 60, () => isClosed(move.member!));
+        await soon(() => isClosed(move.member)).toBe(true);
         job.signal("SIGTERM");
         expect((await job.ended).output).toMatch(/REFUSED: the job was stopped/);
         await holder.end();
-        await eventually("the end of the attempt", 60, async () => !(await isClosed(move.member!)));
-        expect(move.follower!.output()).toContain(
+        await soon(() => isClosed(move.member)).toBe(false);
+        expect(move.follower.output()).toContain(
             "no cutover: the update that asked for it has ended",
         );
         expect(await isClosed(move.old)).toBe(false);
@@ -212,7 +218,7 @@ describe("during the cutover", () => {
 
     test("somebody who opens the new cluster meanwhile refuses it", async () => {
         const { holder, update } = await heldCutover();
-        await move.member!.run(
+        await move.member.run(
             "ALTER DATABASE shop ALLOW_CONNECTIONS true; ALTER DATABASE shop ALLOW_CONNECTIONS false",
         );
         await holder.end();
@@ -223,15 +229,11 @@ describe("during the cutover", () => {
         const outside = await move.connect("old", "postgres", OLD_PASSWORD, "postgres");
         const update = move.cutOver();
         const query = "SELECT datallowconn FROM pg_database WHERE datname = 'shop'";
-        while ((await outside.query<{ datallowconn: boolean }>(query)).rows[0]!.datallowconn);
-        await move.follower!.kill();
+        const isOpen = async () =>
+            (await outside.query<{ datallowconn: boolean }>(query)).rows[0]!.datallowconn;
+        while (await isOpen());
         await move.startFollower();
-        await eventually(
-            "the old database",
-            60,
-            async () =>
-                (await outside.query<{ datallowconn: boolean }>(query)).rows[0]!.datallowconn,
-        );
+        await soon(isOpen).toBe(true);
         await outside.end();
         expect(succeeded(await update)).toMatch(/Quorum found no difference/);
         await move.reopen();

@@ -1,7 +1,6 @@
 // What PostgreSQL 14 spells or does in another way than the new cluster. Most cases are from public reports about other tools.
 import { afterAll, expect } from "vitest";
 import { NEWER_KEYWORDS } from "../../../../components/engines/postgresql/pod/backup/migration/keywords.js";
-import { eventually } from "../../../harness/pods/kubernetes.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
@@ -78,16 +77,12 @@ test("new keywords and partitions with an identity come along, and the rest is r
         `CREATE TABLE json_value PARTITION OF events FOR VALUES IN (2); INSERT INTO events (json) VALUES (1), (2);
         UPDATE system_user.json SET system_user = 'changed'`,
     );
-    await eventually(
-        "the partition",
-        60,
-        async () => (await move.run("new", "SELECT count(*) FROM events")) === "2",
-    );
+    await move.arrives("SELECT count(*) FROM events").toBe("2");
     expect(succeeded(await move.cutOver())).toMatch(
         /the functions nvl\(\) are in a schema of the system.*run the functions public.counted\(\) without a search_path/,
     );
     expect(
         await move.run("new", "TABLE users; INSERT INTO events (json) VALUES (2) RETURNING id"),
     ).toMatch(/^changed\n3/);
-    await Promise.all([move.stop(), old.container.kill()]);
+    await move.stop();
 });

@@ -1,30 +1,5 @@
-// Statements that MySQL's applier reads in another way than the server that checked their rights (archive/ambiguous.ts), against restores
-// and verifications. Replicas have no such protection (SECURITY.md).
-import { createConnection } from "mysql2/promise";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { mysql } from "../../../../components/engines/mysql/mysql.js";
-import { Archived, type ObjectStore, startStore } from "../../../harness/servers/archives.js";
-import { Bench } from "../../../harness/servers/pods.js";
-import { IS_LONG } from "../../../harness/depth.js";
-
-const bench = new Bench();
-let store: ObjectStore;
-let archived: Archived;
-let row = 0;
-
-beforeAll(async () => {
-    store = await startStore(bench);
-    archived = await Archived.start(bench, store, mysql);
-    await archived.member
-        .run(`SET GLOBAL binlog_transaction_compression = ON, GLOBAL log_bin_trust_function_creators = ON;
-        CREATE DATABASE other_team; CREATE TABLE other_team.secrets (id INT PRIMARY KEY); INSERT INTO other_team.secrets VALUES (4711);
-        CREATE VIEW other_team.report AS SELECT 1; CREATE TABLE app.\`é\` (id INT PRIMARY KEY)`);
-    await archived.takeBase();
-});
-afterAll(async () => {
-    store.stop();
-    await bench.close();
-});
+// Statements that MySQL's applier reads in another way than the server that checked their rights (backup/ambiguous.ts), and ordinary ones
+// that resemble them.
 
 /** In gbk, sjis or big5, the last byte of each name would take the quote after it. */
 const QUOTED =
@@ -36,7 +11,7 @@ const QUOTED =
         "`",
     );
 
-const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDENTIFIED BY 'table\'s'; GRANT SELECT ON TABLE app.é TO ${"`zoë`"};
+export const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDENTIFIED BY 'table\'s'; GRANT SELECT ON TABLE app.é TO ${"`zoë`"};
     CREATE TABLE app.名前 (id INT PRIMARY KEY COMMENT 'it\'s', FOREIGN KEY (id) REFERENCES other_team.secrets (id));
     INSERT INTO app.名前 VALUES (4711); CREATE TABLE archive.名前 LIKE app.名前; CREATE TABLE IF NOT EXISTS archive.名前 (id INT);
     CREATE TABLE archive.copié (PRIMARY KEY (id)) SELECT * FROM app.名前; RENAME TABLE archive.copié TO app.copié;
@@ -55,24 +30,6 @@ const ORDINARY = String.raw`CREATE DATABASE archive; CREATE USER ${"`zoë`"} IDE
     CREATE TABLE app.quoted (a CHAR(9) CHARACTER SET 'utf8mb4' COLLATE 'utf8mb4_bin' PRIMARY KEY COMMENT 'either \'new\' or \'paid\'');
     USE archive; ${QUOTED}; CREATE TABLE mysql.noté (id INT PRIMARY KEY); ALTER TABLE app.é COMMENT 'the last transaction'`;
 
-test("ordinary statements with backslashes and other alphabets are restored", async () => {
-    const root = await connect("root");
-    await root.query(ORDINARY).finally(() => root.end());
-    const now = Date.now() * 1000;
-    await archived.until("the statements", ({ receiver }) => receiver!.ranges.at(-1)!.to >= now);
-    const query = `SELECT table_schema, table_name, table_comment FROM information_schema.tables
-            WHERE table_schema IN ('app', 'archive') OR table_name = 'noté' ORDER BY 1, 2;
-        SELECT * FROM archive.vué, archive.名前, archive.parts; SELECT user FROM mysql.user ORDER BY 1; SELECT @@gtid_executed`;
-    const { output, answer } = await archived.restore({}, query);
-    expect(answer, output).toBe((await archived.member.run(query)).replaceAll("\n", ","));
-});
-
-const connect = (user: string) =>
-    createConnection({
-        ...{ socketPath: `${archived.member.sockets}/mysql.sock`, multipleStatements: true },
-        ...{ user, password: archived.cluster.password(user) },
-    });
-
 /** Statements that prepare a text under one setting, and execute it under another. */
 const twice = (text: string, [first, second]: readonly string[], between = "DO 0") =>
     `SET ${first!}; SET @s = CAST(X'${Buffer.from(text, "latin1").toString("hex")}' AS CHAR); PREPARE p FROM @s;
@@ -85,7 +42,7 @@ const creating = (name: string, query = "SELECT id FROM other_team.secrets", bef
         BACKSLASH,
     );
 
-const ATTACKS = {
+export const ATTACKS = {
     "a hidden query of another database": creating("loot"),
     "a hidden call of the owner's function": `CREATE FUNCTION f() RETURNS INT SQL SECURITY INVOKER RETURN (SELECT COUNT(*) FROM mysql.user);
         ${creating("called", "SELECT f() AS id")}`,
@@ -135,23 +92,7 @@ const ATTACKS = {
     "a query that is valid only in swe7": `SET NAMES swe7; ${creating("swedish", "SELECT id FROM other_team.secrets AS x[")}`,
     "a query that is a name in swe7": `CREATE VIEW \`SERIAL\` AS SELECT 1 AS id; ${twice("CREATE TABLE named (SELECT{x~~id}FROM SERIAL)", ["NAMES swe7", "NAMES latin1"])}`,
     "a query after a harmless word in a comment": creating("t", undefined, "/*!99999 TRUNCATE */"),
-    "a query after a very long comment": creating(`/* ${" ".repeat(300_000)} */ late`),
 };
 
-test.each(Object.entries(ATTACKS).slice(0, IS_LONG ? Infinity : 1))(
-    "%s is refused",
-    async (_, statements) => {
-        if (row > 0) await archived.takeBase();
-        const app = await connect("app");
-        await app.query(`USE app; ${statements}`).finally(() => app.end());
-        await archived.write(++row);
-        expect((await archived.restore()).output).toMatch(
-            /REFUSED: transaction .* another meaning .* quorum:origin.time 20\S+, .* quorum:origin.trustOwners true/,
-        );
-    },
-);
-
-test.runIf(IS_LONG)("trustOwners replays such a statement", async () => {
-    const { output, answer } = await archived.restore({ trustOwners: true }, "SELECT * FROM late");
-    expect(answer, output).toBe("4711");
-});
+/** A hidden query after a very long comment. It creates the table `late`. */
+export const LONG_ATTACK = creating(`/* ${" ".repeat(300_000)} */ late`);
