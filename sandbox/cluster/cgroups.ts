@@ -1,13 +1,26 @@
 // Control groups of the sandbox: one for its own processes, and one for the pods of each node. They show which processes belong to the
 // sandbox, even if every other record is lost.
 
-import { mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+    existsSync,
+    mkdirSync,
+    readFileSync,
+    readdirSync,
+    rmdirSync,
+    writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SandboxError } from "../failure.js";
 import type { Sandbox, SandboxNode } from "./plan.js";
 
 const SYSTEM = "system";
+
+/**
+ * A sandbox's share of busy processors, as a multiple of the default. The kernel would give all its machines together as much as one
+ * terminal, whatever `nice` says there, and its databases would miss their heartbeats beside a compiler.
+ */
+const WEIGHT = 4;
 
 /** How long killed processes may take to disappear. */
 const KILL_PATIENCE_MILLISECONDS = 20_000;
@@ -95,6 +108,9 @@ function makeGroup(sandbox: Sandbox, name: string): void {
         if (isCpuset) copyCpuset(hierarchy.mountPoint, root);
         if (pure) delegateControllers(root);
         if (isCpuset) copyCpuset(root, group);
+        for (const [file, usual] of Object.entries({ "cpu.shares": 1024, "cpu.weight": 100 })) {
+            if (existsSync(join(root, file))) writeFileSync(join(root, file), `${usual * WEIGHT}`);
+        }
     }
 }
 
