@@ -12,7 +12,8 @@ import {
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SandboxError } from "../failure.js";
-import type { Sandbox, SandboxNode } from "./plan.js";
+import { ownName } from "../places.js";
+import { FIRST, type Sandbox, type SandboxNode } from "./plan.js";
 
 const SYSTEM = "system";
 
@@ -74,8 +75,14 @@ function delegateControllers(group: string): void {
 
 /** Name of the group that contains all groups of a sandbox. */
 function rootOf(sandbox: Sandbox): string {
-    return `quorum-${sandbox.name}`;
+    return ownName(`quorum-${sandbox.name}`);
 }
+
+/** Whether any sandbox has groups on this machine. The twin counts too. */
+export const anySandboxRuns = (): boolean =>
+    hierarchies().some(({ mountPoint }) =>
+        readdirSync(mountPoint).some((name) => name.startsWith(`quorum-${FIRST.name}`)),
+    );
 
 /** Name of the group of a node's pods, in the form that kubelet expects. */
 export function podGroupOf(node: SandboxNode): string {

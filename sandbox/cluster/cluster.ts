@@ -14,7 +14,7 @@ import { cloudDirectory, stateDirectory } from "../places.js";
 import { binary } from "../tools.js";
 import { joinSandbox, removeSwitch } from "./between.js";
 import { kubeconfigDirectory, makeCertificates } from "./certificates.js";
-import { makeSystemGroup, removeGroups } from "./cgroups.js";
+import { anySandboxRuns, makeSystemGroup, removeGroups } from "./cgroups.js";
 import { cloudIsRunning, startCloud, stopCloud } from "./cloud.js";
 import { ensureStore } from "./containerd.js";
 import {
@@ -77,8 +77,7 @@ async function tearDown(sandbox: Sandbox): Promise<void> {
     await removeNetworks(sandbox);
     // The disks' devices can be closed only now, because they are no longer mounted.
     if (sandbox.number === FIRST.number) await closeLoops(cloudDirectory());
-    const others = SANDBOXES.filter(({ number }) => number !== sandbox.number);
-    if (!others.some(isStarted)) restoreKernelSettings();
+    if (!anySandboxRuns()) restoreKernelSettings();
 }
 
 async function removeState(sandbox: Sandbox): Promise<void> {

@@ -3,7 +3,6 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stateDirectory } from "../places.js";
 
 /** Minimum values. Six nodes, each with a container runtime, watch many files. */
 const LEAST: Readonly<Record<string, number>> = {
@@ -25,17 +24,16 @@ function fileOf(setting: string): string {
     return join("/proc/sys", setting);
 }
 
-function recordFile(): string {
-    return stateDirectory("kernel-settings.json");
-}
+/** Shared by all sandboxes of this machine. */
+const RECORD = "/var/lib/quorum-kernel-settings.json";
 
 /** Records the current values, once, and raises those that are too low. */
 export function changeKernelSettings(): void {
-    if (!existsSync(recordFile())) {
+    if (!existsSync(RECORD)) {
         const present = [...Object.keys(LEAST), ...CHANGED_BY_KUBELET]
             .filter((setting) => existsSync(fileOf(setting)))
             .map((setting) => [setting, readFileSync(fileOf(setting), "utf8").trim()]);
-        writeFileSync(recordFile(), JSON.stringify(Object.fromEntries(present)));
+        writeFileSync(RECORD, JSON.stringify(Object.fromEntries(present)));
     }
     for (const [setting, least] of Object.entries(LEAST)) {
         const file = fileOf(setting);
@@ -45,12 +43,12 @@ export function changeKernelSettings(): void {
 
 /** Restores the recorded values. */
 export function restoreKernelSettings(): void {
-    if (!existsSync(recordFile())) return;
-    const values = JSON.parse(readFileSync(recordFile(), "utf8")) as Record<string, string>;
+    if (!existsSync(RECORD)) return;
+    const values = JSON.parse(readFileSync(RECORD, "utf8")) as Record<string, string>;
     for (const [setting, value] of Object.entries(values)) {
         if (readFileSync(fileOf(setting), "utf8").trim() !== value) {
             writeFileSync(fileOf(setting), value);
         }
     }
-    rmSync(recordFile());
+    rmSync(RECORD);
 }

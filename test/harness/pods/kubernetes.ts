@@ -424,7 +424,8 @@ export async function signalControlPlane(
     signal: Signal,
 ): Promise<void> {
     for (const pid of await processes(program)) {
-        if (about(pid, "cmdline").includes(stateDirectory())) process.kill(pid, `SIG${signal}`);
+        if (about(pid, "cmdline").includes(`${stateDirectory()}/`))
+            process.kill(pid, `SIG${signal}`);
     }
 }
 

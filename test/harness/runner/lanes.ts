@@ -1,4 +1,4 @@
-// Runs lists in two lanes. Tests on pods mostly wait, so the other lists use the processors meanwhile, at a low priority.
+// Runs lists in two lanes. A list needs about one processor, and each lane has a sandbox of its own.
 import { filesOf, type List } from "../../lists.js";
 import { type Manner, type Outcome, step, vitest } from "./outcome.js";
 
@@ -18,22 +18,23 @@ export async function inLanes(
     const due = lists
         .map((list) => ({ ...list, files: filesOf(list).filter((file) => isChosen(file, list)) }))
         .filter(({ files }) => files.length > 0);
-    const onPods = due.filter(({ isOnPods }) => isOnPods);
-    const lane = async (own: typeof due, more: Manner) => {
-        const outcomes: ListOutcome[] = [];
-        for (const { name, files } of own) {
-            const began = Date.now();
-            const found = await step(name, () => vitest(files, { ...manner, ...more }));
-            outcomes.push({ name, seconds: (Date.now() - began) / 1000, files: found });
-        }
-        return outcomes;
-    };
-    const lanes = await Promise.all([
-        lane(
-            due.filter(({ isOnPods }) => !isOnPods),
-            onPods.length > 0 ? { workers: 1, isLowPriority: true } : {},
-        ),
-        lane(onPods, { workers: 1 }),
-    ]);
-    return lanes.flat();
+    const lanes = [...Map.groupBy(due, ({ lane }) => lane)];
+    const outcomes = await Promise.all(
+        lanes.map(async ([number, own]) => {
+            const found: ListOutcome[] = [];
+            for (const { name, files, isOnPods } of own) {
+                const began = Date.now();
+                const isAlone = lanes.length === 1;
+                const sharing = {
+                    ...((isOnPods ?? !isAlone) && { workers: 1 }),
+                    isInTwin: isOnPods === true && number === 2 && !isAlone,
+                };
+                const ran = await step(name, () => vitest(files, { ...manner, ...sharing }));
+                found.push({ name, seconds: (Date.now() - began) / 1000, files: ran });
+            }
+            return found;
+        }),
+    );
+    const place = ({ name }: ListOutcome) => lists.findIndex((list) => list.name === name);
+    return outcomes.flat().sort((one, other) => place(one) - place(other));
 }

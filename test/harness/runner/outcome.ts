@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import path from "node:path";
 import type { JsonTestResults } from "vitest/node";
+import { inTwin } from "../../../sandbox/twin/index.js";
 import { ROOT } from "../../lists.js";
 import type { Writes } from "../pods/writes.js";
 
@@ -86,19 +87,21 @@ export interface Manner {
     readonly depth?: "short" | "soak";
     /** A regular expression. Only tests whose title matches it run. */
     readonly title?: string;
-    readonly isLowPriority?: true;
+    /** Whether the sandbox of these tests is the twin. */
+    readonly isInTwin?: boolean;
 }
 
 export async function vitest(
     files: readonly string[],
-    { workers = availableParallelism(), depth, title, isLowPriority }: Manner = {},
+    { workers = availableParallelism(), depth, title, isInTwin }: Manner = {},
 ): Promise<Outcome[]> {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
     const report = path.join(folder, "report.json");
+    const [program, ...first] = isInTwin ? inTwin("npx") : ["npx"];
     const { failed } = await execa(
-        "nice",
+        program,
         [
-            ...["-n", isLowPriority ? "10" : "0", "npx"],
+            ...first,
             ...["vitest", "run", `--maxWorkers=${workers}`, "--allowOnly=false"],
             ...(title === undefined ? [] : [`--testNamePattern=${title}`]),
             ...["--reporter=verbose", `--reporter=${REPORTER}`, `--outputFile.json=${report}`],
