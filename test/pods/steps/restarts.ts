@@ -6,7 +6,7 @@ import { skip } from "../../harness/pods/skipped.js";
 import { sleep } from "../../harness/pods/workload.js";
 
 /** Limit for the time without writes during a planned handover, in milliseconds. A restart of all members at once would take longer. */
-const LONGEST_HAND_OVER = 10_000;
+export const LONGEST_HAND_OVER = 10_000;
 
 /** The member that the configuration wants as the primary. */
 const preferred = (journey: Journey): string =>

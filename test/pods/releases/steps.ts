@@ -1,0 +1,84 @@
+// An update of Quorum itself: a released commit has created a cluster with rows and a backup, and the present code updates it while a
+// client writes. The present code must understand the release's state, record, Secrets, disks and archive.
+import { rmSync } from "node:fs";
+import path from "node:path";
+import { expect } from "vitest";
+import { REPORT_SECONDS } from "../../../components/pod/report.js";
+import { bucketDirectory, SANDBOX_STORE } from "../../../sandbox/index.js";
+import { allIn } from "../../harness/pods/command.js";
+import { journey, type Step } from "../../harness/pods/journey.js";
+import { eventually, isReady } from "../../harness/pods/kubernetes.js";
+import { checkOut, type Release } from "../../harness/pods/releases.js";
+import { succeeded } from "../../harness/pods/stack.js";
+import type { Subject } from "../../harness/pods/subject.js";
+import { databaseOf, type Moment, momentOf, restoreOf, withCopy } from "../steps/backup.js";
+import { LONGEST_HAND_OVER } from "../steps/restarts.js";
+
+export const stalled: Step = {
+    title: "an update whose programs cannot start leaves the release's members running",
+    run: async (cluster) => {
+        const members = async () =>
+            [...(await cluster.namespace.members())].map(([name, pod]) => [
+                ...[name, pod.metadata.uid, isReady(pod)],
+                pod.status.containerStatuses?.map((each) => each.restartCount),
+            ]);
+        const before = await members();
+        const agentImage = "localhost/node:none";
+        const { output } = await cluster.attempt({ agentImage, membershipTimeout: 60 });
+        expect(output).toContain(`cannot pull image ${agentImage}`);
+        expect(await members()).toEqual(before);
+    },
+};
+
+const updated: Step = {
+    title: "the present code updates a cluster of a release, and the next update changes nothing",
+    run: async (cluster) => {
+        const password = await cluster.password();
+        await cluster.up();
+        const { longestGap } = await cluster.check();
+        if (cluster.subject.failsOver) expect(longestGap).toBeLessThan(LONGEST_HAND_OVER);
+        expect(await cluster.password()).toBe(password);
+        // An update ends with ready pods. The agents' reports follow some seconds later.
+        await eventually("the members' reports", REPORT_SECONDS, () => allIn(cluster.namespace, 3));
+        expect((await cluster.up()).output).toMatch(/Resources:\n +\d+ unchanged\n/);
+    },
+};
+
+/** Registers the journey. `first` are steps that run while the cluster is still the release's. */
+export function updateFrom(release: Release, engine: Subject, first: readonly Step[] = []): void {
+    const subject = { ...engine, title: `${engine.title}, from ${release.commit}` };
+    let early: Moment | undefined;
+    const noteMoment: Step = {
+        title: "a release forms a cluster with rows and a backup",
+        run: async (cluster) => {
+            expect(databaseOf(cluster).objects()).toContainEqual(
+                expect.stringMatching(/manifest\.json$/),
+            );
+            early = await momentOf(cluster);
+        },
+    };
+    const restored: Step = {
+        title: "the present code restores a time that the release has archived",
+        unless: () => release.unreadArchive,
+        run: async (cluster) => {
+            const moment = early ?? (await momentOf(cluster));
+            await databaseOf(cluster).archived();
+            await withCopy(cluster, restoreOf(cluster, moment), moment, (_, output) =>
+                Promise.resolve(expect(output).toContain("every write that the log has until")),
+            );
+        },
+    };
+    journey(subject, {
+        features: {
+            images: ["backup", "postgresql"],
+            config: { addons: ["backup"], backup: { store: SANDBOX_STORE } },
+            create: async ({ name, stack, config }) => {
+                early = undefined;
+                rmSync(path.join(bucketDirectory(), name), { recursive: true, force: true });
+                const program = await checkOut(release);
+                succeeded(await stack.upWith(program, { ...config, ...release.config }));
+            },
+        },
+        steps: [noteMoment, ...first, updated, restored],
+    });
+}
