@@ -10,7 +10,7 @@ import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
-import { isProtected, unknownText, valueIfKnown } from "./running/update";
+import { isProtected, knowsHooks, unknownText, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
 import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
 import { applicationLogin, bindingAfter, bindingOf, registerBinding } from "./objects/binding";
@@ -19,6 +19,7 @@ import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { registerBase } from "./objects/base";
 import { hasRun } from "./objects/job";
+import { Leftovers } from "./objects/leftovers";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
 import { registerMajorUpgrade } from "./objects/major-upgrade";
@@ -37,7 +38,9 @@ import { readmeOf } from "./objects/readme";
 import { registerReached } from "./objects/record";
 import { type Place, placeOf } from "./objects/remote";
 import { registerRotation } from "./objects/rotation";
+import { tellStrays } from "./objects/strays";
 import { registerUsers } from "./objects/users";
+import { adoptingProviderOf } from "./objects/platform";
 import { openStorage } from "./storage";
 import { ADDONS } from "./addons";
 import type { AddonOutputs } from "./addons/outputs";
@@ -69,7 +72,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
     );
     const holder = await registerHolder(request, parent, guard);
     const connection = new Connection(kubernetes.client);
-    const adoptingProvider = spec.adopt ? kubernetes.adoptingProvider?.() : undefined;
+    const adoptingProvider = adoptingProviderOf(spec, kubernetes);
     // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.
     const cluster = clusterOf({
         ...request.parts,
@@ -79,7 +82,16 @@ export async function registerDatabase(request: Request, { parent, children, gua
         connection,
         isProtected: isProtected(parent),
     });
-    const register = <T>(work: () => T) => children.register(cluster, { ...request, guard }, work);
+    const hasPast = running !== undefined && knowsHooks() && (!guard.isCreation || spec.adopt);
+    const leftovers = hasPast
+        ? new Leftovers({
+              ...{ cluster, kubernetes, guard, state: request.state },
+              urn: (await valueIfKnown(parent.urn))!,
+              id: await valueIfKnown(holder.id),
+          })
+        : undefined;
+    const circumstances = { ...request, guard, leftovers };
+    const register = <T>(work: () => T) => children.register(cluster, circumstances, work);
     const locked = register(() => inNamespace(cluster, holder));
     await whenCreated(spec, locked.lock);
     children.waitFor(locked.options.dependsOn);
@@ -107,6 +119,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
             await checkStoredPods(cluster, outputs.members, request);
         }
         await children.retention.check(spec.name);
+        if (hasPast) await tellStrays(spec, request, children.names);
     };
     return {
         ...outputs,

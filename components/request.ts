@@ -29,6 +29,7 @@ import { checkReceivers } from "./rules/users";
 import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
+import { killedJobsOf } from "./objects/job";
 import { checkProgramNamespace } from "./objects/program-namespace";
 import type { Platform } from "./objects/platform";
 import { kubeconfigProblems } from "./platforms/existing-settings";
@@ -103,6 +104,7 @@ export async function requestOf(asked: Asked) {
     return {
         ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
         namespaces,
+        state,
         isLater: inspection.isLater,
         // Whoever creates a Kubernetes cluster may also create policies in it.
         hasAdmissionPolicy: running
@@ -113,6 +115,7 @@ export async function requestOf(asked: Asked) {
             engine,
             facts,
             files,
+            killedJobs: killedJobsOf(running, state),
             surroundings: kubernetes.surroundings ?? surroundingsOf(spec),
         },
         /** The component's inputs. Pulumi stores them, and the change rules compare the next update's inputs with them. */

@@ -7,6 +7,7 @@ import { knowsHooks, unknownText, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
+import type { Leftovers } from "./leftovers";
 import type { Platform } from "./platform";
 import { Prerequisites } from "./prerequisites";
 import { replacementHook } from "./replacement";
@@ -28,6 +29,8 @@ interface Circumstances {
     readonly unknownTexts: readonly string[];
     /** Whether this is a preview that does not know the kubeconfig. */
     readonly isLater: boolean;
+    /** Left out if no earlier update can have left an object. */
+    readonly leftovers?: Leftovers | undefined;
 }
 
 /**
@@ -36,6 +39,8 @@ interface Circumstances {
  */
 export class Children {
     public readonly retention = new Retention();
+    /** `KIND/NAME` of the objects with a fixed name. */
+    public readonly names = new Set<string>();
     private readonly prerequisites = new Prerequisites();
     private current: (Circumstances & { readonly cluster: Cluster }) | undefined;
     private readonly all: pulumi.Resource[] = [];
@@ -51,6 +56,7 @@ export class Children {
             kubernetes,
             unknownTexts,
             isLater,
+            leftovers,
         } = this.current;
         // Without its kubeconfig, the provider generates no name. A saved plan must leave room for one.
         const unnamed = isLater && type === JOB && { metadata: unknownText() };
@@ -59,8 +65,18 @@ export class Children {
         const marked = this.retention.marked(child);
         // A resource with an ID is only read.
         const isApplied = type.startsWith("kubernetes:") && opts.id === undefined;
-        const props = isApplied && !isPermanent ? forced(marked) : marked;
+        const takeOver = isApplied
+            ? leftovers?.takeOverOf(child, this.providerOf(child))
+            : undefined;
+        const props = annotated(marked, {
+            ...(isApplied && !isPermanent && FORCED),
+            ...takeOver?.annotations,
+        });
+        const hooks = this.hooksOf(child, takeOver ? [takeOver.beforeCreate] : []);
         this.all.push(resource);
+        const fixedName = at(props, ["metadata", "name"]);
+        if (typeof fixedName === "string")
+            this.names.add(`${props["kind"] as string}/${fixedName}`);
         return {
             props: {
                 ...withUnknown(asPlanned(props), unknownTexts),
@@ -70,11 +86,12 @@ export class Children {
                 ...opts,
                 // The component itself keeps the provider of its caller, for resources that the caller adds below it.
                 ...(opts.parent === parent && { providers: [kubernetes.options.provider!] }),
+                ...(takeOver?.provider && { provider: takeOver.provider }),
                 ...(!isPermanent && { protect: false }),
                 // `false` would cancel the option of a component above.
                 retainOnDelete: opts.retainOnDelete === true || undefined,
                 ...(type === SECRET && { additionalSecretOutputs: SECRET_OUTPUTS }),
-                hooks: this.prerequisites.checking(child, this.hooksOf(child), this.current),
+                hooks: this.prerequisites.checking(child, hooks, this.current),
                 ...(/^(kubernetes|gcp):/.test(type) && {
                     dependsOn: this.prerequisites.toStore(child, this.withFirst(opts)),
                 }),
@@ -94,13 +111,17 @@ export class Children {
             : pulumi.mergeOptions({ dependsOn }, { dependsOn: [...this.first] }).dependsOn!;
     }
 
+    private providerOf({ type, opts: { provider, parent } }: pulumi.ResourceTransformationArgs) {
+        const { cluster, kubernetes } = this.current!;
+        return (provider ??
+            (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type)))!;
+    }
+
     /** Adds refusals to the hooks of an object with a fixed name. A new database has nothing to replace, and its own namespace has no foreign objects. */
-    private hooksOf({
-        type,
-        props,
-        opts: { hooks, provider, parent },
-    }: pulumi.ResourceTransformationArgs) {
-        const { cluster, guard, running, kubernetes } = this.current!;
+    private hooksOf(child: pulumi.ResourceTransformationArgs, first: pulumi.ResourceHook[]) {
+        const { type, props } = child;
+        const { hooks } = child.opts;
+        const { cluster, guard, running } = this.current!;
         const { createNamespace, namespace } = cluster.spec;
         // The name of an admission policy contains the namespace and Quorum's domain.
         const isInside =
@@ -110,16 +131,14 @@ export class Children {
             ...(running && !isInside ? [foreignObjectsHook] : []),
             ...(running?.claims.length ? [replacementHook] : []),
         ];
-        if (needed.length === 0 || !knowsHooks() || !type.startsWith("kubernetes:") || type === JOB)
-            return hooks;
-        const own =
-            provider ??
-            (parent === cluster.parent ? kubernetes.options.provider : parent!.getProvider(type))!;
+        const isNamed = type.startsWith("kubernetes:") && type !== JOB;
+        if (needed.length + first.length === 0 || !knowsHooks() || !isNamed) return hooks;
+        const own = this.providerOf(child);
         const made = this.hooks.get(own) ?? new Map<HookOf, pulumi.ResourceHook>();
         this.hooks.set(own, made);
         for (const create of needed) if (!made.has(create)) made.set(create, create(guard, own));
         const added = needed.map((create) => made.get(create)!);
-        return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), ...added] };
+        return { ...hooks, beforeCreate: [...(hooks?.beforeCreate ?? []), ...first, ...added] };
     }
 
     /** Runs a function that registers the resources. */
@@ -159,11 +178,14 @@ class Protection extends pulumi.ComponentResource {
 
 /**
  * Lets an update take back the fields of an object that have another manager: kubectl after a change by hand, or an earlier stack. Without
- * this, the next change of such a field would fail with a conflict. The namespace needs that conflict (namespace.ts).
+ * this, the next change of such a field would fail with a conflict.
  */
-function forced(props: pulumi.Inputs): pulumi.Inputs {
+const FORCED = { "pulumi.com/patchForce": "true" };
+
+function annotated(props: pulumi.Inputs, added: object): pulumi.Inputs {
+    if (Object.keys(added).length === 0) return props;
     const metadata = props["metadata"] as { readonly annotations?: object };
-    const add = (others?: object) => ({ ...others, "pulumi.com/patchForce": "true" });
+    const add = (others?: object) => ({ ...others, ...added });
     const { annotations } = metadata;
     return {
         ...props,

@@ -29,6 +29,8 @@ export interface ClusterParts {
     readonly member?: Member;
     /** With `adopt`: the provider for objects that an earlier stack may have kept. It takes existing ones over. */
     readonly adoptingProvider?: pulumi.ProviderResource;
+    /** Purpose of a job -> the UID of the last one that a killed update has left (job.ts). Default: none. */
+    readonly killedJobs?: Readonly<Record<string, string | undefined>>;
     /** Whether the database has the option `protect`. Default: false. */
     readonly isProtected?: boolean;
     /** The lock and the namespace, which every object waits for. Left out before they are registered. */

@@ -1,6 +1,7 @@
-// Refuses to take over an object of somebody else, outside of the database's own namespace.
+// Refuses a name that an object of somebody else has, outside of the database's own namespace.
 //
-// The provider creates an object by server-side apply. That merges it into an existing one unless a field conflicts, and `destroy` then deletes both.
+// The usual provider fails at an object that exists, but only in the update, and without a remedy that fits. The provider for `adopt` would
+// overwrite the object, and `destroy` would then delete it.
 
 import type * as pulumi from "@pulumi/pulumi";
 import { asKnown } from "../specification/late";

@@ -4,6 +4,8 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { Update } from "../pod/plans";
 import type { ContainerPlan } from "../engines/engine";
+import { AFTER_JOB_ANNOTATION, type Running } from "../running/running";
+import { type StoredResource, uidsIn } from "../running/state";
 import { valueIfKnown } from "../running/update";
 import type { Account } from "./account";
 import type { Cluster } from "./cluster";
@@ -106,7 +108,9 @@ function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTempl
 
 /** Registers a job. A change of its plan or of its program replaces it, and so runs it again. */
 export function registerJob(cluster: Cluster, job: Job): k8s.batch.v1.Job {
-    const { spec, deadline } = jobOf(cluster, job);
+    const after = cluster.killedJobs?.[job.component];
+    const annotations = { ...job.annotations, ...(after && { [AFTER_JOB_ANNOTATION]: after }) };
+    const { spec, deadline } = jobOf(cluster, { ...job, ...(after && { annotations }) });
     return new k8s.batch.v1.Job(
         cluster.named(job.name),
         {
@@ -126,6 +130,23 @@ export function registerJob(cluster: Cluster, job: Job): k8s.batch.v1.Job {
             customTimeouts: { create: `${deadline + MARGIN_SECONDS}s` },
             ...(job.hooks && { hooks: job.hooks }),
         },
+    );
+}
+
+/**
+ * Purpose -> the UID of the last job that a killed update has left. That job may have done its work. If the change is taken back, the job
+ * in the state has the wanted plan again, and only this value runs it once more. Later jobs keep the value.
+ */
+export function killedJobsOf(
+    running: Running | undefined,
+    state: readonly StoredResource[],
+): Record<string, string | undefined> {
+    const uids = uidsIn(state);
+    return Object.fromEntries(
+        (running?.createdJobs ?? []).map(({ component, uid, after }) => [
+            component,
+            uids.has(uid) ? after : uid,
+        ]),
     );
 }
 

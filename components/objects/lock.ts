@@ -181,12 +181,10 @@ async function remedyFor(spec: CompleteSpec, id: string, component: string): Pro
 /** Registers the lock in one Kubernetes cluster. */
 export function registerLock(
     cluster: Cluster,
-    { id, stack, running, hooks }: Holder,
+    { id, stack, hooks }: Holder,
 ): k8s.core.v1.ConfigMap {
-    const { spec, named, metadata, options, zone } = cluster;
+    const { spec, named, metadata, options } = cluster;
     const name = objectNames(spec).lock;
-    // A killed update may have created it without storing it.
-    const exists = zone === undefined && running?.hasLockObject;
     return new k8s.core.v1.ConfigMap(
         named(name),
         {
@@ -194,6 +192,6 @@ export function registerLock(
             immutable: true,
             data: { id },
         },
-        { ...options, hooks, ...(exists && { import: `${spec.namespace}/${name}` }) },
+        { ...options, hooks },
     );
 }

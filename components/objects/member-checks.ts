@@ -16,6 +16,7 @@ import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
 import { hasRun, ofUpdate } from "./job";
+import { MANAGER_ANNOTATION } from "./leftovers";
 import type { MemberResource } from "./member";
 import { membershipHash, membershipPlan } from "./membership";
 
@@ -52,8 +53,10 @@ export function memberHooks(
     const memberOf = (name: string) =>
         facts.members.find((each) => cluster.ofMember(each).named(each.name) === name)!.name;
     const beforeCreate = guard.hook("new-members", async ({ name, newInputs }) => {
-        checkIdentity(cluster, memberOf(name), asKnown(await revealed(newInputs)) as Inputs);
-        await guard.judgeCreation(memberOf(name));
+        const inputs = await revealed(newInputs);
+        checkIdentity(cluster, memberOf(name), asKnown(inputs) as Inputs);
+        const isLeftover = at(inputs, ["metadata", "annotations", MANAGER_ANNOTATION]);
+        if (!isLeftover) await guard.judgeCreation(memberOf(name));
     });
     const beforeUpdate = guard.hook("members", async (step) => {
         const [member, oldInputs] = [memberOf(step.name), await revealed(step.oldInputs)];

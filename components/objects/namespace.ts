@@ -39,7 +39,7 @@ function registerNamespace(
             metadata: {
                 name: spec.namespace,
                 labels: { ...labels(), "pod-security.kubernetes.io/enforce": level },
-                // If two stacks create it at once, the second gets a conflict.
+                // After a killed update, this proves whose namespace it is (leftovers.ts).
                 annotations: {
                     [STACK_ID_ANNOTATION]: id,
                     ...(lock && { "pulumi.com/patchForce": "true" }),

@@ -1,17 +1,19 @@
 // The interface of the platforms, which provide the Kubernetes clusters.
 
 import type * as pulumi from "@pulumi/pulumi";
+import type { CompleteSpec } from "../specification/spec";
 import type { Surroundings } from "../plan/outside";
 import type { Owner } from "../plan/site";
 import type { ClientSettings } from "../running/client";
 import type { CostOutput } from "../rules/gke/cost-table";
+import { PLATFORMS } from "../rules/platforms";
 
 /**
  * Settings of every provider, which the SDK would otherwise take from environment variables.
  */
 export const FIXED_SETTINGS = {
-    // With either of these, two stacks could both create one namespace, and the `destroy` of each would delete it. Other objects ask for
-    // force by an annotation (children.ts).
+    // With these, two stacks could both create one namespace, and the `destroy` of each would delete it. Objects ask for force by an
+    // annotation (children.ts).
     enablePatchForce: false,
     upsertExistingObjects: false,
     // With this, an update would succeed without reaching Kubernetes.
@@ -22,9 +24,15 @@ export const FIXED_SETTINGS = {
 export interface OnKubernetes {
     /** Options of a component whose objects belong there. */
     readonly options: pulumi.ComponentResourceOptions;
-    /** Returns the provider that takes over existing objects (`adopt`): only for those that an earlier stack kept (`storage.onDelete: keep`). */
+    /** Returns the provider that takes over existing objects: only for those that an earlier stack kept (`adopt`), or that a killed update has left. */
     readonly adoptingProvider?: () => pulumi.ProviderResource;
 }
+
+/** With `adopt`: the provider for kept objects. A Kubernetes cluster that was deleted with the earlier stack has none. */
+export const adoptingProviderOf = (
+    { adopt, platform }: CompleteSpec,
+    place: OnKubernetes | undefined,
+) => (adopt && PLATFORMS[platform].outlivesStack ? place?.adoptingProvider?.() : undefined);
 
 /** One of several Kubernetes clusters of a database (layout `cluster-per-zone`). */
 export interface ZoneCluster extends OnKubernetes {

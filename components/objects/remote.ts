@@ -13,7 +13,7 @@ import { copyCredentials } from "./credentials";
 import type { Holder } from "./lock";
 import { retiringAccess } from "./membership";
 import { inNamespace } from "./namespace";
-import type { Platform, ZoneCluster } from "./platform";
+import { adoptingProviderOf, type Platform, type ZoneCluster } from "./platform";
 import { registerMirror } from "./record";
 
 type Passwords = pulumi.Output<Record<string, string>>;
@@ -50,7 +50,7 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
     ) {
         const { spec, parent } = home;
         const onZone = clusters[zone]!.options;
-        const adoptingProvider = spec.adopt ? clusters[zone]!.adoptingProvider?.() : undefined;
+        const adoptingProvider = adoptingProviderOf(spec, clusters[zone]);
         const name = home.named(`${spec.name}-${zone}`);
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);

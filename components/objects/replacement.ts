@@ -1,6 +1,7 @@
 // Refuses to replace an object by one with the same name, as `--replace` and `pulumi state taint` ask for.
 //
-// Pulumi creates the new object first, and then deletes the old one. If the provider takes the existing object over, nothing is left of it.
+// Pulumi creates the new object first, and then deletes the old one. The usual provider fails at that, with a misleading
+// message. The provider for `adopt` takes the existing object over, and then nothing is left of it.
 // A change that needs a replacement is not concerned: there the provider deletes the object first.
 
 import type * as pulumi from "@pulumi/pulumi";
@@ -22,7 +23,7 @@ export function replacementHook(guard: Guard, provider: pulumi.ProviderResource)
         const { kind, metadata } = object;
         const uid = await connection.demand((config) => readUid(config, object));
         if (uid === undefined) return;
-        // An object that the state lacks comes from a killed update, or is adopted.
+        // An object that the state lacks comes from a killed update (leftovers.ts), or is adopted.
         const isStored = (await (state ??= storedResources())).some(
             (stored) =>
                 stored.urn === urn ||

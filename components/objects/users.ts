@@ -193,6 +193,7 @@ function registerPasswords(
             immutable: true,
             stringData: passwords,
         },
-        options,
+        // The provider chooses this order anyway. leftovers.ts must know it.
+        { ...options, deleteBeforeReplace: true },
     );
 }

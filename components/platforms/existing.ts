@@ -114,8 +114,8 @@ export function openCluster(
         options: {
             provider: new k8s.Provider(name, args, { ...opts, hooks: providerHooks(name) }),
         },
-        // This provider overwrites an object that exists already. So it is not used for StatefulSets, Services and the cluster record: if
-        // one of them exists and is not in the state, it belongs to another database cluster and must stop the update.
+        // This provider overwrites an object that exists already. So it is used only for kept data, and for objects that are proven to be
+        // this stack's (objects/leftovers.ts). Any other object that exists must stop the update.
         adoptingProvider: () =>
             (adoptingProvider ??= new k8s.Provider(
                 `${name}-kept`,

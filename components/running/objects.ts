@@ -1,53 +1,117 @@
-// Reads single objects of any kind.
+// Requests for objects of any kind.
 
 import type { LoggedIn } from "./client";
 
 export interface ObjectName {
     readonly apiVersion: string;
     readonly kind: string;
-    readonly metadata: { readonly name: string; readonly namespace?: string };
+    readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
 }
 
 interface Metadata {
     readonly uid: string;
+    readonly creationTimestamp: string;
     readonly labels?: Readonly<Record<string, string>>;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly managedFields?: readonly { readonly manager?: string; readonly operation?: string }[];
     readonly deletionTimestamp?: string;
 }
+
+export interface FoundObject extends ObjectName {
+    readonly metadata: ObjectName["metadata"] & Metadata;
+    readonly data?: Readonly<Record<string, string>>;
+}
+
+/** The fields that Pulumi's provider has written last; `undefined` if the object does not come from Pulumi. */
+export const pulumisFields = ({ metadata }: { metadata?: Pick<Metadata, "managedFields"> }) =>
+    metadata?.managedFields?.findLast(({ manager }) => manager?.startsWith("pulumi-kubernetes"));
 
 /** @internal */
 export const readUid = async (config: LoggedIn, object: ObjectName): Promise<string | undefined> =>
     (await readMetadata(config, object))?.uid;
 
+/** @internal */
+export const readMetadata = async (config: LoggedIn, object: ObjectName) =>
+    (await readObject(config, object))?.metadata;
+
 /**
- * The metadata of an object; `undefined` if it does not exist, or is being deleted.
+ * An object; `undefined` if it does not exist, or is being deleted.
  *
- * @throws Error if Kubernetes does not answer, or refuses; `code` is the HTTP status.
  * @internal
  */
-export async function readMetadata(
+export async function readObject(config: LoggedIn, object: ObjectName) {
+    const found = (await send(config, "GET", object)) as FoundObject | undefined;
+    return found?.metadata.deletionTimestamp ? undefined : found;
+}
+
+/**
+ * The objects of one kind that match a label selector.
+ *
+ * @internal
+ */
+export async function listObjects(
     config: LoggedIn,
+    {
+        namespace,
+        selector,
+        ...kind
+    }: Record<"apiVersion" | "kind" | "namespace" | "selector", string>,
+): Promise<Pick<FoundObject, "metadata">[]> {
+    const all = { ...kind, metadata: { name: "", namespace } };
+    const query = `?labelSelector=${encodeURIComponent(selector)}`;
+    const list = (await send(config, "GET", all, { query })) as { items: [] } | undefined;
+    return list?.items ?? [];
+}
+
+/**
+ * Changes the metadata of this very object, and not of a later one with its name.
+ *
+ * @internal
+ */
+export const patchMetadata = (config: LoggedIn, object: FoundObject, change: Partial<Metadata>) =>
+    send(config, "PATCH", object, { body: { metadata: { ...change, uid: object.metadata.uid } } });
+
+/**
+ * Deletes this very object, and not a later one with its name.
+ *
+ * @internal
+ */
+export const deleteObject = (config: LoggedIn, object: FoundObject) =>
+    send(config, "DELETE", object, { body: { preconditions: { uid: object.metadata.uid } } });
+
+/**
+ * Resolves to the answer; `undefined` if the object does not exist.
+ *
+ * @throws Error if Kubernetes does not answer, or refuses; `code` is the HTTP status.
+ */
+async function send(
+    config: LoggedIn,
+    method: "GET" | "PATCH" | "DELETE",
     object: ObjectName,
-): Promise<Metadata | undefined> {
+    { query = "", body }: { readonly query?: string; readonly body?: object } = {},
+): Promise<unknown> {
     const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
-    const request = new RequestContext(
-        config.getCurrentCluster()!.server + pathOf(object),
-        HttpMethod.GET,
-    );
-    const { httpStatusCode, body } = await config.send(request);
-    const text = await body.text();
+    const url = config.getCurrentCluster()!.server + pathOf(object) + query;
+    const request = new RequestContext(url, HttpMethod[method]);
+    if (body) {
+        const type = method === "PATCH" ? "merge-patch+json" : "json";
+        request.setHeaderParam("Content-Type", `application/${type}`);
+        request.setBody(JSON.stringify(body));
+    }
+    const { httpStatusCode, body: answer } = await config.send(request);
+    const text = await answer.text();
     if (httpStatusCode === 404) return undefined;
     if (httpStatusCode !== 200)
         throw Object.assign(
             new Error(`HTTP status ${httpStatusCode} for ${object.kind} ${object.metadata.name}`),
             { code: httpStatusCode },
         );
-    const { metadata } = JSON.parse(text) as { metadata: Metadata };
-    return metadata.deletionTimestamp ? undefined : metadata;
+    return JSON.parse(text);
 }
 
 function pathOf({ apiVersion, kind, metadata: { name, namespace } }: ObjectName): string {
     // NetworkPolicy, StorageClass, and Google's Rules.
     const plural = kind.toLowerCase().replace(/y$/, "ie").replace(/ss$/, "sse").replace(/s?$/, "s");
     const group = apiVersion.includes("/") ? "apis" : "api";
-    return `/${group}/${apiVersion}${namespace ? `/namespaces/${namespace}` : ""}/${plural}/${name}`;
+    return `/${group}/${apiVersion}${namespace ? `/namespaces/${namespace}` : ""}/${plural}${name && `/${name}`}`;
 }

@@ -4,6 +4,7 @@ import type {
     KubeConfig,
     V1ConfigMap,
     V1EndpointSlice,
+    V1Job,
     V1LimitRange,
     V1ManagedFieldsEntry,
     V1Namespace,
@@ -36,6 +37,7 @@ import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory, readKinds } from "./inventory";
+import { pulumisFields } from "./objects";
 import { readRehearsals, type Rehearsals } from "./rehearsals";
 import { missingRights, refusedSecrets } from "./rights";
 import { sharedInUpdate } from "./update";
@@ -73,6 +75,8 @@ export interface Running {
     readonly services?: readonly string[];
     /** Purposes of the jobs that still run (their label `component`). Clients and backups are left out: they change nothing. */
     readonly jobs: readonly string[];
+    /** The jobs that Pulumi has created, the oldest first. */
+    readonly createdJobs?: readonly CreatedJob[];
     /** The status of the archive. Only read with the add-on backup, and left out before the add-on exists. */
     readonly backup?: Status;
     /** Whether the follower has ended the replication from `origin.server`. Left out if there is no follower. */
@@ -101,6 +105,17 @@ export interface Running {
     /** The inventory of the Kubernetes cluster. */
     readonly inventory?: Inventory;
 }
+
+interface CreatedJob {
+    readonly uid: string;
+    /** Its label `component`. */
+    readonly component: string;
+    /** {@link AFTER_JOB_ANNOTATION} */
+    readonly after: string | undefined;
+}
+
+/** Annotation of a job's pod: the UID of the last job with the same purpose that a killed update has left. */
+export const AFTER_JOB_ANNOTATION = "quorum.dev/after-job";
 
 export interface Lock {
     readonly id: string;
@@ -324,6 +339,7 @@ async function readRunning(
             .filter(({ status }) => (status?.active ?? 0) > 0)
             .map(({ metadata }) => metadata?.labels?.["app.kubernetes.io/component"] ?? "")
             .filter((component) => !["client", "backup"].includes(component)),
+        createdJobs: createdJobsIn(jobs.items),
         ...(isNew && { missingRights: await missingRights(config, spec) }),
         least: leastOf(ranges?.items ?? []),
         limitsCpu: (ranges?.items ?? []).some(({ spec }) =>
@@ -334,6 +350,18 @@ async function readRunning(
         ...common,
     };
 }
+
+const createdJobsIn = (jobs: readonly V1Job[]): CreatedJob[] =>
+    jobs
+        .filter(pulumisFields)
+        .sort(
+            (one, other) => +one.metadata!.creationTimestamp! - +other.metadata!.creationTimestamp!,
+        )
+        .map(({ metadata, spec }) => ({
+            uid: metadata!.uid!,
+            component: metadata!.labels?.["app.kubernetes.io/component"] ?? "",
+            after: spec?.template.metadata?.annotations?.[AFTER_JOB_ANNOTATION],
+        }));
 
 function holdersOf(
     { name, createNamespace }: CompleteSpec,

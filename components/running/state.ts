@@ -9,6 +9,7 @@ import type * as protobuf from "google-protobuf/google/protobuf/struct_pb";
 import { createRequire } from "module";
 import { setTimeout } from "timers/promises";
 import { promisify } from "util";
+import { at } from "../specification/input";
 import { knowsHooks } from "./update";
 
 export type Outputs = Readonly<Record<string, unknown>>;
@@ -66,6 +67,10 @@ export async function storedResources(): Promise<StoredResource[]> {
         ([urn, resource]) => ({ ...resource, urn, outputs: opened(resource.outputs) as Outputs }),
     );
 }
+
+/** The UIDs of the objects in a state. */
+export const uidsIn = (state: readonly StoredResource[]): ReadonlySet<unknown> =>
+    new Set(state.map(({ outputs }) => at(outputs, ["metadata", "uid"])));
 
 /** A value with the content of each secret in place of the secret. */
 function opened(value: unknown): unknown {

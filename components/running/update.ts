@@ -80,6 +80,17 @@ export function argumentOf(
     );
 }
 
+/** A provider for the options of a resource, if the choice takes time. The SDK waits for the provider's URN and ID before it registers the resource. */
+export const laterProvider = (
+    similar: pulumi.ProviderResource,
+    chosen: Promise<pulumi.ProviderResource>,
+): pulumi.ProviderResource =>
+    Object.assign(Object.create(similar) as pulumi.ProviderResource, {
+        urn: pulumi.output(chosen.then(({ urn }) => urn)),
+        id: pulumi.output(chosen.then(({ id }) => id)),
+        __registrationId: undefined,
+    });
+
 /** The value of an output, with a marker in place of each part that a preview does not know. */
 const markedValueOf = (output: pulumi.Output<unknown>): Promise<unknown> =>
     (output as unknown as { promise: (marked: true) => Promise<unknown> }).promise(true);

@@ -8,7 +8,7 @@ import { surroundingsOf } from "../plan/outside";
 import type { AcceptedSpec } from "../rules/accept";
 import { clusterOf } from "../objects/cluster";
 import { filesOf } from "../objects/files";
-import type { Platform } from "../objects/platform";
+import { adoptingProviderOf, type Platform } from "../objects/platform";
 import { openStorage } from ".";
 
 /** Arguments of {@link MemberDisks}. */
@@ -60,7 +60,7 @@ export class MemberDisks extends pulumi.ComponentResource {
                 instance: name,
                 parent: this,
                 dependsOn: [namespace],
-                adoptingProvider: spec.adopt ? kubernetes?.adoptingProvider?.() : undefined,
+                adoptingProvider: adoptingProviderOf(spec, kubernetes),
             }),
         );
         this.claims = Object.fromEntries(

@@ -58,6 +58,8 @@ export class ScriptedCluster {
     public readonly ended: string[] = [];
     /** While it is false, a disk keeps its size although its claim asks for more. */
     public growsDisks = true;
+    /** Layout `cluster-per-zone`: the other Kubernetes clusters, in which the membership job also looks for members. */
+    public readonly remotes: ScriptedCluster[] = [];
     private isStopped = false;
     private readonly playing = this.play();
 
@@ -153,7 +155,23 @@ export class ScriptedCluster {
         while (!this.isStopped) {
             await setTimeout(250);
             // An object can vanish between two requests. The next round tries again.
-            await Promise.allSettled([this.bindClaims(), this.startMembers(), this.runJobs()]);
+            const work = [this.bindClaims(), this.startMembers(), this.runJobs(), this.connect()];
+            await Promise.allSettled(work);
+        }
+    }
+
+    /** Gives load balancers an address, and service accounts a token. */
+    private async connect(): Promise<void> {
+        for (const { metadata } of await this.list(
+            "services?fieldSelector=spec.type=LoadBalancer",
+        )) {
+            const loadBalancer = { ingress: [{ ip: "192.0.2.1" }] };
+            await this.patch("services", metadata, { status: { loadBalancer } });
+        }
+        const tokens = "secrets?fieldSelector=type=kubernetes.io/service-account-token";
+        for (const { metadata } of await this.list(tokens)) {
+            const stringData = { namespace: metadata.namespace, token: "any", "ca.crt": "any" };
+            await this.patch("secrets", metadata, { stringData });
         }
     }
 
@@ -252,7 +270,10 @@ export class ScriptedCluster {
         const { env } = spec!.template.spec.containers[0]!;
         const plan = env.find((each) => each.name === "QUORUM_PLAN")!.value!;
         const { members } = JSON.parse(plan) as MembershipPlan;
-        const present = await this.names("statefulsets", namespace);
+        const everywhere = [this, ...this.remotes].map((each) =>
+            each.names("statefulsets", namespace),
+        );
+        const present = (await Promise.all(everywhere)).flat();
         if (!members.every((member) => present.includes(member))) return false;
         const record = (await this.list("endpointslices", namespace)).find(
             ({ metadata }) => metadata.annotations?.["quorum.dev/plan"],

@@ -2,6 +2,7 @@
 import { execa } from "execa";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect, inject } from "vitest";
 import { parse, stringify } from "yaml";
 import { programDirectory } from "../../sandbox/places.js";
@@ -35,6 +36,8 @@ export interface Scenario {
         readonly annotations?: object;
         readonly secret?: string;
         readonly name?: string;
+        /** The resource for which Pulumi waits without an end, after it has created the object. */
+        readonly stalled?: { readonly kind: string; readonly name: string };
     };
     readonly hook?: boolean;
     /** A folder in which two updates wait for each other, after both have looked at Kubernetes. */
@@ -67,6 +70,9 @@ export interface Result {
 }
 
 export class Stack {
+    /** The process of the last command. */
+    private readonly running: { pid?: number | undefined } = {};
+
     private constructor(
         public readonly name: string,
         public readonly folder: string,
@@ -107,6 +113,24 @@ export class Stack {
         this.run("preview", change, flags);
     public readonly destroy = (...flags: string[]) =>
         this.pulumi({}, "destroy", "--yes", "--skip-preview", ...flags);
+
+    /** Kills an update with SIGKILL as soon as a condition holds, and removes the stack's lock. */
+    public async killed(change: Partial<Scenario>, isDue: () => Promise<boolean>): Promise<void> {
+        let result: Result | undefined;
+        const update = this.up({
+            ...change,
+            environment: { PULUMI_SKIP_CHECKPOINTS: "false" },
+        }).then(
+            (ended) => (result = ended),
+            () => undefined,
+        );
+        while (!result && !(await isDue())) await setTimeout(100);
+        expect(result, "the update has ended too early").toBeUndefined();
+        for (const pid of await familyOf(this.running.pid!))
+            await execa("kill", ["-KILL", `${pid}`], { reject: false });
+        await update;
+        succeeded(await this.pulumi({}, "cancel", "--yes"));
+    }
 
     /** The environment of the CLI. */
     public get environment(): Record<string, string> {
@@ -201,9 +225,12 @@ export class Stack {
                 KUBECONFIG: kubeconfig,
                 WORKSPACE_KUBECONFIG: kubeconfig,
             },
+            NODE_COMPILE_CACHE: join(inject("installation"), "compiled"),
+            // Otherwise the CLI writes the whole state after each step. Only a killed update needs that.
+            PULUMI_SKIP_CHECKPOINTS: "true",
             ...scenario.environment,
         };
-        const { isOk, text } = await resultOf(file, args, { cwd: this.folder, env });
+        const { isOk, text } = await resultOf(file, args, { cwd: this.folder, env }, this.running);
         return { isOk, text: text.replaceAll(/(?<![\w:/])quorum:(?!index)(?=[a-z])/g, "") };
     }
 }
@@ -213,11 +240,20 @@ export async function resultOf(
     file: string,
     args: readonly string[],
     place: { cwd: string; env: Record<string, string> },
+    running: { pid?: number | undefined } = {},
 ): Promise<Result> {
     const options = { ...place, all: true, reject: false, timeout: TIMEOUT } as const;
-    const { exitCode, all, timedOut, shortMessage } = await execa(file, args, options);
+    const command = execa(file, args, options);
+    running.pid = command.pid;
+    const { exitCode, all, timedOut, shortMessage } = await command;
     if (timedOut || exitCode === undefined) throw new Error(`${shortMessage!}\n${summaryOf(all)}`);
     return { isOk: exitCode === 0, text: all };
+}
+
+/** A process and its descendants. The CLI's plugins have process groups of their own. */
+async function familyOf(pid: number): Promise<number[]> {
+    const { stdout } = await execa("pgrep", ["-P", `${pid}`], { reject: false, lines: true });
+    return [pid, ...(await Promise.all(stdout.map(Number).map(familyOf))).flat()];
 }
 
 const summaryOf = (text: string) =>

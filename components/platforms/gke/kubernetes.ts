@@ -36,6 +36,8 @@ export class GkeCluster extends pulumi.ComponentResource {
     public readonly pools: NodePools;
     /** Provider for its objects. It is available once the cluster has nodes. */
     public readonly provider: k8s.Provider;
+    /** Returns the provider for objects that a killed update has left. */
+    public readonly adoptingProvider: () => k8s.Provider;
     /** For kubectl. It contains no secret: `gke-gcloud-auth-plugin` gets a token. */
     public readonly kubeconfig: pulumi.Output<string>;
     /** URL of its API server within the network. */
@@ -55,18 +57,23 @@ export class GkeCluster extends pulumi.ComponentResource {
         this.pools = new NodePools({ ...args, parent: this, cluster: this.cluster });
         this.kubeconfig = kubeconfigOf(this.cluster, spec.gke!.endpoint);
         this.server = pulumi.interpolate`https://${this.cluster.privateClusterConfig.privateEndpoint}`;
-        this.provider = new k8s.Provider(
-            name,
-            {
-                kubeconfig: this.kubeconfig,
-                enableConfigMapMutable: true,
-                enableSecretMutable: true,
-                ...FIXED_SETTINGS,
-                // Plain text: otherwise a preview that does not know the kubeconfig yet would replace every object.
-                clusterIdentifier: `projects/${plan.project}/locations/${kubernetes.location}/clusters/${kubernetes.name}`,
-            },
-            { parent: this, dependsOn: [...this.pools.all] },
-        );
+        const settings = {
+            kubeconfig: this.kubeconfig,
+            enableConfigMapMutable: true,
+            enableSecretMutable: true,
+            ...FIXED_SETTINGS,
+            // Plain text: otherwise a preview that does not know the kubeconfig yet would replace every object.
+            clusterIdentifier: `projects/${plan.project}/locations/${kubernetes.location}/clusters/${kubernetes.name}`,
+        };
+        const options = { parent: this, dependsOn: [...this.pools.all] };
+        this.provider = new k8s.Provider(name, settings, options);
+        let adopting: k8s.Provider | undefined;
+        this.adoptingProvider = () =>
+            (adopting ??= new k8s.Provider(
+                `${name}-kept`,
+                { ...settings, upsertExistingObjects: true },
+                options,
+            ));
         this.registerOutputs();
     }
 }

@@ -77,6 +77,7 @@ export function gkePlatform(name: string, accepted: AcceptedSpec): Platform {
     const kubeconfig = mergedKubeconfig(several.map((each) => each.kubeconfig));
     return {
         options: { provider: made.first.provider },
+        adoptingProvider: made.first.adoptingProvider,
         isCreated: true,
         ...(several.length > 1 && { clusters: zoneClusters(made) }),
         machinesOf: (zone) => made.clusters.get(zone)?.pools.of(zone) ?? [],
@@ -90,8 +91,8 @@ export function gkePlatform(name: string, accepted: AcceptedSpec): Platform {
 
 const zoneClusters = ({ clusters }: GkePlatform): Record<string, ZoneCluster> =>
     Object.fromEntries(
-        [...clusters].map(([zone, { provider, server }]) => [
+        [...clusters].map(([zone, { provider, adoptingProvider, server }]) => [
             zone,
-            { options: { provider }, server },
+            { options: { provider }, adoptingProvider, server },
         ]),
     );
