@@ -31,6 +31,8 @@ import { formatTime, HOUR, type Time } from "./time";
 /** One run of rclone fetches small pieces up to these bounds. The database's container does not mount their folder. */
 const BATCH = { pieces: 1000, bytes: 64 * 1024 * 1024, folder: `${FOLDERS.rclone}/pieces` };
 
+const PREPARED = `${FOLDERS.rclone}/piece.gz`;
+
 export class Archive {
     /** The listing of a manifest -> its content. */
     private readonly known = new Map<string, Base>();
@@ -149,15 +151,22 @@ export class Archive {
         return this.readChecked({ path: dataOf(id), sha256 }, discard);
     }
 
-    /** Stores the log from a position on. Without a cut, the piece is empty. */
-    public async putPiece(place: Place, from: Position, cut?: Cut): Promise<Piece> {
-        const file = `${FOLDERS.rclone}/piece.gz`;
-        await this.files.writePiece(file, { from, to: cut?.to ?? from, parts: cut?.parts ?? [] });
+    /** Writes the log from a position on into a local file, in place of the previous piece. Without a cut, the piece is empty. */
+    public async preparePiece(place: Place, from: Position, cut?: Cut): Promise<Piece> {
+        await this.files.writePiece(PREPARED, {
+            from,
+            to: cut?.to ?? from,
+            parts: cut?.parts ?? [],
+        });
         const digest = new Digest(await this.store.checksumKey(), stemOf(place));
-        await discard(digest.of(this.files.read(file)));
+        await discard(digest.of(this.files.read(PREPARED)));
         const piece = { ...place, bytes: digest.bytes, sha256: digest.sha256() };
-        await this.store.put(piecePath(piece), file);
         return { ...piece, path: piecePath(piece) };
+    }
+
+    /** Stores the piece that was prepared last. It may be repeated. */
+    public putPiece({ path }: Piece): Promise<void> {
+        return this.store.put(path, PREPARED);
     }
 
     /** Yields the pieces in their order. `read` is as {@link Files.readPiece}, and throws Damaged. */

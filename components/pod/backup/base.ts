@@ -6,6 +6,7 @@ import { formatBytes, type Manifest, type Place } from "./catalogue";
 import type { Cluster } from "./cluster";
 import type { Position } from "./database";
 import { expire } from "./expiry";
+import { isConflict } from "../kubernetes";
 import { messageOf } from "../log";
 import {
     currentStatus,
@@ -15,12 +16,12 @@ import {
     type TaskContext,
     writeStatus,
 } from "./context";
-import type { Task } from "./task";
-import { formatTime, secondBefore, type Time } from "./time";
+import { backupNames, type Task } from "./task";
+import { formatTime, MINUTE, parseTime, SECOND, secondBefore, type Time } from "./time";
 import { waitFor } from "../wait";
 
-/** How long a base waits for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
-const PATIENCE = { member: 30, log: 120 };
+/** How long a base waits for its id, for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
+const PATIENCE = { id: 30, member: 30, log: 120 };
 
 /** A member that has everything up to a position. A replica is preferred, to spare the primary. */
 export async function findDonor(
@@ -46,10 +47,36 @@ export async function findDonor(
 }
 
 export const takeBase = (context: DatabaseContext): Promise<void> =>
-    addToArchive(context, (archive) => storeBase(context, archive));
+    addToArchive(context, (archive, id) => storeBase(context, archive, id));
 
-/** The name of a base that begins at this time. */
-export const idAt = (time: Time): string => secondBefore(time).replaceAll(":", "");
+/** The annotation of the status that has the time in the newest id. */
+const LAST_ID = "quorum.dev/last-backup-id";
+
+/**
+ * The id of a base backup that begins now: its second, or the next free one. Two jobs with one id would overwrite each other's objects. The
+ * store cannot decide that, because it lists an object only after the upload.
+ */
+async function reserveId({ pod, now }: TaskContext): Promise<string> {
+    const { local, clock, cluster } = pod;
+    const name = backupNames(cluster.name).status;
+    const reserve = async () => {
+        const { resourceVersion, annotations } = (await local.get("configmaps", name)).metadata;
+        const [own, free] = [now(), parseTime(annotations?.[LAST_ID] ?? "") + SECOND];
+        // A clock that was far ahead must not decide all later ids.
+        const second = secondBefore(own < free && free < own + MINUTE ? free : own);
+        const metadata = { resourceVersion, annotations: { [LAST_ID]: second } };
+        await local.patch("configmaps", name, { metadata });
+        return second.replaceAll(":", "");
+    };
+    const id = await waitFor({ seconds: PATIENCE.id, clock }, () =>
+        reserve().catch((error: unknown) => {
+            if (isConflict(error)) return undefined;
+            throw error;
+        }),
+    );
+    if (id === undefined) throw new Error(`ConfigMap ${name} changes all the time`);
+    return id;
+}
 
 /** The part of a manifest that says which cluster has made the backup, and which clusters can use it. */
 export function kindOf({ namespace, engine, version, database, settings }: Task["cluster"]) {
@@ -62,14 +89,18 @@ export function kindOf({ namespace, engine, version, database, settings }: Task[
  */
 export async function addToArchive(
     context: TaskContext,
-    store: (archive: Archive) => Promise<Time>,
+    store: (archive: Archive, id: string) => Promise<Time>,
 ): Promise<void> {
     const { pod, now } = context;
     const archive = ownArchive(context);
-    const clock = await store(archive).catch(async (error: unknown) => {
-        await writeStatus(context, "base", { failure: { since: now(), reason: messageOf(error) } });
-        throw error;
-    });
+    const clock = await reserveId(context)
+        .then((id) => store(archive, id))
+        .catch(async (error: unknown) => {
+            await writeStatus(context, "base", {
+                failure: { since: now(), reason: messageOf(error) },
+            });
+            throw error;
+        });
     let undeleted: string | undefined;
     try {
         const survey = await new Auditor(now, archive, await currentStatus(context)).audit();
@@ -81,10 +112,9 @@ export async function addToArchive(
     await writeStatus(context, "base", { undeleted });
 }
 
-async function storeBase(context: DatabaseContext, archive: Archive): Promise<Time> {
+async function storeBase(context: DatabaseContext, archive: Archive, id: string): Promise<Time> {
     const { pod, database, files, folder, task } = context;
     const cluster = ownCluster(context);
-    const id = idAt(context.now());
     const data = `${folder}/data`;
     const index = await archive.logIndex();
     const current = await database.mark(cluster, cluster.writeHost);

@@ -8,8 +8,8 @@
 //
 // An engine without a log has dumps in place of base backups (dumps/main.ts).
 //
-// A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Every object but the indexes
-// is written once. After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log
+// A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Only the indexes change
+// their content. After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log
 // twice has no effect.
 
 import type { Position } from "./database";

@@ -45,8 +45,11 @@ export async function expire(
 ) {
     // One clock that is ahead must not move the recovery window.
     const kept = keptBases(survey.bases, task.backup!.keepDays, Math.min(storeTime, now()));
-    const paths = kept ? expiredPaths(survey.evidence.objects, kept) : [];
-    if (!kept || paths.length === 0) return;
+    if (!kept) return;
+    const paths = expiredPaths(survey.evidence.objects, kept);
+    // This job may have written an index that it had read before another job's expiry. That would count as damage.
+    const isIndexStale = survey.lost.some(({ id }) => isOlder(id, kept));
+    if (paths.length === 0 && !isIndexStale) return;
     const isManifest = (path: string) => /^base\/.*\/manifest\.json$/.test(path);
     await archive.indexBases((id) => isOlder(id, kept));
     await archive.store.delete(paths.filter(isManifest));

@@ -49,6 +49,10 @@ interface Head {
     readonly position: Position;
 }
 
+interface Upload extends Head {
+    readonly piece: Piece;
+}
+
 export class Receiver {
     private readonly clock: Clock;
     private readonly now: () => Time;
@@ -63,6 +67,11 @@ export class Receiver {
     private ends: LogIndex["ends"] = [];
     /** `undefined`: the next piece begins a chain. */
     private head: Head | undefined;
+    /**
+     * A piece with writes that the store may have, because its upload has failed. It is sent again before anything else. Another piece in
+     * its place would hide these writes from the receiver, and after a failover that loses them no restore would get past both pieces.
+     */
+    private unconfirmed: Upload | undefined;
     private stream: LogStream | undefined;
     /** The primary's marks that the archive has not reached. */
     private marks: Mark[] = [];
@@ -106,6 +115,7 @@ export class Receiver {
     private async round(): Promise<void> {
         const [{ cluster }, { database, files, folder }] = [this, this.context];
         if (!this.survey) await this.begin();
+        if (this.unconfirmed) await this.upload(this.unconfirmed);
         this.refuseOlderRelease();
         const mark = await database.mark(cluster, cluster.writeHost);
         if (!mark.isPrimary) throw new Error("the database has no primary");
@@ -154,11 +164,19 @@ export class Receiver {
     private async store(place: Place, from: Position, cut?: Cut): Promise<void> {
         const position = cut?.to ?? from;
         this.isStoreAway = true;
-        const piece = await this.archive.putPiece(place, from, cut);
-        this.head = { piece: place, position };
+        const piece = await this.archive.preparePiece(place, from, cut);
+        if (position !== from) this.unconfirmed = { piece, position };
+        await this.upload({ piece, position });
+    }
+
+    private async upload({ piece, position }: Upload): Promise<void> {
+        const { chain, number, until, path } = piece;
+        await this.archive.putPiece(piece);
+        this.unconfirmed = undefined;
+        this.head = { piece, position };
         this.recent.push(piece);
-        const earlier = this.ends.filter(({ chain }) => chain < place.chain).slice(-CHAINS);
-        this.ends = [...earlier, { ...place, path: piece.path }];
+        const earlier = this.ends.filter((end) => end.chain < chain).slice(-CHAINS);
+        this.ends = [...earlier, { chain, number, until, path }];
         await this.archive.putLogIndex({ ends: this.ends, position });
         this.isStoreAway = false;
     }

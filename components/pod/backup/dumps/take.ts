@@ -2,7 +2,7 @@
 
 import { seriesOf } from "../../../specification/series";
 import type { Archive } from "../archive";
-import { addToArchive, idAt, kindOf } from "../base";
+import { addToArchive, kindOf } from "../base";
 import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
 import { Refused } from "../../log";
 import { ownCluster, type WorkContext } from "../context";
@@ -38,9 +38,8 @@ export function dumpOf(context: WorkContext, { store }: Archive, id: string): Du
 }
 
 export function takeDump(context: WorkContext, dumper: Dumper): Promise<void> {
-    const store = async (archive: Archive) => {
+    const store = async (archive: Archive, id: string) => {
         const since = context.now();
-        const id = idAt(since);
         const dump = dumpOf(context, archive, id);
         context.files.emptied(dump.folder);
         context.pod.log(`make dump ${id}`);

@@ -72,7 +72,9 @@ class Bucket {
                 const place = { chain: 1, number, until: time };
                 const parts = [{ name: "log", at: number, content: [Buffer.from(to.at(-1)!)] }];
                 const cut = { parts, to, release: () => Promise.resolve() };
-                const { path } = await archive.putPiece(place, to.slice(0, -1), cut);
+                const piece = await archive.preparePiece(place, to.slice(0, -1), cut);
+                await archive.putPiece(piece);
+                const { path } = piece;
                 await archive.putLogIndex({ ends: [{ ...place, path }], position: to });
             }
             if (number > 1) continue;
