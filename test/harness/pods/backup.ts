@@ -17,19 +17,8 @@ import { ADMIN_CLIENT, eventually, Namespace } from "./kubernetes.js";
 import { lookupAt } from "./mongodb-client.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";
-import { mongodb, mysqlAsync, mysqlGroup, postgresql } from "./subjects.js";
+import { mongodb } from "./subjects.js";
 import { sleep } from "./workload.js";
-
-/** The engines that are tested. Default: PostgreSQL. The whole list names all (../lists.ts). */
-export const BACKED_UP = Object.entries({
-    postgresql,
-    "mysql-group": mysqlGroup,
-    "mysql-async": mysqlAsync,
-    mongodb,
-})
-    .filter(([name]) => (process.env["QUORUM_BACKED_UP"] ?? "postgresql").split(",").includes(name))
-    .map(([, subject]) => subject)
-    .filter(({ lack }) => lack === undefined);
 
 export const WITH_BACKUP = { addons: ["backup"], backup: { store: SANDBOX_STORE } };
 

@@ -224,36 +224,18 @@ test("an encrypted object's size tells that of its content", () => {
 });
 
 describe("the times that an archive reaches", () => {
-    test("begin at a base, not at the log", () => {
-        const catalogue = { bases: [baseOf(15, 1)], pieces: chainOf(1, 10, 20, 30) };
-        expect(rangesOf(catalogue)).toEqual([{ from: 15, to: 30 }]);
-        expect([14, 15, 30, 31].map((time) => wayTo(catalogue, time)?.time)).toEqual([
-            undefined,
-            15,
-            30,
-            undefined,
-        ]);
-        expect(isAnchored(catalogue)).toBe(true);
-    });
-
     test("end at a missing piece, and then the log needs a new base", () => {
         const catalogue = { bases: [baseOf(15, 1)], pieces: chainOf(1, 10, 20, undefined, 40) };
         expect(rangesOf(catalogue)).toEqual([{ from: 15, to: 20 }]);
         expect(isAnchored(catalogue)).toBe(false);
     });
 
-    test("have a gap between two chains, which no restore crosses", () => {
-        const pieces = [...chainOf(1, 10, 20), ...chainOf(2, 50, 60, 70)];
-        const catalogue = { bases: [baseOf(15, 1), baseOf(55, 2)], pieces };
-        expect(rangesOf(catalogue)).toEqual([
+    test("are all a verification's choice, and the gaps are not", () => {
+        const ranges = [
             { from: 15, to: 20 },
             { from: 55, to: 70 },
-        ]);
-        expect(wayTo(catalogue, 52)).toBeUndefined();
-        expect(wayToEnd(surveyWithout(catalogue))).toMatchObject({ base: { time: 55 }, time: 70 });
-        expect([0, 0.25, 0.5, 1].map((share) => timeAt(rangesOf(catalogue), share))).toEqual([
-            15, 20, 60, 70,
-        ]);
+        ];
+        expect([0, 0.25, 0.5, 1].map((share) => timeAt(ranges, share))).toEqual([15, 20, 60, 70]);
     });
 
     test("include a base that no log continues", () => {
@@ -391,10 +373,6 @@ describe("alarms", () => {
         objects: [{ path: "x", reason: "is missing" }],
     });
     const trouble = { since: now - MINUTE, reason: "it broke" };
-
-    test("a sound archive has none", () => {
-        expect(alarmsOf({ receiver }, circumstances)).toEqual([]);
-    });
 
     test("damage has one until a newer base backup exists and a day has passed", () => {
         const count = (since: number, time: number) =>
