@@ -124,7 +124,10 @@ async function storeBase(context: DatabaseContext, archive: Archive, id: string)
     const least = isLinked ? index.position : current.position;
     const { replica, primary } = await findDonor(context, cluster, least);
     const donor = replica ?? primary;
-    if (donor === undefined) throw new Error("no member that answers has caught up");
+    if (donor === undefined)
+        throw new Error(
+            "no member that answers has caught up. Try again when quorum status shows all members as ready",
+        );
     pod.log(`copy the data of ${donor.split(".")[0]!}`);
     const position = await copyFrom(context, donor, data, least);
     const { time } = await database.mark(cluster, donor);
@@ -142,7 +145,9 @@ async function storeBase(context: DatabaseContext, archive: Archive, id: string)
         `base backup ${id} has the data of ${formatTime(time)}, in ${formatBytes(stored.bytes)}`,
     );
     if (link) return clock;
-    throw new Error("the base backup is stored, but the archive's log does not continue it");
+    throw new Error(
+        "the base backup is stored, but the archive's log does not continue it. Correct what quorum status says about the archive, and take another one",
+    );
 }
 
 /** The copy of a quiet PostgreSQL replica may end at its last restart point, before what it has replayed. The next copy does not. */
@@ -156,7 +161,9 @@ async function copyFrom(context: DatabaseContext, donor: string, data: string, l
         if (database.includes(position, least)) return position;
         files.remove(data);
     }
-    throw new Error("the copy lacks writes that the member had before it");
+    throw new Error(
+        "the copy lacks writes that the member had before it. Try again when quorum status shows all members as ready",
+    );
 }
 
 /** Waits until the log has passed the base backup. That shows that both have one history, whatever failovers there were. */

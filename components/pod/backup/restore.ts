@@ -139,7 +139,10 @@ export const verify = (context: DatabaseContext, share = Math.random()): Promise
             pieces,
         };
         const until = (result.restoredTo = timeAt(rangesOf(catalogue), share));
-        if (until === undefined) throw new Error("the archive has no base backup of this release");
+        if (until === undefined)
+            throw new Error(
+                "the archive has no base backup of this release: take one with quorum backup",
+            );
         context.pod.log(`restore ${archive.store.url} to ${formatTime(until)}`);
         const way = { ...wayTo(catalogue, until)!, until };
         const server = await restore(context, archive, way, "quorum:backup.scratch.size");
@@ -148,7 +151,9 @@ export const verify = (context: DatabaseContext, share = Math.random()): Promise
         await server.check();
         const answer = query === undefined ? undefined : await server.query(query);
         if (answer !== undefined && FALSE.includes(answer)) {
-            throw new Error(`quorum:backup.verify.query answers ${answer || "nothing"}`);
+            throw new Error(
+                `quorum:backup.verify.query answers ${answer || "nothing"}. If the data is right, correct the query: it must hold for every time of the recovery window`,
+            );
         }
         await server.stop();
     });

@@ -77,6 +77,8 @@ export async function makeRoom(
         await local.patch("persistentvolumeclaims", name, requesting(claim, size));
         await settled();
     } catch (error) {
-        log(`the disk of ${task.claim} keeps its size: ${messageOf(error)}`);
+        log(
+            `the disk of ${task.claim} keeps its size: ${messageOf(error)}. If the data does not fit, raise quorum:storage.size`,
+        );
     }
 }

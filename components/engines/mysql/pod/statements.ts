@@ -68,7 +68,9 @@ export async function endWrites(sql: Sql, clock: Clock, seconds = 10): Promise<v
     const haveEnded = async () =>
         (await sql(OPEN_XA)).length === 0 && (await preparedOf(sql)).length === 0;
     if (!(await waitFor({ seconds, every: 0.05, clock }, haveEnded)))
-        throw new Error("XA transactions are open or prepared (XA RECOVER)");
+        throw new Error(
+            "XA transactions are open or prepared (XA RECOVER): commit them, or roll them back",
+        );
 }
 
 /** Rejects if the server has not applied these transactions after so many seconds. */

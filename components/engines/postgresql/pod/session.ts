@@ -58,7 +58,9 @@ export async function openSession(login: Login): Promise<Session> {
     // They run before the driver's own, and close the connection: the driver asks for the password only once, and then keeps it.
     const refuse = () =>
         client.connection.stream.destroy(
-            new Error(`${host} asks for the password in a way that does not protect it`),
+            new Error(
+                `${host} asks for the password in a way that does not protect it: check where that name leads, and that pg_hba.conf is unchanged`,
+            ),
         );
     client.connection
         .on("authenticationSASL", ({ mechanisms }: { mechanisms: string[] }) => {
@@ -71,7 +73,10 @@ export async function openSession(login: Login): Promise<Session> {
     const end = () => logOut(client);
     try {
         await client.connect();
-        if (!hasProved) throw new Error(`${host} has not proved that it knows the password`);
+        if (!hasProved)
+            throw new Error(
+                `${host} has not proved that it knows the password: check where that name leads, and that pg_hba.conf is unchanged`,
+            );
     } catch (error) {
         end();
         throw error;

@@ -82,7 +82,10 @@ export const verifyDump = (context: WorkContext, dumper: Dumper): Promise<void> 
         const own = context.task.cluster.version;
         const usable = bases.filter(({ version }) => isSameSeries(version, own));
         const base = usable[Math.floor(Math.random() * usable.length)];
-        if (!base) throw new Error("the archive has no dump of this release series");
+        if (!base)
+            throw new Error(
+                "the archive has no dump of this release series: take one with quorum backup",
+            );
         result.restoredTo = base.time;
         result.how = await dumper.check(await fetchDump(context, archive, base));
     });

@@ -118,12 +118,12 @@ function verdictOf({ at, tables, rows, differences, unsettled, notes }: Compared
 const leftoverOf = ({ done, failure }: Progress): string =>
     done!.isWithdrawn || !failure
         ? ""
-        : `. The old server is not cleaned up yet: ${failure.reason}`;
+        : `. The old server is not cleaned up yet: ${failure.reason}. Correct that, or clean it up by hand (docs/migrate.md, "Give up")`;
 
 /** The last sentence says what was compared, and when. */
 function resultOf({ cluster, origin: { host } }: Sides, { at, proof, isResumed }: Done): string {
     if (!proof) {
-        return `the cluster does not follow ${host}, and the record of its cutover is lost: nothing says that both sides were equal`;
+        return `the cluster does not follow ${host}, and the record of its cutover is lost: nothing says that both sides were equal. Compare them yourself before you delete the old server`;
     }
     const { began, ended, tables, rows, closedAt, again, notes } = proof;
     const interrupted = isResumed

@@ -181,7 +181,7 @@ describe("after an outage of all members", () => {
 
     test("a member with an empty disk starts nothing", () => {
         expect(told(decide({ own: EMPTY, b: EMPTY, c: EMPTY, record: LEADS }))).toEqual([
-            '"its disk is empty and no other member is online: it waits"',
+            '"its disk is empty and no other member is online: it waits until you bring back a member with data"',
         ]);
     });
 });

@@ -134,7 +134,7 @@ test("a deleted record is not taken for a universe that was never formed", async
 
 test("a release before the finalized one is refused", async () => {
     expect(await refusal({ release: "2025.2.3.0" })).toBe(
-        "2026.1.0.1 is finalized: its data cannot be read by 2025.2.3.0. No member was touched.",
+        "2026.1.0.1 is finalized: its data cannot be read by 2025.2.3.0. Set quorum:version back. No member was touched.",
     );
 });
 

@@ -60,7 +60,10 @@ async function connect({ runner, cluster, files }: Dump) {
     const job = async (statement: string): Promise<void> => {
         const [header = [], row = []] = (await sql(statement)).map((line) => line.split("\t"));
         const status = row[header.indexOf("status")] ?? "unknown";
-        if (status !== "succeeded") throw new Error(`the status of CockroachDB's job is ${status}`);
+        if (status !== "succeeded")
+            throw new Error(
+                `the status of CockroachDB's job is ${status}: SHOW JOBS in quorum sql --admin has its error`,
+            );
     };
     if (login.authority) {
         await sql(

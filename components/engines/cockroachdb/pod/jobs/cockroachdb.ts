@@ -20,7 +20,7 @@ export const COCKROACHDB: Dialect = {
     upgradeRefusal: async (database, _, series) => {
         const active = await activeSeries(database);
         if (compareSeries(series, active) < 0) {
-            return `the cluster is finalized at ${active} and cannot go back to ${series}.`;
+            return `the cluster is finalized at ${active} and cannot go back to ${series}. Set quorum:version back.`;
         }
         return compareSeries(series, nextRegular(active)) > 0
             ? `an upgrade from ${active} to ${series} skips a regular release. Upgrade to the one between, finalize it, and then go on.`

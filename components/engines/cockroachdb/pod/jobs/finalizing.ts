@@ -36,7 +36,7 @@ export async function finalize(job: MembershipJob, database: Database): Promise<
         );
         if (other) {
             throw new Refused(
-                `${named(other)} runs ${other.version ?? "an unknown version"}: the upgrade to ${series} cannot be finalized. Nothing was changed.`,
+                `${named(other)} runs ${other.version ?? "an unknown version"}: the upgrade to ${series} cannot be finalized. Nothing was changed. Upgrade all members first, and finalize in a later update.`,
             );
         }
         await job.await(`the upgrade to ${series} is not final`, async () => {

@@ -39,7 +39,7 @@ export class Decommissioning {
         const factor = Number(/num_replicas = (\d+)/.exec(zone.join())?.[1] ?? DEFAULT_REPLICAS);
         if (members.length >= factor) return;
         throw new Refused(
-            `${members.length} nodes would stay, and every range has ${factor} replicas: there is nowhere to move them. Nothing was removed.`,
+            `${members.length} nodes would stay, and every range has ${factor} replicas: there is nowhere to move them. Nothing was removed. Set quorum:replicas back, and run pulumi up.`,
         );
     }
 
@@ -177,7 +177,9 @@ export class Decommissioning {
             .catch((error: unknown) => {
                 const table = error instanceof ClientError ? error.output : "";
                 const said = messageOf(`${table} ${messageOf(error)}`.trim());
-                throw new Refused(`${who} cannot leave: ${said}. Nothing was removed.`);
+                throw new Refused(
+                    `${who} cannot leave: ${said}. Nothing was removed. Correct that, or set quorum:replicas back.`,
+                );
             });
         this.job.log(`the server says that ${who} can leave`);
     }

@@ -31,7 +31,7 @@ export const KAIWUDB: Dialect = {
             const { version, state } = node;
             if (version === undefined || state === "left") continue;
             if (majorOf(version) !== majorOf(series)) {
-                return `${named(node)} runs ${version}, and there is no upgrade from there to ${series}.`;
+                return `${named(node)} runs ${version}, and there is no upgrade from there to ${series}. Set quorum:version back.`;
             }
             if (writesAtOnce(series) && !writesAtOnce(version) && !(await isLogWritten(database))) {
                 return (

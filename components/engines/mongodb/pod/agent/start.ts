@@ -35,7 +35,7 @@ export async function start(server: Server): Promise<readonly string[]> {
     const flaw = flawOfProcessor(machine(), () => readFileSync("/proc/cpuinfo", "utf8"));
     if (flaw)
         member.log(
-            `the processor of this machine ${flaw}, which MongoDB needs: mongod will end with status 132`,
+            `the processor of this machine ${flaw}, which MongoDB needs: mongod will end with status 132. Choose other nodes with quorum:pod.nodeSelector`,
         );
     member.log(`${name} starts${forms ? ", and forms the cluster" : ""}`);
     const oplog = oplogMegabytes((await spaceOf(plan.disk)).size);

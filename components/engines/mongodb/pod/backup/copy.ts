@@ -119,7 +119,7 @@ async function awaitSync(clock: Clock, server: PrivateServer): Promise<void> {
     const ask = (command: Document) => {
         if (server.log.has("This node is not a member of the config"))
             throw new Error(
-                "the replica set has changed, or has elected a primary, during the copy",
+                "the replica set has changed, or has elected a primary, during the copy. Try again when quorum status shows all members as ready",
             );
         return server.client.db("admin").command(command);
     };
@@ -145,5 +145,7 @@ async function refuseRollback(
         throw new Error(NO_MAJORITY);
     const options = { projection: { ts: 1 }, readConcern: "majority" } as const;
     if (await oplogOf(client).findOne({ ts, t }, options)) return;
-    throw new Error("a failover has taken writes of the copy back");
+    throw new Error(
+        "a failover has taken writes of the copy back. Try again when quorum status shows all members as ready",
+    );
 }

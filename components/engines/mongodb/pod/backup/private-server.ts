@@ -161,7 +161,7 @@ export class PrivateServer {
     private failure(): Error {
         const said = this.log.errors || this.process.errors().trim();
         return new Error(
-            `mongod has failed: ${said || "it has left no message, as when it runs out of memory"}`,
+            `mongod has failed: ${said || "it has left no message, as when it runs out of memory (quorum:resources.memory)"}`,
         );
     }
 }

@@ -19,7 +19,7 @@ export async function copyAnew(own: OwnServer): Promise<string> {
     const source = await own.servers.stateOf(primary).catch(() => undefined);
     if (!isFormed(record) || source?.cluster !== record.clusterId) {
         throw new Refused(
-            `the primary (${primary || "none"}) does not answer, or has no data: there is no server to copy from`,
+            `the primary (${primary || "none"}) does not answer, or has no data: there is no server to copy from. Repeat the command when a primary runs`,
         );
     }
     await request(plan.disk, "copy-anew");

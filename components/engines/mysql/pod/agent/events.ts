@@ -66,7 +66,9 @@ async function unmarkEvents(sql: Sql, member: string, say: Log): Promise<void> {
             const [setting, alteration] = eventAlterations(event);
             await sql(setting);
             await sql(alteration).catch((error: unknown) =>
-                say(`event ${nameOf(event)} stays disabled: ${messageOf(error)}`),
+                say(
+                    `event ${nameOf(event)} stays disabled: ${messageOf(error)}. Its definer can run ALTER EVENT ... ENABLE`,
+                ),
             );
         }
     } finally {
@@ -87,7 +89,7 @@ export async function tendEvents(sql: Sql, member: string, say: Log): Promise<vo
         const marked = await sql<MarkedEvent>(MARKED_EVENTS);
         for (const event of marked.filter((each) => !canName(each))) {
             say(
-                `event ${nameOf(event)} stays disabled: its name or definer is not ASCII, and its client's character set was ${event.charset}`,
+                `event ${nameOf(event)} stays disabled: its name or definer is not ASCII, and its client's character set was ${event.charset}. Its definer can run ALTER EVENT ... ENABLE`,
             );
         }
         if (marked.some(canName)) await unmarkEvents(sql, member, say);

@@ -18,9 +18,13 @@ const CLOSING_SECONDS = 1;
 /** Rejects if the handover would fail or do harm. Writes go on meanwhile. */
 export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor): Promise<void> {
     const channel = (await importsOf(sql)).find(({ state }) => state !== "OFF");
-    if (channel) throw new Error(`the channel ${channel.name} imports data, and would not move`);
+    if (channel)
+        throw new Error(
+            `the channel ${channel.name} imports data, and would not move: finish the import first (docs/import.md)`,
+        );
     const holders = (await own.servers.ask(next.member, blockersOf)).map(describeBlocker);
-    if (holders.length > 0) throw new Error(`${holders.join(", ")} holds locks on ${next.member}`);
+    if (holders.length > 0)
+        throw new Error(`${holders.join(", ")} holds locks on ${next.member}: end that session`);
     await refuseLastingXa(sql, own.member.pod.clock);
     // The second wait is only for what was written during the first one, and so is the wait of the closed server.
     await awaitSuccessor(sql, own, next);

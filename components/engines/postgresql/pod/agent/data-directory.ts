@@ -100,7 +100,9 @@ export class DataDirectory {
         const stored = this.major;
         // Such a member could win each election, and its server would never start.
         if (stored === "" && this.isComplete) {
-            throw new Error("its data is damaged: PG_VERSION is empty or missing");
+            throw new Error(
+                "its data is damaged: PG_VERSION is empty or missing. If another member leads, empty this one's data directory and delete its pod. Otherwise take a snapshot of its disk first",
+            );
         }
         const major = stored || this.plannedMajor();
         const known = this.found.get(major);

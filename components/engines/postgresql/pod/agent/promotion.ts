@@ -33,7 +33,7 @@ export async function whyNotPromoted(context: Context): Promise<"upgrade" | "vot
         return "upgrade";
     }
     member.log(
-        `${member.name} is not promoted: members that are away or ahead of it may have acknowledged writes that it lacks${cause}`,
+        `${member.name} is not promoted: members that are away or ahead of it may have acknowledged writes that it lacks${cause}. Bring them back (docs/engines/postgresql.md, "Who leads")`,
     );
     return "votes";
 }

@@ -53,7 +53,7 @@ async function checkAllRun(job: MembershipJob, universe: Universe, release: stri
         const running = await universe.releaseOf(member).catch(() => "nothing that answers");
         if (running === release) continue;
         throw new Refused(
-            `${member} runs ${running}, and only what every member runs can be finalized as ${release}. Nothing was changed.`,
+            `${member} runs ${running}, and only what every member runs can be finalized as ${release}. Nothing was changed. Upgrade all members first, and finalize in a later update.`,
         );
     }
     job.log(`every member runs ${release}: verified`);

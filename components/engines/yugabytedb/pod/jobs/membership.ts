@@ -103,7 +103,7 @@ async function checkMasters(job: Job, universe: Universe): Promise<void> {
     const other = listed.find(({ member }) => !universe.masters.includes(member));
     if (!other) return;
     throw new Refused(
-        `master ${other.member} is not in the plan, and masters cannot be moved. Nothing was removed.`,
+        `master ${other.member} is not in the plan, and masters cannot be moved. Nothing was removed. Set quorum:zones back, or remove a master that was added by hand (yb-admin).`,
     );
 }
 
@@ -166,7 +166,7 @@ async function hasJoined(job: Job, universe: Universe, member: string): Promise<
 async function mayLeave(job: Job, universe: Universe): Promise<void> {
     if (job.plan.members.length < REPLICATION_FACTOR) {
         throw new Refused(
-            `fewer than ${REPLICATION_FACTOR} tservers would stay, and each tablet has ${REPLICATION_FACTOR} copies. Nothing was removed.`,
+            `fewer than ${REPLICATION_FACTOR} tservers would stay, and each tablet has ${REPLICATION_FACTOR} copies. Nothing was removed. Set quorum:replicas back, and run pulumi up.`,
         );
     }
     await job.await(

@@ -81,7 +81,9 @@ async function checkUpgrade(job: Job, universe: Universe): Promise<void> {
     if (from === to) return;
     await job.step(`check the upgrade from ${from} to ${to}`);
     if (isOlder(to, finalized)) {
-        throw refusal(`${finalized} is finalized: its data cannot be read by ${to}.`);
+        throw refusal(
+            `${finalized} is finalized: its data cannot be read by ${to}. Set quorum:version back.`,
+        );
     }
     if (!isOlder(from, to) || !isOlder(finalized, from)) return;
     const releases = [...universe.masters, ...job.record.members].map((member) =>

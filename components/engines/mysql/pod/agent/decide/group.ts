@@ -233,7 +233,11 @@ function bringBack(seen: GroupSeen, { own, others }: Survey): Step[] {
     const { self, record } = seen;
     if (!record.members.includes(self)) return [];
     if (own.cluster === "") {
-        return [say("its disk is empty and no other member is online: it waits")];
+        return [
+            say(
+                "its disk is empty and no other member is online: it waits until you bring back a member with data",
+            ),
+        ];
     }
     const silent = knownOf(seen).find((name) => name !== self && !others.has(name));
     const awaited = silent ?? [...others].find(([, other]) => isIn(other))?.[0];

@@ -186,7 +186,10 @@ async function confirm(attempt: Attempt, before: Before, seconds: number): Promi
     await awaitReplicas(attempt, "made its new data directory", seconds);
     const server = new OwnServer(context.network, sockets);
     const gained = without(await server.names("postgres", RIGHTS), ...before.rights);
-    if (gained.length > 0) throw new Refused(`roles have new rights: ${gained.join(", ")}`);
+    if (gained.length > 0)
+        throw new Refused(
+            `roles have new rights: ${gained.join(", ")}. An owner of a database may have planted code for that: find it first (SECURITY.md)`,
+        );
     await before.restoreOwners((database, text) => server.names(database, text, SILENT_SECONDS));
     await server.run(SILENT_SECONDS, FIRST_WRITE);
     await attempt.stopPrograms();

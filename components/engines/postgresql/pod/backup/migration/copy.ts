@@ -51,7 +51,7 @@ export async function copy(
         await Session.with(source, (session) => withdraw(clock, session, source)).catch(
             (cause: unknown) =>
                 log(
-                    `the replication slot ${source.label} may be left on ${source.host}: ${messageOf(cause)}`,
+                    `the replication slot ${source.label} may be left on ${source.host}: ${messageOf(cause)}. It keeps WAL there, so drop it (docs/migrate.md, "Give up")`,
                 ),
         );
         throw error;

@@ -157,7 +157,7 @@ export class Session {
         connection.prependListener("authenticationCleartextPassword", () =>
             connection.stream.destroy(
                 new Error(
-                    "the server asks for the password in clear text, which needs quorum:origin.server.tls verify",
+                    "the server asks for the password in clear text, which needs quorum:origin.server.tls verify. Set that, or let the server ask for SCRAM",
                 ),
             ),
         );

@@ -43,5 +43,8 @@ export const databasesWithGrants = async (session: Session, user: string): Promi
 export async function revokeGrants(session: Session, user: string): Promise<void> {
     await session.rows((await textsOf(session, OF_DATABASE, user)).join(";") || "SELECT");
     const [left] = await textsOf(session, OF_DATABASE, user);
-    if (left !== undefined) throw new Error(`only the role that has granted it can run ${left}`);
+    if (left !== undefined)
+        throw new Error(
+            `only the role that has granted it can run ${left}. Run that in quorum sql --admin, in that database, after SET ROLE to that role`,
+        );
 }
