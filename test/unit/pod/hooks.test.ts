@@ -170,6 +170,17 @@ describe("the database's container", () => {
         expect(readFileSync(`${pod.run}/served`, "utf8")).toBe(`${pid} a b\n`);
     });
 
+    test("lets the server open as many files as the hard limit allows", async () => {
+        const pod = new SharedFolder();
+        const report = `echo "$(ulimit -Sn) $(ulimit -Hn)" >${pod.run}/limits`;
+        pod.agent({ start: () => pod.starting("bash", "-c", report) });
+        // Node.js raises the limit for itself and its children.
+        const lowered = `${pod.run}/lowered.sh`;
+        writeFileSync(lowered, "ulimit -Sn 256; unset BASH_ENV");
+        await pod.script("start.sh", [], { BASH_ENV: lowered }).exitCode;
+        expect(readFileSync(`${pod.run}/limits`, "utf8")).toMatch(/^(\w+) \1\n$/);
+    });
+
     test("starts its runner again if that is killed", async () => {
         const pod = new SharedFolder();
         pod.script("start.sh");

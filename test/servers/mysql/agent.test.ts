@@ -1,0 +1,148 @@
+// A MySQL server beside its running agent: restarts, the agent's commands, and its chores. The member is in no group, so the tests open
+// the server for writes, and call the chores themselves.
+import { type Connection, createConnection } from "mysql2/promise";
+import { writeFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { memberContainers } from "../../../components/engines/containers.js";
+import { mysql } from "../../../components/engines/mysql/mysql.js";
+import { boundBinaryLogs } from "../../../components/engines/mysql/pod/agent/chores.js";
+import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
+import type { Sql } from "../../../components/engines/mysql/pod/connection.js";
+import { updateApplication } from "../../../components/engines/mysql/pod/jobs/application.js";
+import { serverOf } from "../../../components/engines/mysql/pod/queries.js";
+import type { Transactions } from "../../../components/engines/mysql/pod/transactions.js";
+import { clusterLabels } from "../../../components/plan/names.js";
+import { PATHS } from "../../../components/pod/paths.js";
+import { AGENT_PORT } from "../../../components/pod/plans.js";
+import type { Pod } from "../../../components/pod/pod.js";
+import { eventually } from "../../harness/pods/kubernetes.js";
+import type { Container } from "../../harness/servers/container.js";
+import { Bench, LocalCluster } from "../../harness/servers/pods.js";
+import { Scripts } from "../../harness/servers/scripts.js";
+
+const bench = new Bench();
+// The agent's driver has no tables for this character set.
+const cluster = new LocalCluster(bench, mysql, { settings: { character_set_server: "gbk" } });
+const scripts = new Scripts(cluster);
+const { facts } = scripts;
+const [serverPlan, agentPlan] = memberContainers(mysql, facts, facts.first);
+const run = bench.newFolder();
+const files = { ...mysql.configuration(facts) };
+// Only this member's address is used, so that others can have the port.
+files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", cluster.address);
+const mounts = {
+    "/var/lib/mysql": cluster.disk,
+    "/run/mysqld": run,
+    [PATHS.run]: bench.newFolder(),
+    [PATHS.configuration]: bench.newFolder(files),
+};
+
+let [server, agent] = [] as Container[];
+let root: Connection;
+const sql = (async (statement) => (await root.query(statement))[0]) as Sql;
+const quiet = () => undefined;
+
+const logIn = (user: string) =>
+    createConnection({ socketPath: `${run}/mysqld.sock`, user, password: cluster.password(user) });
+
+async function connect(): Promise<void> {
+    await eventually("the server", 180, async () => Boolean((root = await logIn("root"))));
+    root.on("error", quiet);
+    await sql("SET GLOBAL read_only = OFF");
+}
+
+const probe = (path: string) => fetch(`http://127.0.0.1:${AGENT_PORT}/${path}`);
+
+const ask = (...words: string[]) =>
+    scripts.run({ ...agentPlan!, command: ["node", `${PATHS.program}/agent.js`, ...words] }, mounts);
+
+beforeAll(async () => {
+    [server, agent] = await scripts.startPod([serverPlan!, agentPlan!], mounts);
+    await connect();
+    await sql("CREATE DATABASE app");
+    await sql("CREATE DATABASE quorum");
+    await sql(`CREATE USER app IDENTIFIED BY '${cluster.password("app")}'`);
+    await updateApplication(sql, { cluster: { database: "app" } } as Pod);
+});
+afterAll(async () => {
+    root.destroy();
+    await bench.close();
+});
+
+test("the agent reads the state of a server whose character set is gbk", async () => {
+    const logAfterProbe = () => probe("ready").then(agent!.output);
+    await expect.poll(logAfterProbe, { timeout: 20_000 }).toContain("group: OFFLINE");
+});
+
+test("an application can use named time zones, triggers, functions, and tables without a primary key", async () => {
+    const app = await logIn("app");
+    for (const statement of [
+        "USE app",
+        "SET time_zone = 'Europe/Berlin'",
+        "CREATE TABLE counted (n INT)",
+        "CREATE TRIGGER doubles BEFORE INSERT ON counted FOR EACH ROW SET NEW.n = 2 * NEW.n",
+        "CREATE FUNCTION half(n INT) RETURNS INT DETERMINISTIC RETURN n DIV 2",
+        "INSERT INTO counted VALUES (21)",
+    ]) {
+        await app.query(statement);
+    }
+    // A group accepts the row only with a primary key.
+    const [rows] = await app.query("SELECT my_row_id AS id, n, half(n) AS half FROM counted");
+    await app.end();
+    expect(rows).toEqual([{ id: 1, n: 42, half: 21 }]);
+});
+
+test("the list of disabled events follows ALTER EVENT", async () => {
+    const listedAfter = async (statement: string) => {
+        await sql(statement);
+        await tendEvents(sql, "a", quiet);
+        return sql("SELECT event_name AS name FROM quorum.disabled_events");
+    };
+    expect(await listedAfter("CREATE EVENT app.tick ON SCHEDULE EVERY 1 DAY DO DO 1")).toEqual([]);
+    expect(await listedAfter("ALTER EVENT app.tick DISABLE")).toEqual([{ name: "tick" }]);
+    expect(await listedAfter("ALTER EVENT app.tick ENABLE")).toEqual([]);
+});
+
+test("binary logs are removed from a small disk when every member has applied them", async () => {
+    const leftWith = async (applied: Transactions | undefined) => {
+        const others = () => Promise.resolve([applied]);
+        await boundBinaryLogs(sql, { free: 100, size: 100 }, others, quiet);
+        return (await sql("SHOW BINARY LOGS")).length;
+    };
+    await sql("FLUSH BINARY LOGS");
+    const { length } = await sql("SHOW BINARY LOGS");
+    expect(await leftWith(undefined)).toBe(length);
+    expect(await leftWith((await serverOf(sql)).executed)).toBe(1);
+});
+
+test("the command show-passwords prints the Secret with the passwords", async () => {
+    const { name, namespace } = cluster.spec;
+    const stored = bench.api.objects.get(`${namespace}/secrets/${name}-credentials`)!;
+    expect(JSON.parse((await ask("show-passwords", "mysql")).output)).toEqual({
+        apiVersion: "v1",
+        kind: "Secret",
+        type: "Opaque",
+        metadata: { name: `${name}-credentials`, namespace, labels: clusterLabels(cluster.spec) },
+        data: stored["data"],
+    });
+});
+
+test("a second agent in the pod is refused", async () => {
+    expect((await ask("run")).output).toContain("an agent seems to run in this pod");
+});
+
+test("the supervisor restarts the server inside of its container when the agent asks", async () => {
+    writeFileSync(`${run}/restart`, "a test\n");
+    await expect.poll(() => sql("DO 0").then(() => "runs", String)).not.toBe("runs");
+    await connect();
+    expect(server!.output()).toContain("mysqld is killed and started again: a test");
+});
+
+test("the agent outlives a killed container, whose server starts although another process has the id in its socket's lock", async () => {
+    await server!.kill();
+    writeFileSync(`${run}/mysqld.sock.lock`, "1\n");
+    expect((await probe("alive")).status).toBe(200);
+    server = await scripts.start(serverPlan!, mounts);
+    await connect();
+    expect(await sql("SHOW DATABASES LIKE 'app'")).toHaveLength(1);
+});
