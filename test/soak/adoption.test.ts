@@ -103,7 +103,8 @@ const lostState: Step = {
     title: "a new stack adopts the database after Pulumi's state was lost; the command of a refusal restores its deleted passwords",
     run: async (journey) => {
         const { name, namespace } = journey;
-        await bash(commandsWithoutState().replaceAll("orders", name));
+        // This cluster has no monitoring, whose kinds may be unknown here.
+        await bash(commandsWithoutState().replace(/.*podmonitors.*/, "").replaceAll("orders", name));
         await journey.stack.reset();
         await journey.withoutWriter(() => journey.up({ adopt: true }));
 
