@@ -37,7 +37,9 @@ test("the commands for a lost state delete what `pulumi destroy` deletes, with a
     });
     expect(errorsOf(result)).toEqual([]);
     const commands = commandsWithoutState().split("\n");
-    const objects = result.resources.filter(({ type }) => /^kubernetes:(?!.*:Namespace$)/.test(type));
+    const objects = result.resources.filter(({ type }) =>
+        /^kubernetes:(?!.*:Namespace$)/.test(type),
+    );
     const wrong = objects.flatMap(({ type, inputs, retainOnDelete }) => {
         const kind = type.split(":").at(-1)!.toLowerCase();
         const metadata = withoutSecrets(valueAt(inputs, "metadata")!) as unknown as Metadata;

@@ -104,7 +104,11 @@ const lostState: Step = {
     run: async (journey) => {
         const { name, namespace } = journey;
         // This cluster has no monitoring, whose kinds may be unknown here.
-        await bash(commandsWithoutState().replace(/.*podmonitors.*/, "").replaceAll("orders", name));
+        await bash(
+            commandsWithoutState()
+                .replace(/.*podmonitors.*/, "")
+                .replaceAll("orders", name),
+        );
         await journey.stack.reset();
         await journey.withoutWriter(() => journey.up({ adopt: true }));
 

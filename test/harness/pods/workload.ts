@@ -71,7 +71,7 @@ export interface CountingClient {
 }
 
 /** A client in this process. */
-export function countingHere(client: EngineClient): CountingClient & { engine: EngineClient } {
+export function countingHere(client: EngineClient): CountingClient {
     const once = async <T>(host: string, work: (session: Session) => Promise<T>): Promise<T> => {
         const session = await client.connect(host);
         try {
@@ -81,7 +81,6 @@ export function countingHere(client: EngineClient): CountingClient & { engine: E
         }
     };
     return {
-        engine: client,
         prepare: (host) => client.prepare(host),
         start: (hosts) => Promise.resolve(Workload.start(client, hosts)),
         write: (host, id) => once(host, (session) => session.write(id)),

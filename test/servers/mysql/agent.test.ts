@@ -1,13 +1,13 @@
 // A MySQL server beside its running agent: restarts, the agent's commands, and its chores. The member is in no group, so the tests open
 // the server for writes, and call the chores themselves.
 import { type Connection, createConnection } from "mysql2/promise";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { memberContainers } from "../../../components/engines/containers.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { boundBinaryLogs } from "../../../components/engines/mysql/pod/agent/chores.js";
 import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
-import type { Sql } from "../../../components/engines/mysql/pod/connection.js";
+import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import { updateApplication } from "../../../components/engines/mysql/pod/jobs/application.js";
 import { serverOf } from "../../../components/engines/mysql/pod/queries.js";
 import type { Transactions } from "../../../components/engines/mysql/pod/transactions.js";
@@ -30,7 +30,13 @@ const run = bench.newFolder();
 const files = { ...mysql.configuration(facts) };
 // Only this member's address is used, so that others can have the port.
 files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", cluster.address);
+// An agent listens on all addresses, and other files of tests start agents at the same time.
+const PORT = AGENT_PORT + 10_000;
+const program = readFileSync(`${cluster.programMounts("agent")[PATHS.program]!}/agent.js`, "utf8");
 const mounts = {
+    [PATHS.program]: bench.newFolder({
+        "agent.js": program.replaceAll(`${AGENT_PORT}`, `${PORT}`),
+    }),
     "/var/lib/mysql": cluster.disk,
     "/run/mysqld": run,
     [PATHS.run]: bench.newFolder(),
@@ -51,10 +57,13 @@ async function connect(): Promise<void> {
     await sql("SET GLOBAL read_only = OFF");
 }
 
-const probe = (path: string) => fetch(`http://127.0.0.1:${AGENT_PORT}/${path}`);
+const probe = (path: string) => fetch(`http://127.0.0.1:${PORT}/${path}`);
 
 const ask = (...words: string[]) =>
-    scripts.run({ ...agentPlan!, command: ["node", `${PATHS.program}/agent.js`, ...words] }, mounts);
+    scripts.run(
+        { ...agentPlan!, command: ["node", `${PATHS.program}/agent.js`, ...words] },
+        mounts,
+    );
 
 beforeAll(async () => {
     [server, agent] = await scripts.startPod([serverPlan!, agentPlan!], mounts);
@@ -71,7 +80,7 @@ afterAll(async () => {
 
 test("the agent reads the state of a server whose character set is gbk", async () => {
     const logAfterProbe = () => probe("ready").then(agent!.output);
-    await expect.poll(logAfterProbe, { timeout: 20_000 }).toContain("group: OFFLINE");
+    await expect.poll(logAfterProbe, { timeout: 20_000 }).toContain("not part of the cluster yet");
 });
 
 test("an application can use named time zones, triggers, functions, and tables without a primary key", async () => {

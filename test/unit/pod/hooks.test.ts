@@ -1,5 +1,5 @@
 // start.sh, ask.sh and runner.sh, run by bash against the agent's side of their protocol. A group of processes stands for the database's
-// container. test/pods/engines shows the same on pods.
+// container. test/pods shows the same on pods.
 import { execa } from "execa";
 import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";

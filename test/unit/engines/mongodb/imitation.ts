@@ -1,5 +1,5 @@
 // An imitation of a replica set, in place of the connections to its members. transcripts.test.ts gives the same code real answers, and
-// test/pods/engines runs it with real servers.
+// test/pods runs it with real servers.
 import { OWED } from "../../../../components/engines/mongodb/pod/configuration.js";
 import type { Send, Target } from "../../../../components/engines/mongodb/pod/connections.js";
 import { memberAt } from "../../../../components/pod/pod.js";

@@ -1,4 +1,4 @@
-// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/pods/engines shows that real servers accept
+// The parts of the agent that act, without a MySQL server. A table of answers stands in for it. test/pods shows that real servers accept
 // the statements.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

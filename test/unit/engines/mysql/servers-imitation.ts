@@ -1,5 +1,5 @@
 // An imitation of MySQL servers behind the seam `Network`. It knows the few statements that change a server's role, and answers all other
-// queries with no rows. It has no agents: no member joins or is copied. test/pods/engines shows that real servers accept the statements.
+// queries with no rows. It has no agents: no member joins or is copied. test/pods shows that real servers accept the statements.
 import type {
     Destination,
     Login,
