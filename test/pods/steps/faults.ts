@@ -13,7 +13,7 @@ import { interruptedDestroy, killedUpdate } from "./interruptions.js";
 import { runbooks, scraped } from "./metrics.js";
 import { rogueMember, rogueTarget } from "./rogue-servers.js";
 import { frozenLeader, leaderCutOff, noApiServer } from "./short-faults.js";
-import { deletedClaim, scaledToZero } from "./status.js";
+import { deletedClaim, lostNode, scaledToZero } from "./status.js";
 
 export const faultSteps: Record<
     "postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb",
@@ -30,5 +30,5 @@ export const faultSteps: Record<
         ...[lockedReplicas, lockedSuccessor, errantTransactions, largeTransactions],
     ],
     mysqlAsync: [interruptedDestroy],
-    mongodb: [scraped, rogueTarget, deletedWhileServerStarts],
+    mongodb: [scraped, rogueTarget, deletedWhileServerStarts, lostNode],
 };

@@ -1,4 +1,4 @@
-// Steps in which the status names a fault, and the test does what the status says. test/unit/cli/problems.test.ts has all other faults.
+// Steps in which a person repairs a fault, as the status or the manual says. test/unit/cli/problems.test.ts has all faults of the status.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -9,6 +9,8 @@ import { quorum, showsVerdict } from "../../harness/pods/command.js";
 import type { Journey, Step } from "../../harness/pods/journey.js";
 import { eventually, type Namespace } from "../../harness/pods/kubernetes.js";
 import { Monitor } from "../../harness/pods/monitoring.js";
+import type { LOCAL_STORAGE } from "../../harness/pods/stack.js";
+import { podOf } from "./short-faults.js";
 
 /** A login that has only Kubernetes' role `view` in one namespace, until the test ends. */
 export async function viewerOf(namespace: Namespace): Promise<{ kubeconfig: string }> {
@@ -73,5 +75,24 @@ export const deletedClaim: Step = {
         const selector = `--selector=quorum.dev/member=${replica}`;
         await journey.namespace.kubectl("delete", "pvc,pod", selector);
         await followStatus(journey, `Claim ${replica} was deleted`);
+    },
+};
+
+export const lostNode: Step = {
+    title: "a member whose node is lost starts on another one, as docs/day-2.md says",
+    run: async (journey) => {
+        const { name, namespace, config } = journey;
+        const member = journey.member("c");
+        const { driver, nodes } = config["storage"] as typeof LOCAL_STORAGE;
+        const [lost, other] = nodes["c"]!;
+        expect((await podOf(journey, member)).spec.nodeName).toBe(lost);
+        await namespace.kubectl("delete", "pvc,pod", `--selector=quorum.dev/member=${member}`);
+        await kubectl(["delete", "pv", `${name}-${member}`]);
+        expect((await journey.stack.refresh()).exitCode).toBe(0);
+        const storage = { driver, nodes: { ...nodes, c: [other, lost] } };
+        await journey.up({ storage, allowChanges: [`diskLost:${member}`] });
+        // The entry is for one update.
+        journey.config = { ...config, storage };
+        expect((await podOf(journey, member)).spec.nodeName).toBe(other);
     },
 };
