@@ -6,10 +6,11 @@ import { SEED } from "../harness/depth.js";
 import { status } from "../harness/pods/command.js";
 import type { FaultSubject } from "../harness/pods/faults.js";
 import { journey, type Journey, type Step } from "../harness/pods/journey.js";
-import { eventually, watchReadiness } from "../harness/pods/kubernetes.js";
+import { watchReadiness } from "../harness/pods/kubernetes.js";
 import { SANDBOX } from "../harness/pods/place.js";
 import { mysqlGroup, postgresql } from "../harness/pods/subjects.js";
 import { sleep } from "../harness/pods/workload.js";
+import { fullQuota } from "../pods/steps/interruptions.js";
 import { podOf, rejoined } from "../pods/steps/short-faults.js";
 import { deletedClaim, followStatus } from "../pods/steps/status.js";
 import { shuffled } from "./order.js";
@@ -52,6 +53,7 @@ const habit = (
 
 const HABITS: Step<Subject>[] = [
     deletedClaim,
+    fullQuota,
     habit("the primary's pod is deleted by force", PRIMARY_LOST, async (cluster) => {
         const pod = `${await cluster.leader()}-0`;
         await cluster.namespace.kubectl("delete", "pod", pod, "--force", "--grace-period=0");
@@ -125,24 +127,6 @@ const HABITS: Step<Subject>[] = [
             expect((await cluster.preview({})).output).not.toContain(edited);
         },
     ),
-    habit("a quota leaves no room for a job", ONE_AWAY, async (cluster) => {
-        const { namespace, config } = cluster;
-        const refusals = ["events", "--field-selector=reason=FailedCreate"];
-        await namespace.kubectl("delete", ...refusals);
-        await namespace.kubectl("create", "quota", "full", "--hard=pods=3");
-        await namespace.kubectl("wait", "quota/full", "--for=jsonpath={.status.used.pods}");
-        // Only a change makes the update run a job.
-        const change = { membershipTimeout: config["membershipTimeout"] === 900 ? 901 : 900 };
-        expect((await cluster.preview(change)).output).toContain("leaves 0 pods");
-        const lifting = eventually("a pod to be refused", 120, async () =>
-            (await namespace.kubectl("get", ...refusals)).includes("exceeded quota: full"),
-        )
-            // The update looks for such a refusal every 10 s.
-            .then(() => sleep(15_000))
-            .finally(() => namespace.kubectl("delete", "quota", "full"));
-        const [{ output }] = await Promise.all([cluster.up(change), lifting]);
-        expect(output).toMatch(/Kubernetes creates no pod for Job \S+: exceeded quota: full/);
-    }),
     habit("a setting is misspelled, and then corrected", PRIMARY_LOST, async (cluster, replica) => {
         const { wrong, right, refusal } = cluster.subject;
         await cluster.refused({ settings: wrong }, refusal);

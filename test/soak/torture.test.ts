@@ -10,6 +10,7 @@ import { eventually, signalControlPlane } from "../harness/pods/kubernetes.js";
 import type { Config } from "../harness/pods/stack.js";
 import { mysqlGroup, postgresql } from "../harness/pods/subjects.js";
 import { sleep } from "../harness/pods/workload.js";
+import { anotherJob } from "../pods/steps/interruptions.js";
 import { shuffled } from "./order.js";
 
 /** How often each engine gets each fault. A round takes about a quarter of an hour. */
@@ -18,14 +19,9 @@ const ROUNDS = 2;
 const MOST_UPDATES = 4;
 const ZONES = ["a", "b", "c"];
 
-/** The kinds of updates, each with the time that it takes on the sandbox, in seconds. Two of a kind undo each other, or repeat. */
+/** The kinds of updates, each with the time that it takes on the sandbox, in seconds. */
 const CHANGES = {
-    job: {
-        seconds: 15,
-        of: ({ config }) => ({
-            membershipTimeout: config["membershipTimeout"] === 900 ? 901 : 900,
-        }),
-    },
+    job: { seconds: 15, of: anotherJob },
     primary: {
         seconds: 25,
         of: (cluster) => {

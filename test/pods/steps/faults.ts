@@ -9,7 +9,7 @@ import {
     lockedReplicas,
     lockedSuccessor,
 } from "./group-faults.js";
-import { interruptedDestroy, killedUpdate } from "./interruptions.js";
+import { fullQuota, interruptedDestroy, killedUpdate } from "./interruptions.js";
 import { runbooks, scraped } from "./metrics.js";
 import { rogueMember, rogueTarget } from "./rogue-servers.js";
 import { frozenLeader, leaderCutOff, noApiServer } from "./short-faults.js";
@@ -30,5 +30,5 @@ export const faultSteps: Record<
         ...[lockedReplicas, lockedSuccessor, errantTransactions, largeTransactions],
     ],
     mysqlAsync: [interruptedDestroy],
-    mongodb: [scraped, rogueTarget, deletedWhileServerStarts, lostNode],
+    mongodb: [scraped, rogueTarget, deletedWhileServerStarts, lostNode, fullQuota],
 };

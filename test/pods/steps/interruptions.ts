@@ -1,4 +1,4 @@
-// Steps in which Pulumi stops halfway.
+// Steps in which Pulumi stops halfway, or has to wait.
 import { expect } from "vitest";
 import {
     isClosed,
@@ -6,7 +6,14 @@ import {
     parseTransactions,
 } from "../../../components/engines/mysql/pod/transactions.js";
 import type { Step } from "../../harness/pods/journey.js";
-import { MEMBERS } from "../../harness/pods/kubernetes.js";
+import { eventually, MEMBERS } from "../../harness/pods/kubernetes.js";
+import type { Config } from "../../harness/pods/stack.js";
+import { sleep } from "../../harness/pods/workload.js";
+
+/** A change that runs the membership job, and does nothing else. */
+export const anotherJob = ({ config }: { config: Config }): Config => ({
+    membershipTimeout: config["membershipTimeout"] === 900 ? 901 : 900,
+});
 
 export const killedUpdate: Step = {
     title: "the next update continues one that was killed after it had created a StatefulSet",
@@ -50,5 +57,27 @@ export const interruptedDestroy: Step = {
             expect(lastMark(executed)).toBeGreaterThan(0);
             expect(isClosed(executed)).toBe(false);
         }
+    },
+};
+
+export const fullQuota: Step = {
+    title: "an update names the quota that refuses its job's pod, and continues when that is lifted",
+    run: async (journey) => {
+        const { namespace } = journey;
+        const refusals = ["events", "--field-selector=reason=FailedCreate"];
+        await namespace.kubectl("delete", ...refusals);
+        await namespace.kubectl("create", "quota", "full", "--hard=pods=3");
+        await eventually("the quota to be counted", 60, async () => {
+            const used = ["get", "quota/full", "--output=jsonpath={.status.used.pods}"];
+            return Number(await namespace.kubectl(...used)) >= 3;
+        });
+        const lifting = eventually("a job's pod to be refused", 180, async () =>
+            /job\/.*exceeded quota: full/.test(await namespace.kubectl("get", ...refusals)),
+        )
+            // The update looks for such a refusal every 10 s.
+            .then(() => sleep(15_000))
+            .finally(() => namespace.kubectl("delete", "quota", "full"));
+        const [{ output }] = await Promise.all([journey.up(anotherJob(journey)), lifting]);
+        expect(output).toMatch(/Kubernetes creates no pod for Job \S+: exceeded quota: full/);
     },
 };

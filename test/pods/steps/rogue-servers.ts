@@ -6,6 +6,7 @@ import type { Step } from "../../harness/pods/journey.js";
 import { apply, eventually } from "../../harness/pods/kubernetes.js";
 import { Monitor } from "../../harness/pods/monitoring.js";
 import { PROTOCOLS, RogueServer } from "../../harness/pods/rogue-server.js";
+import { anotherJob } from "./interruptions.js";
 
 /** Address of this machine for the sandbox's pods. */
 const HERE = "172.30.7.254";
@@ -21,7 +22,7 @@ async function startRogue(name: string, port: number, engine: string): Promise<R
 export const rogueMember: Step = {
     title: "the membership job and the agents send nothing to a rogue server that has the name of a member",
     run: async (journey) => {
-        const { name, namespace, config } = journey;
+        const { name, namespace } = journey;
         const [leader, away] = [await journey.leader(), (await journey.followers())[0]!];
         const rogue = await startRogue(`${away}.${name}.svc.cluster.local`, 3306, "mysql");
         await namespace.kubectl("scale", "statefulset", away, "--replicas=0");
@@ -49,9 +50,7 @@ export const rogueMember: Step = {
             await namespace.kubectl("delete", "endpointslice", "rogue");
             await namespace.bringBack([away]);
         });
-        // Only a change makes an update run the job.
-        const membershipTimeout = config["membershipTimeout"] === 900 ? 901 : 900;
-        await Promise.all([journey.up({ membershipTimeout }), returning]);
+        await Promise.all([journey.up(anotherJob(journey)), returning]);
         expect(rogue.attempts).toBeGreaterThan(0);
         expect(rogue.heard).toEqual([]);
     },
