@@ -414,10 +414,6 @@ export async function processesOf(pod: Pod, name: string): Promise<number[]> {
     return (await processes(name)).filter((pid) => about(pid, "cgroup").includes(pod.metadata.uid));
 }
 
-/** The command lines of a pod's processes of this name. They can be read while the pod's node is cut off. */
-export const commandLinesOf = async (pod: Pod, name: string): Promise<string[]> =>
-    (await processesOf(pod, name)).map((pid) => about(pid, "cmdline"));
-
 /** Sends a signal to a program of the sandbox's control plane. */
 export async function signalControlPlane(
     program: "kube-apiserver" | "coredns",

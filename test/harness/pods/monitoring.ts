@@ -78,24 +78,15 @@ export class Monitor {
         });
     }
 
-    /** The alerts that Alertmanager has: `NAME`, or `NAME MEMBER`. */
-    public async alerts(kind: "hurried" | "original" = "hurried"): Promise<string[]> {
+    /** The hurried alerts that Alertmanager has: `NAME`, or `NAME MEMBER`. */
+    private async alerts(): Promise<string[]> {
         const all = await get<{ labels: Labels }[]>(`${this.urls.alertmanager}/api/v2/alerts`);
         return all
             .map(({ labels }) => labels)
             .filter(({ namespace }) => namespace === this.cluster)
-            .filter(({ hurried }) => (hurried === HURRY.labels.hurried) === (kind === "hurried"))
+            .filter(({ hurried }) => hurried === HURRY.labels.hurried)
             .map(nameOf)
             .sort();
-    }
-
-    /** The alerts that have fired after this time, in milliseconds since 1970. */
-    public async firedSince(time: number, kind: "hurried" | "original"): Promise<string[]> {
-        const hurried = kind === "hurried" ? HURRY.labels.hurried : "";
-        const range = `[${Math.ceil((Date.now() - time) / 1000)}s]`;
-        const fired = `ALERTS{namespace="${this.cluster}", alertstate="firing", hurried="${hurried}"}`;
-        const found = await this.query(`max_over_time(${fired}${range})`);
-        return found.map(({ metric }) => nameOf(metric)).sort();
     }
 
     /** Waits until Alertmanager has no alert about the cluster. */
@@ -123,14 +114,13 @@ export class Monitor {
         await this.await(`the end of ${names}`, 300, isNone);
     }
 
-    public async await(
+    private async await(
         what: string,
         seconds: number,
         isSo: (alerts: string[]) => boolean,
-        kind?: "original",
     ): Promise<void> {
         await eventually(what, seconds, async () => {
-            const alerts = await this.alerts(kind);
+            const alerts = await this.alerts();
             if (isSo(alerts)) return true;
             await new Promise((resolve) => setTimeout(resolve, 2000));
             throw new Error(`Alertmanager has [${alerts.join(", ")}]`);

@@ -21,12 +21,7 @@ export async function primaryByLabel(namespace: Namespace): Promise<string> {
 }
 
 /** Waits until Patroni's ConfigMap lists no standby in the quorum. After that no other member may become leader. */
-export const leadsAlone = (namespace: Namespace): Promise<void> => hasVoters(namespace, "");
-
-/** Waits until Patroni's ConfigMap lists exactly these pods, comma separated, as standbys in the quorum. */
-export async function hasVoters(namespace: Namespace, pods: string): Promise<void> {
-    await eventually(`the standbys in the quorum to be "${pods}"`, 120, async () => {
-        const sync = await notesOf(namespace, "sync");
-        return (sync["sync_standby"] ?? "") === pods;
+export const leadsAlone = (namespace: Namespace): Promise<void> =>
+    eventually("no standby to be in the quorum", 120, async () => {
+        return !(await notesOf(namespace, "sync"))["sync_standby"];
     });
-}

@@ -1,19 +1,12 @@
-// Runs the commands that the status and the runbooks tell people to run.
+// Runs the commands that the runbooks tell people to run.
 import { execa } from "execa";
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { kubeconfigPath, kubectl } from "../../../sandbox/index.js";
+import { kubeconfigPath } from "../../../sandbox/index.js";
 import { binary } from "../../../sandbox/tools.js";
 import type { AlertName } from "../../../components/specification/keys/monitoring.js";
 import { ROOT } from "../../lists.js";
 import type { Namespace } from "./kubernetes.js";
-
-/** Runs the command at the end of a remedy. A shell splits it into words, as for a person. */
-export async function carryOut(remedy = ""): Promise<void> {
-    const line = /: kubectl (.*)$/.exec(remedy)?.[1];
-    if (line === undefined) return;
-    await kubectl((await execa("bash", ["-c", `printf '%s\\n' ${line}`])).stdout.split("\n"));
-}
 
 /** The first block of code in an alert's runbook. */
 export function codeOfRunbook(alert: AlertName): string {

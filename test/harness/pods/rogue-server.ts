@@ -51,8 +51,6 @@ export const PROTOCOLS = {
         // AuthenticationCleartextPassword.
         asks: () => Buffer.concat([Buffer.from("R"), bytes(0, 0, 0, 8, 0, 0, 0, 3)]),
     },
-    /** TLS from the first byte, as in Patroni's REST API. */
-    plain: {},
     mongodb: { checksLate: true },
 } as const satisfies Record<string, Protocol>;
 
