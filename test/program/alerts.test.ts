@@ -1,4 +1,4 @@
-// Every alert, with its real wait, in Debian's promtool. The series are written by hand: test/pods/faults/alerts.test.ts has real ones.
+// Every alert, with its real wait, in Debian's promtool. The series are written by hand: test/pods/steps/metrics.ts has real ones.
 import { execa } from "execa";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // The add-on monitoring in the whole program, on a fake engine. A real API server checks its objects against the makers' own CRDs. No
-// operator reads them here, and Google's managed Prometheus never has: test/pods/faults/alerts.test.ts has an imitation of the other operator.
+// operator reads them here, and Google's managed Prometheus never has: test/pods/steps/metrics.ts has an imitation of the other operator.
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { parse } from "yaml";
@@ -7,6 +7,7 @@ import { missingDefinitions } from "../../components/rules/addons/monitoring.js"
 import { acceptSpec } from "../../components/rules/accept.js";
 import { lookAt } from "../../components/running/running.js";
 import { PROMETHEUS_APIS } from "../../components/plan/monitoring.js";
+import { METRICS_PORT } from "../../components/pod/metrics.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 import { runProgram, type RunResult, withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
 import { namesOf, planBetween } from "../../sandbox/pulumi-engine/plan.js";
@@ -58,6 +59,18 @@ test("it is added without a change of a member, and preview says who may read th
     expect(infosOf(result).join()).toContain(
         "Only pods of namespace monitoring may read the metrics",
     );
+    expect(inputOf(result, "NetworkPolicy database-monitoring-ingress", "spec.ingress")).toEqual([
+        {
+            from: [
+                {
+                    namespaceSelector: {
+                        matchLabels: { "kubernetes.io/metadata.name": "monitoring" },
+                    },
+                },
+            ],
+            ports: [{ port: METRICS_PORT.port, protocol: "TCP" }],
+        },
+    ]);
     expect(rowsOf(result)).toEqual(["Database", "PostgreSQL"]);
     const scaled = planBetween(result, await monitored({ replicas: "5" }, result));
     const own = (step: "create" | "update") =>

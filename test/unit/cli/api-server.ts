@@ -1,5 +1,5 @@
 // An imitation of the API server for the command `quorum`: it serves the objects of a scene over HTTP, and notes all other requests.
-// It knows no selectors and no rights of its own. test/pods/faults/status.test.ts runs the command against a real one.
+// It knows no selectors and no rights of its own. test/pods/steps/commands.ts runs the command against a real one.
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";

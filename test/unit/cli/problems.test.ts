@@ -1,4 +1,4 @@
-// The third answer of the status. test/pods/faults/status.test.ts carries out remedies on real clusters.
+// The third answer of the status. test/pods/steps/status.ts carries out remedies on real clusters.
 import { expect, test } from "vitest";
 import { DAY, MINUTE } from "../../../components/pod/backup/time.js";
 import { A, after, ago, B, C, metadata, NOW, type Scene } from "./scene.js";
@@ -251,6 +251,11 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "pulumi up --refresh",
     ],
     ["Service orders was deleted", (s) => s.services.shift(), "pulumi up --refresh"],
+    [
+        "ConfigMap orders-reports is missing or damaged, so the members' state is unknown",
+        (s) => (s.description = undefined),
+        "pulumi up --refresh",
+    ],
     ["The cluster record was deleted", (s) => (s.record = undefined), "pulumi up"],
     [
         "ConfigMap orders-scripts-1 was deleted, and no member can start without it",

@@ -1,4 +1,4 @@
-// What each engine's agent makes of its server's answers about blocked writes. test/pods/faults/blocked-writes.test.ts asks real servers.
+// What each engine's agent makes of its server's answers about blocked writes. test/servers/blocked-writes.ts asks real servers.
 import { execaSync } from "execa";
 import { writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

@@ -1,5 +1,5 @@
 // The Secret with the passwords: a manual edit has no effect. The reviewed manifests (test/program/golden) show what pods see of the
-// Secret, and test/pods/faults/habits.test.ts shows it on real pods.
+// Secret, and test/soak/habits.test.ts shows it on real pods.
 import { expect, test } from "vitest";
 import { passwordsIn, secretOf } from "../../../components/objects/credentials.js";
 import { engineOf } from "../../../components/engines/index.js";

@@ -1,4 +1,4 @@
-// The metrics of agents and of the backup, with an imitated server and API server. test/pods/faults/alerts.test.ts reads them with Prometheus.
+// The metrics of agents and of the backup, with an imitated server and API server. test/pods/steps/metrics.ts reads them with Prometheus.
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { DiskGrowth } from "../../../components/pod/agent/growth.js";

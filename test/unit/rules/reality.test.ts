@@ -802,6 +802,11 @@ describe("a manual change is reported with its consequence", () => {
             "claim orders-a-0 is being deleted: ITS DATA IS LOST when its pod stops. That cannot be undone; keep the other members running until this one has its data again.",
         ],
         [
+            "a claim that is gone",
+            { ...healthy, claims: healthy.claims.slice(1) },
+            "claim orders-a-0 is gone: pulumi up --refresh makes an empty one, and the member is filled from the others.",
+        ],
+        [
             "a namespace that was deleted",
             { ...withMember("orders-b-0", { isReady: false }), isEnding: true },
             "NAMESPACE orders IS BEING DELETED, with passwords, claims and ALL DATA of orders. That cannot be taken back. Save what you can still read from a member, now (docs/import.md).",

@@ -1,5 +1,5 @@
 // The messages of an update about pods that Kubernetes refuses. The text around the reason is that of Kubernetes' controllers
-// (stateful_pod_control.go, controller_utils.go). test/pods/faults/habits.test.ts shows that events are read while an update waits.
+// (stateful_pod_control.go, controller_utils.go). test/pods/steps/interruptions.ts shows that events are read while an update waits.
 import { expect, test } from "vitest";
 import { newPulls, newRefusals } from "../../../components/running/refused-pods.js";
 

@@ -1,4 +1,4 @@
-// Clients' locks on a replica, with imitated servers. test/pods/faults/locked-replica.test.ts shows that a real server names the sessions.
+// Clients' locks on a replica, with imitated servers. test/pods/steps/group-faults.ts shows that a real server names the sessions.
 import { describe, expect, test } from "vitest";
 import { Rounds } from "../../../../components/engines/mysql/pod/agent/rounds.js";
 import { stop } from "../../../../components/engines/mysql/pod/agent/stop.js";

@@ -66,6 +66,12 @@ describe("durability", () => {
         });
     });
 
+    test("quorum lets a replica take over, however much WAL the lost leader has never acknowledged", () => {
+        const limitOf = (durability: string) =>
+            clusterSettings(spec({ durability }))["maximum_lag_on_failover"];
+        expect([limitOf("quorum"), limitOf("async")]).toEqual([Number.MAX_SAFE_INTEGER, 2 ** 20]);
+    });
+
     test("can be configured", () => {
         expect(clusterSettings(spec({ durability: "async" }))["synchronous_mode"]).toBe("off");
         expect(
