@@ -14,7 +14,7 @@ import { removeRaw } from "./raw.js";
 const OUTAGE_MILLISECONDS = 40_000;
 /** A cluster can still look healthy directly after a disturbance. After this time, its state is known. */
 const AFTERWARDS_MILLISECONDS = 15_000;
-/** The same duration as in the fault tests (test/harness/pods/faults.ts). */
+/** The same duration as in the fault tests (test/pods/steps/short-faults.ts). */
 const FAULT_SECONDS = 15;
 /** The databases' processes, as `pgrep` finds them. */
 const PROCESSES = "mysqld|postgres";

@@ -10,7 +10,12 @@ import type { LocalCluster } from "../harness/servers/pods.js";
 import { soon } from "../harness/servers/waiting.js";
 import { Scene } from "../unit/pod/scene.js";
 
-export const PRIMARY: Observation = { role: "primary", acceptsWrites: true, counts: true, quorum: 2 };
+export const PRIMARY: Observation = {
+    role: "primary",
+    acceptsWrites: true,
+    counts: true,
+    quorum: 2,
+};
 export const REPLICA: Observation = { ...PRIMARY, role: "replica", acceptsWrites: false };
 
 type Search = () => Promise<readonly Omit<Obstacle, "key">[]>;
@@ -60,7 +65,7 @@ export const allConnections = ({ client, cluster }: Agent): Cause => ({
     title: "all connections are in use",
     cause: async () => {
         // An earlier session may still be ending, so one refusal does not show that all connections are taken.
-        for (let refusals = 0; refusals < 20; ) {
+        for (let refusals = 0; refusals < 20;) {
             const session = await client.connect(cluster.address).catch(() => undefined);
             if (session) onTestFinished(() => session.close());
             else refusals++;
@@ -90,8 +95,10 @@ export function blockedWrites(agent: Agent, causes: readonly Cause[]): void {
             const isDenied = found.some(({ denies }) => denies === "acceptsWrites");
             expect(isDenied).toBe(effect === "stops writes");
             for (const { remedy = "" } of found) {
-                const [, member, line] = / exec (\S+)-0 --container \w+ -- (.*)$/.exec(remedy) ?? [];
-                if (line) await shell(line.replace(scene.pod.paths.scripts, PATHS.scripts), member!);
+                const [, member, line] =
+                    / exec (\S+)-0 --container \w+ -- (.*)$/.exec(remedy) ?? [];
+                if (line)
+                    await shell(line.replace(scene.pod.paths.scripts, PATHS.scripts), member!);
             }
             await end?.();
             await expect.poll(search, { timeout: 15_000, interval: 200 }).toEqual([]);

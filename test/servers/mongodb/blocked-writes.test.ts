@@ -42,7 +42,9 @@ const agent: Agent = {
     // All servers share this machine's network, so none of them has the address that a member has in its pod.
     shell: async (line, member) => {
         const script = readFileSync(`${cluster.files[PATHS.scripts]!}/client.sh`, "utf8");
-        const folder = bench.newFolder({ "client.sh": script.replace("127.0.0.1", hostOf(member)) });
+        const folder = bench.newFolder({
+            "client.sh": script.replace("127.0.0.1", hostOf(member)),
+        });
         const plan = { command: ["bash", "-c", line], env: { QUORUM_MEMBER: member } };
         succeeded(await scripts.run(plan, { [PATHS.scripts]: folder }));
     },

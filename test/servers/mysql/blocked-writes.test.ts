@@ -12,7 +12,13 @@ import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
 import { Server } from "../../harness/servers/servers.js";
 import type { Scene } from "../../unit/pod/scene.js";
-import { type Agent, allConnections, blockedWrites, type Cause, PRIMARY } from "../blocked-writes.js";
+import {
+    type Agent,
+    allConnections,
+    blockedWrites,
+    type Cause,
+    PRIMARY,
+} from "../blocked-writes.js";
 
 const bench = new Bench();
 const cluster = new LocalCluster(bench, mysql, { replication: "async" });

@@ -84,7 +84,9 @@ const signalReceiver = (signal: string) => async () => {
     const session = await superuserAt(replica);
     const [{ pid } = {}] = await session.rows<{ pid?: number }>("TABLE pg_stat_wal_receiver");
     session.end();
-    await (await shellAt(replica))(`kill -${signal} ${pid!}`);
+    await (
+        await shellAt(replica)
+    )(`kill -${signal} ${pid!}`);
 };
 
 blockedWrites(agent, [
