@@ -31,7 +31,12 @@ function ownServerIn(scene: Scene): OwnServer {
     const plan = { isGroup: false, settings, serverId: 1, run: server.sockets };
     const member = scene.member(cluster.facts.first.name, plan);
     member.record = scene.api.record;
-    return new OwnServer(member, NETWORK);
+    // The agent would not find the member's host name.
+    const socket = { socketPath: `${server.sockets}/mysqld.sock` };
+    return new OwnServer(member, {
+        ...NETWORK,
+        open: (_, ...rest) => NETWORK.open(socket, ...rest),
+    });
 }
 
 const agent: Agent = {

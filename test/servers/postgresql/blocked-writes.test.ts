@@ -3,7 +3,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { contextOf } from "../../../components/engines/postgresql/pod/agent/context.js";
 import { obstacles } from "../../../components/engines/postgresql/pod/agent/obstacles.js";
 import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
-import { literal, openSession } from "../../../components/engines/postgresql/pod/session.js";
+import { openSession } from "../../../components/engines/postgresql/pod/session.js";
+import { quoteString } from "../../../components/engines/postgresql/pod/sql.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
 import type { Observation } from "../../../components/pod/report.js";
 import { postgresqlClient } from "../../harness/pods/postgresql-client.js";
@@ -56,7 +57,8 @@ async function superuserAt(host: string) {
 async function shellAt(sockets: string) {
     const session = await superuserAt(sockets);
     onTestFinished(() => session.end());
-    return (line: string) => session.rows(`COPY (SELECT WHERE false) TO PROGRAM ${literal(line)}`);
+    return (line: string) =>
+        session.rows(`COPY (SELECT WHERE false) TO PROGRAM ${quoteString(line)}`);
 }
 let held: Awaited<ReturnType<typeof shellAt>>;
 
@@ -131,6 +133,7 @@ blockedWrites(agent, [
         cause: async () => {
             held = await shellAt(server.sockets);
             server.container.signal("SIGSTOP");
+            onTestFinished(() => server.container.signal("SIGCONT"));
         },
         effect: "stops writes",
         named: ["starts no new sessions"],
