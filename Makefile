@@ -83,11 +83,11 @@ soak: $(PACKAGES)
 
 verify: $(PACKAGES)
 	@node --import tsx test/verify/main.ts --engine='$(ENGINE)' --image='$(IMAGE)' --cluster='$(CLUSTER)' \
-		--client-image='$(CLIENT_IMAGE)' --config='$(CONFIG)' --yes='$(YES)' --remove='$(REMOVE)'
+		--client-image='$(CLIENT_IMAGE)' --config='$(CONFIG)' --only='$(ONLY)' --yes='$(YES)' --remove='$(REMOVE)'
 
 verify-gke: $(PACKAGES)
 	@node --import tsx test/verify-gke/main.ts --project='$(PROJECT)' --cloud='$(CLOUD)' --engine='$(ENGINE)' \
-		--region='$(REGION)' --zones='$(ZONES)' --type='$(TYPE)' --yes='$(YES)' --remove='$(REMOVE)'
+		--region='$(REGION)' --zones='$(ZONES)' --type='$(TYPE)' --only='$(ONLY)' --yes='$(YES)' --remove='$(REMOVE)'
 
 bench: $(PACKAGES) $(SITE_PACKAGES)
 	node --import tsx bench/main.ts $(ARGS)

@@ -1,5 +1,5 @@
 // The Automation API with the real CLI, on a real API server whose nodes run no pods. There, an update never completes by itself, so a test
-// can abort it. test/pods/platforms/tenants.test.ts shows that the next update completes.
+// can abort it. test/pods/platforms/existing/tenants.test.ts shows that the next update completes.
 import { execa } from "execa";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 // Layout cluster-per-zone on existing Kubernetes clusters: the objects in each cluster, the members' access to the record, the
 // refusals, and day-2 changes that replace nothing.
-// The tests do not prove that the clusters reach one another: test/pods/platforms/cluster-per-zone.test.ts does.
+// The tests do not prove that the clusters reach one another: test/pods/platforms/per-zone/journey.test.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
 import {
     dependsOnTransitively,

@@ -1,4 +1,4 @@
-// What the program makes of claims that have grown. test/pods/faults/growing-disks.test.ts shows what Pulumi's provider does with that.
+// What the program makes of claims that have grown. test/pods/steps/disks.ts shows what Pulumi's provider does with that.
 import { expect, test } from "vitest";
 import {
     type ClusterSpecInput,

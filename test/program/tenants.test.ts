@@ -52,6 +52,24 @@ test("a database is created only by JSON with a name", async () => {
     expect(tenants.all).toMatchObject([{ name: "shop", members: { "shop-a-0": "ready" } }]);
 });
 
+test("a database beyond the limit is refused with the CLI's wording", async () => {
+    tenants = await Tenants.open({ workspace: { pulumi: cli.command }, common: COMMON, limit: 2 });
+    for (const name of ["shop", "wiki"]) tenants.create(name, {});
+    const payload = { name: "mail" };
+    const third = await createServer(tenants).inject({
+        method: "POST",
+        url: "/databases",
+        payload,
+    });
+    await tenants.settled();
+    expect(third.statusCode).toBe(422);
+    expect(third.json()).toMatchObject({
+        message:
+            "The configuration has 1 problem; nothing was changed.\n" +
+            '  quorum:name = "mail": this installation has 2 databases, which is its limit. Delete one first.',
+    });
+});
+
 test("a stack that belongs to no tenant is not planned, and its password is not shown", async () => {
     await deploy({ pulumi: cli.command }, { stack: "prod", spec: COMMON });
     expect(await statusOf({ method: "GET", url: "/databases/prod/connection" })).toBe(404);

@@ -39,7 +39,6 @@ export async function announcement(trial: Trial): Promise<string> {
         "",
         "Checked, while a client in the cluster writes all the time:",
         ...listed(checked),
-        "Left out:",
-        ...listed(leftOut),
+        ...(leftOut.length > 0 ? ["Left out:", ...listed(leftOut)] : []),
     ].join("\n");
 }

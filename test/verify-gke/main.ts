@@ -1,6 +1,7 @@
 // `make verify-gke`: shows the price, and runs the conformance tests on Google Cloud.
 import { Command } from "commander";
-import { plainly, remedies, Refusal, verify, type Wishes } from "../verify/verification.js";
+import { plainly, Refusal } from "../verify/refusal.js";
+import { remedies, verify, type Wishes } from "../verify/verification.js";
 import { kubectlOf } from "../verify/workspace.js";
 import { announcement } from "./announcement.js";
 import { ENGINES, LIST, NAME, type CloudEngine } from "./cloud.js";
@@ -56,7 +57,8 @@ async function trialOf(options: Options): Promise<Trial> {
             `TYPE must be a machine type that ends in its size, like e2-standard-2, not ${machine}.`,
         );
     }
-    return { ...where, engine, zones, machine, largerMachine, startedBy: process.pid };
+    const only = options.only === "" ? {} : { only: options.only };
+    return { ...where, ...only, engine, zones, machine, largerMachine, startedBy: process.pid };
 }
 
 async function main(options: Options): Promise<void> {
@@ -98,6 +100,7 @@ await new Command("verify-gke")
     .option("--region <name>", "its first three zones", "")
     .option("--zones <list>", "three zones, with commas", "")
     .option("--type <name>", "machine type of the members' nodes", "")
+    .option("--only <words>", "only the promises whose titles have these words", "")
     .option("--yes <value>", "do not ask", "")
     .option("--remove <value>", "only remove what an interrupted run left", "")
     .action((options: Options) => plainly(() => main(options)))

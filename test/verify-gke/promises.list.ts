@@ -7,4 +7,5 @@ import { cloudOf, type Trial } from "./trial.js";
 
 const trial = trialOfEnvironment() as Trial;
 const [subject, place] = [cloudOf(trial).subjectOf(trial.engine), googlePlace(trial)];
-journey(subject, { place, steps: promises(subject, place) });
+const steps = promises(subject, place).filter(({ title }) => title.includes(trial.only ?? ""));
+journey(subject, { place, steps });

@@ -11,9 +11,10 @@ import type { Subject } from "../harness/pods/subject.js";
 import type { Config } from "../harness/pods/stack.js";
 import type { Trial } from "./list.js";
 import { missingPrograms, PULUMI } from "./programs.js";
+import { Refusal } from "./refusal.js";
 import { IN_SANDBOX, NAME, realSubject, RESOURCES } from "./subjects.js";
 import { roomOn, usable, type Node, type Room } from "./survey.js";
-import { Refusal, remedies } from "./verification.js";
+import { remedies } from "./verification.js";
 import { kubeconfigOf, ownPulumi, sandboxPulumi, type Workspace } from "./workspace.js";
 
 /** The parameters of a run. Plain values only, because its lists run in separate processes. */

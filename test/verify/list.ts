@@ -11,6 +11,8 @@ export interface List {
 export interface Trial {
     /** The process that removes everything at the end. */
     readonly startedBy: number;
+    /** Only the promises whose titles have these words are checked. Default: all promises, and the refusals. */
+    readonly only?: string;
 }
 
 /** The environment variable with the parameters of a list. */

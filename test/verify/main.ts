@@ -17,9 +17,10 @@ import {
 import { missingImages, type Needed } from "./images.js";
 import type { List } from "./list.js";
 import { promisesOf } from "./promises.js";
+import { plainly, Refusal } from "./refusal.js";
 import { isLeftBehind, removeAll } from "./removal.js";
 import { IN_SANDBOX, NAME } from "./subjects.js";
-import { plainly, Refusal, verify, type Wishes } from "./verification.js";
+import { verify, type Wishes } from "./verification.js";
 import { kubeconfigOf, kubectlOf } from "./workspace.js";
 
 /** The options from make. An option that was not given is empty. */
@@ -42,10 +43,13 @@ function engineOf(name: string): EngineName {
 const REFUSALS = { cockroachdb: 4, kaiwudb: 4, mongodb: 5, mysql: 3, postgresql: 3, yugabytedb: 4 };
 
 /** Why the tests of refusals are left out; empty if they are not. */
-const noRefusals = ({ engine, room }: ClusterTrial): string[] =>
-    room < REFUSALS[engine]
+function noRefusals({ engine, room, only }: ClusterTrial): string[] {
+    if (only !== undefined)
+        return ["the other promises, and the refusals of updates (ONLY is set)"];
+    return room < REFUSALS[engine]
         ? [`the refusals of updates (they need ${REFUSALS[engine]} nodes)`]
         : [];
+}
 
 function listsOf(trial: ClusterTrial): List[] {
     const promises: List = { title: "Promises", file: "verify/promises.list.ts" };
@@ -132,6 +136,7 @@ async function main(options: Options): Promise<void> {
         clientImage: options.clientImage || (isSandbox ? NODE_IMAGE : DEFAULT_CLIENT),
         config,
         startedBy: process.pid,
+        ...(options.only !== "" && { only: options.only }),
         ...(options.image !== "" && { image: options.image }),
     };
     const lists = listsOf(trial);
@@ -179,6 +184,7 @@ await new Command("verify")
     .option("--cluster <name>", "sandbox: instead of the current cluster of kubectl", "")
     .option("--client-image <reference>", "an image with Node.js and a shell", "")
     .option("--config <yaml>", "keys of the stack's configuration", "")
+    .option("--only <words>", "only the promises whose titles have these words", "")
     .option("--yes <value>", "do not ask", "")
     .option("--remove <value>", "only remove what an interrupted run left", "")
     .action((options: Options) => plainly(() => main(options)))

@@ -7,4 +7,5 @@ import { clusterPlace } from "./place.js";
 
 const trial = trialOfEnvironment() as ClusterTrial;
 const [subject, place] = [subjectOf(trial), clusterPlace(trial)];
-journey(subject, { place, steps: promises(subject, place) });
+const steps = promises(subject, place).filter(({ title }) => title.includes(trial.only ?? ""));
+journey(subject, { place, steps });

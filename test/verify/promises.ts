@@ -2,6 +2,7 @@
 import path from "node:path";
 import { createVitest } from "vitest/node";
 import { TRIAL_VARIABLE, type List, type Trial } from "./list.js";
+import { Refusal } from "./refusal.js";
 
 export const CONFIG = path.join(import.meta.dirname, "vitest.config.mts");
 
@@ -16,10 +17,18 @@ export async function promisesOf({ file }: List, trial: Trial): Promise<Promises
     process.env[TRIAL_VARIABLE] = JSON.stringify(trial);
     const vitest = await createVitest({ config: CONFIG, watch: false });
     try {
-        const { testModules, unhandledErrors } = await vitest.collect([file]);
+        // The tests are registered by functions, so a parser of the file would find none.
+        const { testModules, unhandledErrors } = await vitest.collect([file], {
+            staticParse: false,
+        });
         const problems = [...unhandledErrors, ...testModules.flatMap((module) => module.errors())];
         if (problems.length > 0) throw new Error("the list cannot be read", { cause: problems[0] });
         const tests = testModules.flatMap((module) => [...module.children.allTests()]);
+        if (tests.length === 0 && trial.only !== undefined) {
+            throw new Refusal(
+                `Nothing was created. No promise has the words "${trial.only}". Without ONLY the command lists them all.`,
+            );
+        }
         const isLeftOut = ({ options }: (typeof tests)[number]) => options.mode === "skip";
         return {
             checked: tests.filter((test) => !isLeftOut(test)).map(({ name }) => name),

@@ -2,7 +2,8 @@
 import { eventually, Namespace, type Kubectl } from "../harness/pods/kubernetes.js";
 import { CLIENT_NAMESPACE } from "./client-pod.js";
 import { NAME } from "./subjects.js";
-import { Refusal, type Remedy } from "./verification.js";
+import { Refusal } from "./refusal.js";
+import type { Remedy } from "./verification.js";
 import { openStack, type Workspace } from "./workspace.js";
 
 const NAMESPACES = [NAME, CLIENT_NAMESPACE] as const;

@@ -1,6 +1,5 @@
 // One run of `make verify` or `make verify-gke`. It announces what it will do, asks, and removes what an earlier run left. Then it runs its
 // lists, removes everything after each of them, and writes the page with the results.
-import { RunError } from "@pulumi/pulumi";
 import { execa } from "execa";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -13,6 +12,7 @@ import { gather } from "./evidence.js";
 import { End, runList } from "./list-run.js";
 import type { List, Trial } from "./list.js";
 import { pageOf, type Page } from "./page.js";
+import { Refusal } from "./refusal.js";
 import { counts, hasFailed, type Result } from "./result.js";
 import { isAlive, kubeconfigOf, runningPulumi, type Workspace } from "./workspace.js";
 
@@ -20,20 +20,6 @@ import { isAlive, kubeconfigOf, runningPulumi, type Workspace } from "./workspac
 export interface Remedy {
     readonly what: string;
     readonly command: string;
-}
-
-/** An error that the user can solve. Only its message is printed, without a stack. */
-export class Refusal extends Error {}
-
-/** Runs a command. Errors that the user can solve are printed without a stack; a refused configuration is one of them. */
-export async function plainly(work: () => Promise<void>): Promise<void> {
-    try {
-        await work();
-    } catch (error) {
-        const isPlain = error instanceof Refusal || RunError.isInstance(error);
-        console.error(isPlain ? error.message : error);
-        process.exitCode = 1;
-    }
 }
 
 /** The parameters of a run. This file does not know on which cluster it runs. */
@@ -99,7 +85,7 @@ async function remove(verification: Verification): Promise<boolean> {
 
 /** Writes the page with the results so far, so that it exists even if the rest fails. */
 async function writePage(
-    { page, lists, workspace }: Verification,
+    { page, lists, workspace, trial: { only } }: Verification,
     results: Page["lists"],
 ): Promise<void> {
     const { pulumi } = await workspace.runner();
@@ -108,6 +94,7 @@ async function writePage(
     const missing = lists.slice(results.length).map(({ title }) => `Not run: ${title}.`);
     const text = pageOf({
         ...rest,
+        command: only === undefined ? rest.command : `${rest.command} ONLY='${only}'`,
         date: new Date().toISOString().slice(0, 10),
         commit: await commit(),
         facts: { ...facts, Pulumi: version.failed ? "" : version.stdout },
@@ -140,6 +127,7 @@ function claim(workspace: Workspace): void {
 
 /** The options from make. An option that was not given is empty. */
 export interface Wishes {
+    readonly only: string;
     readonly yes: string;
     readonly remove: string;
 }

@@ -1,4 +1,4 @@
-// The steps of .github/workflows/images.yaml. test/pods/platforms/workflow.test.ts runs the same steps on the sandbox.
+// The steps of .github/workflows/images.yaml. test/pods/platforms/laptop/workflow.test.ts runs the same steps on the sandbox.
 import { Argument, Command } from "commander";
 import { VENDOR_IMAGES } from "../../sandbox/images/vendor.js";
 import { ROOT } from "../lists.js";

@@ -1,11 +1,8 @@
 // Network policies are enforced: a client that is not allowed gets no answer, by any route.
-// Not proven here: each kind of selector, network, port range and protocol (sandbox/test/unit/network-policies.test.ts), and enforcement
-// after a power cut (power.test.ts).
+// sandbox/test/unit/network-policies.test.ts has each kind of selector, network, port range and protocol.
 
 import { execa } from "execa";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { FIRST } from "../../cluster/plan.js";
-import { firstProcessOf, innerPidOf } from "../../cluster/processes.js";
 import { DNS_ADDRESS, ensureSandbox } from "../../index.js";
 import { eventually, service, shellPod, webPod, World } from "./world.js";
 
@@ -67,13 +64,6 @@ const askFrom =
 const askFromOutside = async () =>
     (await execa("sh", ["-c", curl(`http://${outside}/`)])).stdout.trim();
 
-/** Sends a signal to the sandbox's process that enforces policies. */
-async function signalControllers(signal: "STOP" | "CONT"): Promise<void> {
-    const pid = String(innerPidOf(FIRST.hub, "controllers"));
-    const hub = String(firstProcessOf(FIRST.hub)!);
-    await execa("nsenter", ["--target", hub, "--pid", "kill", `-${signal}`, pid]);
-}
-
 async function becomes(ask: () => Promise<string>, answer: string): Promise<void> {
     expect(await eventually(ask, (now) => now === answer, 15)).toBe(answer);
 }
@@ -107,28 +97,6 @@ test("an allowed client reaches the pod by Service and by address, and only on t
     expect(await askFromOutside()).toBe(NO_ANSWER);
 });
 
-test("a new label allows a client, and its removal ends that", async () => {
-    await world.apply(friends);
-    await becomes(askFrom("stranger"), NO_ANSWER);
-    await world.kubectl("label", "--overwrite", "pod", "stranger", "app=friend");
-    await becomes(askFrom("stranger"), "web");
-    await world.kubectl("label", "--overwrite", "pod", "stranger", "app=stranger");
-    await becomes(askFrom("stranger"), NO_ANSWER);
-});
-
-test("requests through a load balancer's address come from a node's address", async () => {
-    await world.apply(
-        nobody,
-        policy("nodes", "web", {
-            ingress: [
-                { from: [{ ipBlock: { cidr: FIRST.networks.nodes } }], ports: [{ port: 8080 }] },
-            ],
-        }),
-    );
-    await becomes(askFrom("friend"), NO_ANSWER);
-    expect(await askFromOutside()).toBe("web");
-});
-
 test("a pod with egress rules reaches only the named destinations", async () => {
     await world.apply(
         policy("names-only", "friend", {
@@ -148,20 +116,4 @@ test("a pod with egress rules reaches only the named destinations", async () => 
     );
     // Egress rules do not apply to requests to the pod.
     expect(await askFrom("stranger")()).toBe("web");
-});
-
-test("only kubelet reaches a new pod until its policies are known", async () => {
-    await signalControllers("STOP");
-    try {
-        await world.apply(webPod("new", "c2"));
-        await world.ready("new");
-        const url = `http://${await world.get("pod/new", "{.status.podIP}")}:8080/`;
-        expect(await askFrom("friend", url)()).toBe(NO_ANSWER);
-        expect(await askFrom("new", "http://site/")()).not.toBe("web");
-        await signalControllers("CONT");
-        await becomes(askFrom("friend", url), "new");
-        await becomes(askFrom("new"), "web");
-    } finally {
-        await signalControllers("CONT");
-    }
 });

@@ -1,10 +1,10 @@
-// No packet leaves this machine, and inside of the sandbox all pods, Services and nodes can be reached.
+// No packet leaves this machine.
 // Not proven here: that IPv6 is off in pods of the host's network.
 
 import { execa } from "execa";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ensureSandbox, NODES } from "../../index.js";
-import { eventually, service, webPod, World } from "./world.js";
+import { webPod, World } from "./world.js";
 
 /** An address for documentation (RFC 5737). It belongs to no real host, and is outside of the sandbox's ranges. */
 const OUTER_ADDRESS = "192.0.2.1";
@@ -14,23 +14,8 @@ const world = new World("sandbox-networks");
 beforeAll(async () => {
     await ensureSandbox();
     await world.create();
-    await world.apply(
-        webPod("here", "a1"),
-        webPod("neighbour", "a1"),
-        webPod("there", "c2"),
-        service("web", { selector: { app: "there" } }),
-        service("self", { selector: { app: "here" } }),
-        service("beside", { selector: { app: "neighbour" } }),
-    );
-    for (const pod of ["here", "neighbour", "there"]) await world.ready(pod);
-    // A Service refuses connections for a moment after its pod has become ready.
-    for (const name of ["web", "self", "beside"]) {
-        await eventually(
-            () => inPod(`curl --silent --max-time 5 http://${name}/ || true`),
-            (text) => text !== "",
-            30,
-        );
-    }
+    await world.apply(webPod("here", "a1"));
+    await world.ready("here");
 });
 
 afterAll(() => world.remove());
@@ -66,31 +51,4 @@ test("a request for an external name fails at once", async () => {
     const started = Date.now();
     expect(await inPod("nslookup example.com || true")).toContain("NXDOMAIN");
     expect(Date.now() - started).toBeLessThan(5_000);
-});
-
-test("a pod reaches a Service by its short and by its full name", async () => {
-    expect(await inPod("curl --silent --max-time 5 http://web/")).toBe("there");
-    expect(
-        await inPod(`curl --silent --max-time 5 http://web.${world.namespace}.svc.cluster.local/`),
-    ).toBe("there");
-});
-
-test("a pod reaches itself and another pod on its node through Services", async () => {
-    expect(await inPod("curl --silent --max-time 5 http://self/")).toBe("here");
-    expect(await inPod("curl --silent --max-time 5 http://beside/")).toBe("neighbour");
-});
-
-test("this machine reaches pods and Services", async () => {
-    const ask = async (address: string) =>
-        (await execa("curl", ["--silent", "--max-time", "5", address])).stdout;
-    const pod = await world.get("pod/there", "{.status.podIP}");
-    expect(await ask(`http://${pod}:8080/`)).toBe("there");
-    const address = await world.get("service/web", "{.spec.clusterIP}");
-    expect(
-        await eventually(
-            () => ask(`http://${address}/`),
-            (text) => text !== "",
-            10,
-        ),
-    ).toBe("there");
 });

@@ -2,37 +2,34 @@
 
 import { execa } from "execa";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BUSYBOX_IMAGE, kubectl, kubeconfigPath, type Sandbox } from "../../index.js";
+import { BUSYBOX_IMAGE, kubectl, kubeconfigPath } from "../../index.js";
 import { binary } from "../../tools.js";
 
 /** A namespace that exists for one test file. */
 export class World {
-    constructor(
-        readonly namespace: string,
-        private readonly sandbox?: Sandbox,
-    ) {}
+    constructor(readonly namespace: string) {}
 
     async create(): Promise<void> {
         await this.remove();
-        await kubectl(["create", "namespace", this.namespace], this.sandbox);
+        await kubectl(["create", "namespace", this.namespace]);
         // A controller creates it, and pods are refused before.
         await this.kubectl("wait", "--for=create", "serviceaccount/default", "--timeout=20s");
     }
 
     async remove(): Promise<void> {
         const args = ["delete", "namespace", this.namespace, "--ignore-not-found", "--wait"];
-        await kubectl(args, this.sandbox);
+        await kubectl(args);
     }
 
     async kubectl(...args: string[]): Promise<string> {
-        return kubectl(["--namespace", this.namespace, ...args], this.sandbox);
+        return kubectl(["--namespace", this.namespace, ...args]);
     }
 
     async apply(...objects: object[]): Promise<void> {
         await execa(
             binary("kubernetes", "kubectl"),
             [
-                ...["--kubeconfig", kubeconfigPath(this.sandbox)],
+                ...["--kubeconfig", kubeconfigPath()],
                 ...["--namespace", this.namespace, "apply", "-f", "-"],
             ],
             { input: JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }) },
@@ -84,8 +81,6 @@ export function shellPod(
         readinessProbe?: object;
         ports?: object[];
         node?: string;
-        claim?: string;
-        spec?: object;
     } = {},
 ): object {
     return {
@@ -94,7 +89,6 @@ export function shellPod(
         metadata: { name, labels: { app: name } },
         spec: {
             terminationGracePeriodSeconds: 0,
-            ...more.spec,
             ...(more.node === undefined
                 ? {}
                 : { nodeSelector: { "kubernetes.io/hostname": more.node } }),
@@ -108,16 +102,8 @@ export function shellPod(
                         ? {}
                         : { readinessProbe: more.readinessProbe }),
                     ...(more.ports === undefined ? {} : { ports: more.ports }),
-                    ...(more.claim === undefined
-                        ? {}
-                        : { volumeMounts: [{ name: "data", mountPath: "/data" }] }),
                 },
             ],
-            ...(more.claim === undefined
-                ? {}
-                : {
-                      volumes: [{ name: "data", persistentVolumeClaim: { claimName: more.claim } }],
-                  }),
         },
     };
 }

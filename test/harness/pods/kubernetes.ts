@@ -152,7 +152,13 @@ export class Namespace {
         }
         this.server ??= new ApiServer(kubeconfigPath(this.sandbox));
         const query = `labelSelector=${encodeURIComponent(selector)}`;
-        return this.server.get(`/api/v1/namespaces/${this.name}/pods?${query}`, 10_000);
+        try {
+            return await this.server.get(`/api/v1/namespaces/${this.name}/pods?${query}`, 10_000);
+        } catch (error) {
+            // A sandbox that was stopped and started has other certificates.
+            this.server = undefined;
+            throw error;
+        }
     }
 
     /** Runs a command in a container of a member. */
@@ -356,7 +362,7 @@ export class Namespace {
 }
 
 /** The container and path of a member's disk. Each engine has a path of its own. */
-function diskOf({ spec }: Pod): { container: string; path: string } {
+export function diskOf({ spec }: Pod): { container: string; path: string } {
     for (const { name, volumeMounts = [] } of spec.containers) {
         const disk = volumeMounts.find((mount) => mount.name === "data");
         if (disk) return { container: name, path: disk.mountPath };

@@ -89,25 +89,6 @@ async function open(
 
 const rowsOf = (client: MongoClient): Collection<Row> => client.db("app").collection<Row>("writes");
 
-/** A client for a replica set over several Kubernetes clusters. `dns` is the address of a name server that resolves the members' names. */
-export function wideMongodbClient(
-    cluster: string,
-    {
-        password,
-        authority,
-        addresses,
-    }: { password: string; authority: string; addresses: readonly string[] },
-    dns: string,
-): EngineClient {
-    const set = { replicaSet: cluster, lookup: lookupAt(dns) };
-    return clientOf(
-        password,
-        () => Promise.resolve(authority),
-        set,
-        (host) => Promise.resolve(!addresses.includes(host)),
-    );
-}
-
 /** Connects as the application's user: to the replica set through a Service, or to one member by its own address. */
 export function clientOf(
     password: string,

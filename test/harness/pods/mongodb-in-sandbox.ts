@@ -4,10 +4,15 @@ import { Namespace } from "./kubernetes.js";
 import { authorityOf, clientOf, lookupAt } from "./mongodb-client.js";
 import type { EngineClient } from "./workload.js";
 
-/** Connects as the application's user: to the replica set through a Service, or to one member by its own address. */
+/**
+ * Connects as the application's user: to the replica set through a Service, or to one member by its own address.
+ * `otherServices` are the addresses of the Services in other Kubernetes clusters.
+ */
 export function mongodbClient(
     cluster: string,
     namespace = new Namespace(cluster),
+    dns = DNS_ADDRESS,
+    otherServices: readonly string[] = [],
 ): (password: string) => EngineClient {
     let hosts: string[] | undefined;
     // The hosts of the binding's URL after the Service.
@@ -16,7 +21,7 @@ export function mongodbClient(
             .exec(await namespace.secret(`${cluster}-binding`, "uri"))![1]!
             .split(",")
             .slice(1));
-    const set = { replicaSet: cluster, lookup: lookupAt(DNS_ADDRESS), seeds };
+    const set = { replicaSet: cluster, lookup: lookupAt(dns), seeds };
     const services = [cluster, `${cluster}-read`];
     // Each answer is stored, because a refused client reconnects immediately and would ask again.
     const isService = new Map<string, Promise<boolean>>();
@@ -24,7 +29,7 @@ export function mongodbClient(
         const known =
             isService.get(host) ??
             Promise.all(services.map((name) => namespace.serviceIp(name))).then((addresses) =>
-                addresses.includes(host),
+                [...addresses, ...otherServices].includes(host),
             );
         isService.set(host, known);
         return known;

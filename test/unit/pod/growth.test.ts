@@ -1,5 +1,5 @@
 // An agent enlarges its member's claim. test/program/rights.test.ts shows what the API server lets it do, and
-// test/pods/faults/growing-disks.test.ts the effect on real disks.
+// test/pods/steps/disks.ts the effect on real disks.
 import { expect, test } from "vitest";
 import {
     DiskGrowth,

@@ -1,4 +1,4 @@
-// The lines of a job's log that an update shows, and the member that each line is about. test/pods/platforms/tenants.test.ts shows that the
+// The lines of a job's log that an update shows, and the member that each line is about. test/pods/platforms/existing/tenants.test.ts shows that the
 // log is read from a real pod.
 import { expect, test } from "vitest";
 import { memberIn, obstacleOf, progressIn } from "../../../components/running/progress.js";

@@ -1,22 +1,15 @@
-// The first `pulumi up` on common kinds of Kubernetes clusters, with as little configuration as in the README. The result must be a
-// database that answers, or a refusal in preview that says what to do. The clusters are imitations: the sandbox with the nodes, labels and
-// StorageClass of kind, minikube, Docker Desktop, k3s and AKS.
+// The first `pulumi up` on a Kubernetes cluster of one node without a zone, with the login of docs/namespace.md. workflow.test.ts has the
+// administrator's login there, and test/unit/rules/room.test.ts what preview says about other clusters.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import {
-    ensureSandbox,
-    kubeconfigPath,
-    kubectl,
-    nodesIn,
-    stopSandbox,
-} from "../../../sandbox/index.js";
-import { documentedRole } from "../../harness/pods/documented-role.js";
-import { apply, Namespace } from "../../harness/pods/kubernetes.js";
-import { postgresqlClient } from "../../harness/pods/postgresql-client.js";
-import { clear, discard, Stack, succeeded, type Config } from "../../harness/pods/stack.js";
+import { ensureSandbox, kubeconfigPath, kubectl, nodesIn } from "../../../../sandbox/index.js";
+import { documentedRole } from "../../../harness/pods/documented-role.js";
+import { apply, Namespace } from "../../../harness/pods/kubernetes.js";
+import { postgresqlClient } from "../../../harness/pods/postgresql-client.js";
+import { discard, Stack, succeeded, type Config } from "../../../harness/pods/stack.js";
 
 /** Configuration that the sandbox needs, because it pulls no images of vendors. */
 const POSTGRESQL: Config = {
@@ -24,8 +17,6 @@ const POSTGRESQL: Config = {
     image: "localhost/postgresql:18",
     resources: { cpu: "50m", memory: "512Mi" },
 };
-const DEFAULT = "storageclass.kubernetes.io/is-default-class";
-const CLASS = "sandbox-disk";
 
 /** Writes a row through the Service of the cluster, and reads it. */
 async function answers(namespace: Namespace, cluster: string): Promise<void> {
@@ -39,70 +30,6 @@ async function answers(namespace: Namespace, cluster: string): Promise<void> {
     expect(await session.ids()).toEqual([7]);
     await session.close();
 }
-
-/** Names of the members, and the number of nodes that they are on. */
-async function spreadOf(namespace: Namespace): Promise<{ members: string[]; nodes: number }> {
-    const members = await namespace.members();
-    const nodes = new Set([...members.values()].map(({ spec }) => spec.nodeName));
-    return { members: [...members.keys()].sort(), nodes: nodes.size };
-}
-
-type Shape = [title: string, zones: string[], members: string[], nodes: number];
-const LAPTOP: Shape = ["one node without a zone", [""], ["laptop-0", "laptop-1", "laptop-2"], 1];
-/** Clusters that are tested only with QUORUM_SHAPES=all. */
-const MORE: Shape[] = [
-    ["three nodes without zones", ["", "", ""], ["laptop-0", "laptop-1", "laptop-2"], 3],
-    ["zones that are numbers", ["0", "1", "0"], ["laptop-0-0", "laptop-0-1", "laptop-1-0"], 3],
-];
-const SHAPES = process.env["QUORUM_SHAPES"] === "all" ? [LAPTOP, ...MORE] : [LAPTOP];
-
-describe.each(SHAPES)("%s", (_, zones, members, nodes) => {
-    const namespace = new Namespace("laptop");
-    let stack: Stack;
-    beforeAll(async () => {
-        await ensureSandbox(["postgresql"], undefined, nodesIn(...zones));
-        // Most classes on laptops cannot grow a disk.
-        await kubectl(["patch", "storageclass", CLASS, "-p", '{"allowVolumeExpansion":false}']);
-        stack = await Stack.open("test-laptop", kubeconfigPath());
-        await clear(stack, namespace);
-    });
-    afterAll(async () => discard(stack, namespace));
-
-    test("a configuration with only a name and an engine gives a database that answers", async () => {
-        const config = { ...POSTGRESQL, name: "laptop" };
-        const preview = await stack.preview(config);
-        succeeded(preview);
-        expect(preview.output).toContain("members are spread over");
-        succeeded(await stack.up(config));
-        await answers(namespace, "laptop");
-        expect(await spreadOf(namespace)).toEqual({ members, nodes });
-        const again = await stack.up(config);
-        succeeded(again);
-        expect(again.output).toMatch(/^Resources:\n {4}\d+ unchanged$/m);
-    });
-
-    test.each<[string, Config, string]>([
-        [
-            "a larger disk if its class cannot grow",
-            { storage: { size: "20Gi" } },
-            `${CLASS} do not grow`,
-        ],
-        [
-            "more memory than any node has",
-            { resources: { memory: "900Gi" }, name: "more" },
-            "no node has room",
-        ],
-        ["a zone without a node", { zones: ["x"], name: "more" }, "no node is in x"],
-    ])("preview refuses %s", async (_, over, message) => {
-        const { exitCode, output } = await stack.preview({
-            ...POSTGRESQL,
-            name: "laptop",
-            ...over,
-        });
-        expect(exitCode).not.toBe(0);
-        expect(output).toContain(message);
-    });
-});
 
 describe("a login for one namespace with a quota, only restricted pods, and no network access", () => {
     const namespace = new Namespace("team");
@@ -184,18 +111,4 @@ describe("a login for one namespace with a quota, only restricted pods, and no n
         expect(await namespace.names("persistentvolumeclaims")).toEqual([]);
         expect(await namespace.names("serviceaccounts")).toContain("team");
     });
-});
-
-test("without a default StorageClass, preview names the existing classes", async () => {
-    await ensureSandbox(["postgresql"], undefined, nodesIn(""));
-    await kubectl(["annotate", "storageclass", CLASS, "--overwrite", `${DEFAULT}=false`]);
-    const stack = await Stack.open("test-laptop", kubeconfigPath());
-    try {
-        const { exitCode, output } = await stack.preview({ ...POSTGRESQL, name: "laptop" });
-        expect(exitCode).not.toBe(0);
-        expect(output).toContain(`pulumi config set --path quorum:storage.className ${CLASS}`);
-    } finally {
-        await stack.remove();
-        await stopSandbox();
-    }
 });

@@ -5,18 +5,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { binary } from "../../../sandbox/tools.js";
-import { eventually, Namespace, type Kubectl } from "../../harness/pods/kubernetes.js";
-import { sleep } from "../../harness/pods/workload.js";
-import { gather } from "../../verify/evidence.js";
-import { missingImages } from "../../verify/images.js";
-import { SCALING } from "../../verify/place.js";
-import { isLeftBehind, removeAll } from "../../verify/removal.js";
-import { kubeconfigOf, sandboxPulumi, type Workspace } from "../../verify/workspace.js";
-import {
-    startControlPlane,
-    type ControlPlane,
-} from "../../../sandbox/cluster/bare-control-plane.js";
+import { binary } from "../../sandbox/tools.js";
+import { eventually, Namespace, type Kubectl } from "../harness/pods/kubernetes.js";
+import { sleep } from "../harness/pods/workload.js";
+import { gather } from "../verify/evidence.js";
+import { missingImages } from "../verify/images.js";
+import { SCALING } from "../verify/place.js";
+import { isLeftBehind, removeAll } from "../verify/removal.js";
+import { kubeconfigOf, sandboxPulumi, type Workspace } from "../verify/workspace.js";
+import { startControlPlane, type ControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 
 let controlPlane: ControlPlane;
 let workspace: Workspace;

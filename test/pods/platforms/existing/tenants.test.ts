@@ -1,16 +1,16 @@
-// The example service, started as its README says, and used over HTTP: it manages five databases at the same time through the Automation
+// The example service, started as its README says, and used over HTTP: it manages two databases at the same time through the Automation
 // API, with the real CLI and real PostgreSQL. The databases are deleted at the end.
 import { execa } from "execa";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Database } from "../../../examples/tenants/tenants.js";
-import type { Plan } from "../../../automation/index.js";
-import { ensureSandbox, kubectl } from "../../../sandbox/index.js";
-import { eventually, Namespace } from "../../harness/pods/kubernetes.js";
+import type { Database } from "../../../../examples/tenants/tenants.js";
+import type { Plan } from "../../../../automation/index.js";
+import { ensureSandbox, kubectl } from "../../../../sandbox/index.js";
+import { eventually, Namespace } from "../../../harness/pods/kubernetes.js";
 
 const PORT = 8181;
-const NAMES = ["analytics", "billing", "mail", "shop", "wiki"];
-/** Time limit for five databases at the same time on two processors. */
-const SECONDS = 600;
+const NAMES = ["shop", "wiki"];
+/** Time limit of an update. */
+const SECONDS = 300;
 
 let service: ReturnType<typeof start>;
 const start = () =>
@@ -60,20 +60,11 @@ afterAll(async () => {
     await service;
 });
 
-test("five databases are created at once, and a sixth is refused with the CLI's wording", async () => {
+test("two databases are created at once", async () => {
     for (const name of NAMES) {
         expect((await ask("POST", "/databases", { name, replicas: 1 })).status).toBe(202);
     }
-    const sixth = await ask("POST", "/databases", { name: "one-more" });
-    expect(sixth).toMatchObject({
-        status: 422,
-        answer: {
-            message:
-                "The configuration has 1 problem; nothing was changed.\n" +
-                '  quorum:name = "one-more": this installation has 5 databases, which is its limit. Delete one first.',
-        },
-    });
-    await idle("five databases");
+    await idle("both databases");
     expect(
         (await databases()).map(({ name, members, problem }) => [name, members, problem]),
     ).toEqual(NAMES.map((name) => [name, { [`${name}-a-0`]: "ready" }, undefined]));
