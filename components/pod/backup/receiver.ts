@@ -65,6 +65,8 @@ export class Receiver {
     private survey: Survey | undefined;
     private recent: Piece[] = [];
     private ends: LogIndex["ends"] = [];
+    /** The last piece in the store's index, when that was read last. */
+    private indexed: string | undefined;
     /** `undefined`: the next piece begins a chain. */
     private head: Head | undefined;
     /**
@@ -100,7 +102,9 @@ export class Receiver {
         for (let isLast = false; !isLast;) {
             isLast = isStopping();
             const start = this.now();
-            await this.round().catch((error: unknown) => this.fail(error));
+            await this.round()
+                .catch((error: unknown) => this.confirmGap(error))
+                .catch((error: unknown) => this.fail(error));
             await this.report().catch((error: unknown) =>
                 this.log(`no status: ${messageOf(error)}`),
             );
@@ -114,7 +118,10 @@ export class Receiver {
 
     private async round(): Promise<void> {
         const [{ cluster }, { database, files, folder }] = [this, this.context];
-        if (!this.survey) await this.begin();
+        if (!this.survey) {
+            await this.findEnd();
+            void this.keepAuditing();
+        }
         if (this.unconfirmed) await this.upload(this.unconfirmed);
         this.refuseOlderRelease();
         const mark = await database.mark(cluster, cluster.writeHost);
@@ -171,6 +178,7 @@ export class Receiver {
 
     private async upload({ piece, position }: Upload): Promise<void> {
         const { chain, number, until, path } = piece;
+        await this.yieldToOther();
         await this.archive.putPiece(piece);
         this.unconfirmed = undefined;
         this.head = { piece, position };
@@ -182,17 +190,38 @@ export class Receiver {
     }
 
     /** Finds the end of the log. If the last piece is lost, the numbers continue after it, so that the hole stays visible. */
-    private async begin(): Promise<void> {
+    private async findEnd(): Promise<void> {
         const survey = await this.archive.survey();
         const { end, evidence } = survey;
         const recorded = evidence.logIndex?.ends ?? [];
         const position = await this.archive.endOfLog(survey);
-        if (end && position !== undefined) this.head = { piece: end, position };
+        this.head = end && position !== undefined ? { piece: end, position } : undefined;
+        this.unconfirmed = undefined;
+        this.indexed = recorded.at(-1)?.path;
         this.ends = end ? [...recorded.filter(({ chain }) => chain < end.chain), end] : [];
         this.survey = survey;
         // A base backup finds the end of the log in the index, so an empty piece renews that now.
         this.isStoreAway = true;
-        void this.keepAuditing();
+    }
+
+    /**
+     * Kubernetes starts a receiver while the previous one still stops, or runs on a node that is cut off. If each counted on by itself, a
+     * piece would not continue the one before it. So a receiver that finds another's piece in the index continues after that.
+     */
+    private async yieldToOther(): Promise<void> {
+        const last = (await this.archive.logIndex())?.ends.at(-1)?.path;
+        if ([undefined, this.indexed, this.ends.at(-1)?.path].includes(last)) {
+            this.indexed = last;
+            return;
+        }
+        await this.findEnd();
+        throw new Error("another receiver also writes to the archive");
+    }
+
+    /** The members also drop log that another receiver has stored. That is no gap. */
+    private async confirmGap(error: unknown): Promise<never> {
+        if (error instanceof Gap) await this.yieldToOther();
+        throw error;
     }
 
     /** Runs beside the rounds, because a long listing must not delay the log. A new base backup is looked at without delay. */

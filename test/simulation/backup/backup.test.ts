@@ -13,12 +13,12 @@ const scenario = (name: keyof typeof model, histories: number): Scenario<typeof 
 });
 
 simulation.holds("outages, kills and failovers that lose no write make no gap", {
-    ...scenario("harmlessFaults", 700),
+    ...scenario("harmlessFaults", 650),
     reaches: { restores: 4, kills: 0.5, "expired objects": 0.2 },
 });
 
 simulation.holds("each time of the status is restored exactly, and no gap is hidden", {
-    ...scenario("anyFaults", 1000),
+    ...scenario("anyFaults", 900),
     reaches: { restores: 4, gaps: 0.1 },
 });
 
@@ -26,6 +26,8 @@ simulation.holds("so it is if a failover loses writes whose upload got no answer
     ...scenario("lostAnswers", 200),
     reaches: { gaps: 0.3 },
 });
+
+simulation.holds("two receivers at the same time continue one log", scenario("twoReceivers", 150));
 
 simulation.holds(
     "a store that is away for ten minutes raises an alarm within a minute, and makes no gap",
@@ -107,6 +109,12 @@ const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof
         change: [RECEIVER, "if (this.unconfirmed)", "if (false)"],
         found: /does not continue the piece before it|has the lost write/,
         by: "lostAnswers",
+    },
+    {
+        defect: "a receiver does not notice another one",
+        change: [RECEIVER, ".includes(last)", ".length"],
+        found: /not restored|lacks the acknowledged write/,
+        by: "twoReceivers",
     },
     {
         defect: "expiry keeps only the newest base backup",

@@ -29,6 +29,8 @@ export interface Write {
 export class Members {
     /** Whether the writer makes pauses in which the archive gets only empty pieces. */
     public hasPauses = true;
+    /** Whether the members drop log as soon as it is released. PostgreSQL does that at its next checkpoint, and the others later. */
+    public dropsReleased = true;
     /** Whether the members have told a receiver that its log does not continue. */
     public hasRefused = false;
     private readonly all: Write[] = [];
@@ -165,10 +167,10 @@ export class Members {
             const lag = this.history.random.oneOf([0, 0, 3, 15])!;
             const writes = this.log.slice(from.index + 1, this.endBefore(lag).index + 1);
             const end = (from = writes.at(-1) ?? from);
-            // As with PostgreSQL's slot, the members keep nothing that was released.
             const release = () =>
                 process.request("the release of the log", 0.1, () => {
-                    if (term === this.term) this.kept = Math.max(this.kept, end.index);
+                    if (this.dropsReleased && term === this.term)
+                        this.kept = Math.max(this.kept, end.index);
                 });
             const parts = writes.map(({ id }) => ({ name: `${id}`, at: 0, content: [] }));
             return { parts, to: `${end.id}`, release };

@@ -30,6 +30,11 @@ const frozen = (world: World, event: () => void) => {
 
 const MUTE_STORE = { "the store does not answer some uploads": storeIs("mute", 150) };
 
+const OVERLAPS = {
+    "a receiver starts while the previous one stops": (world) => world.replaceReceiver(0),
+    "a receiver starts while the previous one is cut off": (world) => world.replaceReceiver(90),
+} satisfies Record<string, Fault>;
+
 /** The archive must get through these without a gap. */
 const HARMLESS = {
     "the store is away": storeIs("away", 180),
@@ -96,8 +101,10 @@ class Course {
         const { ranges, lastGap } = world.status.receiver!;
         const spans = ranges.filter(({ from, to }) => from < to).length;
         if (lastGap) history.count("gaps");
-        if (!mayHaveGap && (lastGap || spans !== 1)) history.fail("the archive has a gap");
-        if (world.members.hasRefused && !lastGap) history.fail("the status hides a gap");
+        if (!mayHaveGap && (lastGap || spans !== 1))
+            history.fail(`the archive has a gap: ${JSON.stringify({ ranges, lastGap })}`);
+        if (mayHaveGap && world.members.hasRefused && !lastGap)
+            history.fail("the status hides a gap");
         await this.restores.all();
     }
 }
@@ -106,6 +113,7 @@ class Course {
 async function randomFaults(
     history: History,
     kinds: Readonly<Record<string, Fault>>,
+    mayHaveGap: boolean,
 ): Promise<void> {
     const course = new Course(history);
     const [{ world }, { random, clock }] = [course, history];
@@ -129,16 +137,18 @@ async function randomFaults(
     isOver = true;
     await scheduled;
     await course.catchUp(300);
-    await course.end(kinds !== HARMLESS);
+    await course.end(mayHaveGap);
 }
 
-export const harmlessFaults = (history: History) => randomFaults(history, HARMLESS);
+export const harmlessFaults = (history: History) => randomFaults(history, HARMLESS, false);
 
 export const anyFaults = (history: History) =>
-    randomFaults(history, { ...HARMLESS, ...LOSSY_FAILOVER, ...PURGE });
+    randomFaults(history, { ...HARMLESS, ...LOSSY_FAILOVER, ...PURGE }, true);
+
+export const twoReceivers = (history: History) => randomFaults(history, OVERLAPS, false);
 
 export const lostAnswers = (history: History) =>
-    randomFaults(history, { ...MUTE_STORE, ...LOSSY_FAILOVER });
+    randomFaults(history, { ...MUTE_STORE, ...LOSSY_FAILOVER }, true);
 
 /** An archive with one base backup, of a database that is written to all the time. */
 async function steady(history: History): Promise<Course> {

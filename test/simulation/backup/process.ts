@@ -21,7 +21,7 @@ export class Process {
      */
     public constructor(
         private readonly history: History,
-        public readonly name: string,
+        public name: string,
         private readonly mortality?: () => number,
     ) {
         this.isInstant = !mortality;

@@ -19,6 +19,8 @@ import { Bucket, Disk } from "./store.js";
 /** The recovery window. Minutes stand for days, so that objects expire within a history. */
 export const KEPT = 3 * MINUTE;
 
+const GRACE_SECONDS = 30;
+
 const CLUSTER = {
     ...{ name: "orders", namespace: "shop", clusterDomain: "cluster.local", database: "app" },
     ...{ memberDomain: "shop.svc.cluster.local", engine: "imitation", version: "1", settings: {} },
@@ -47,6 +49,7 @@ export class World {
     public isSpoolFull = false;
     /** Runs after the receiver has written its status. */
     public onStatus: () => unknown = () => undefined;
+    private oldReceiver: Process | undefined;
     private readonly api = new TestApi();
 
     public constructor(public readonly history: History) {
@@ -82,12 +85,29 @@ export class World {
         return process.run(() => work(this.contextOf(process)));
     }
 
+    /** A new receiver starts, and the old one runs on for so many seconds. It is cut off from the API server meanwhile. */
+    public async replaceReceiver(seconds: number): Promise<void> {
+        if (this.oldReceiver) return;
+        const old = (this.oldReceiver = this.receiver);
+        // Two receivers may store pieces with one number at once, and the one with less may continue.
+        this.members.dropsReleased = false;
+        old.name = "old receiver";
+        void this.keepReceiving();
+        await this.history.clock.sleep(seconds);
+        old.isStopping = true;
+        await this.history.clock.sleep(GRACE_SECONDS);
+        old.kill("at the end of its grace period");
+        this.oldReceiver = undefined;
+    }
+
     /** Each process begins with an empty disk. */
     public contextOf(process: Process): DatabaseContext {
         const { clock, log } = process;
         const files = new Disk(() => this.isSpoolFull && process === this.receiver);
         const local = (request: Request) =>
-            process.request(`${request.method} ${request.name}`, 0.05, () => this.answer(request));
+            process.request(`${request.method} ${request.name}`, 0.05, () =>
+                this.answer(process, request),
+            );
         const tools = () => Promise.reject(new TypeError("the model has no tools"));
         return {
             pod: new Pod({ cluster: CLUSTER, paths: PATHS, clock, log, local, tools }),
@@ -106,7 +126,8 @@ export class World {
         return new Process(this.history, name, () => this.mortality);
     }
 
-    private answer(request: Request) {
+    private answer(process: Process, request: Request) {
+        if (process === this.oldReceiver) throw new Error("the API server does not answer");
         const response = this.api.answer(request);
         const { spec, data } = (request.patch ?? {}) as {
             spec?: { replicas: number };
@@ -121,13 +142,14 @@ export class World {
         return response;
     }
 
-    private async keepReceiving(): Promise<never> {
-        for (;;) {
+    private async keepReceiving(): Promise<void> {
+        for (let isWanted = true; isWanted;) {
             const process = (this.receiver = this.start("receiver"));
             await process.run(() =>
                 new Receiver(this.contextOf(process)).run(() => process.isStopping),
             );
             await this.pause();
+            isWanted = this.receiver === process;
         }
     }
 
