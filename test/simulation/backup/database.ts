@@ -16,7 +16,7 @@ import type { Disk } from "./store.js";
 export const MEMBERS = ["orders-a-0", "orders-b-0", "orders-c-0"];
 
 /** Its id is also the position after it. */
-export interface Write {
+interface Write {
     readonly id: number;
     readonly time: Time;
     /** The log of the primary that has made it, and its place there. */

@@ -9,8 +9,8 @@ import { Restores } from "./restores.js";
 import type { Bucket } from "./store.js";
 import { KEPT, World } from "./world.js";
 
-/** Makes a fault, and resolves at its end. */
-type Fault = (world: World) => Promise<unknown>;
+/** Makes a fault. One that lasts returns a promise of its end. */
+type Fault = (world: World) => unknown;
 
 const lasting = ({ history: { clock, random } }: World, least: number, most: number) =>
     clock.sleep(random.between(least, most));
@@ -46,20 +46,20 @@ const HARMLESS = {
         await lasting(world, 10, 90);
         world.mortality = 0;
     },
-    "the receiver is replaced": (world) => Promise.resolve((world.receiver.isStopping = true)),
+    "the receiver is replaced": (world) => (world.receiver.isStopping = true),
     "the receiver's disk is full": async (world) => {
         world.isSpoolFull = true;
         await lasting(world, 10, 60);
         world.isSpoolFull = false;
     },
-    "the primary is lost": ({ members }) => Promise.resolve(members.failOver(0)),
+    "the primary is lost": ({ members }) => members.failOver(0),
     "the primary is lost while the receiver is frozen": (world) =>
         frozen(world, () => world.members.failOver(0)),
 } satisfies Record<string, Fault>;
 
 const LOSSY_FAILOVER = {
     "a failover loses writes": ({ members, history }) =>
-        Promise.resolve(members.failOver(history.random.between(1, 30))),
+        members.failOver(history.random.between(1, 30)),
 } satisfies Record<string, Fault>;
 
 const PURGE = {

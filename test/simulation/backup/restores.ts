@@ -70,7 +70,7 @@ export class Restores {
                 : time > until
                   ? !mayHaveLater && "has the later write"
                   : lost !== undefined && lost < until && "has the lost write";
-            if (wrong) return this.fail(`the restore to ${formatTime(until)} ${wrong} ${id}`);
+            if (wrong) this.fail(`the restore to ${formatTime(until)} ${wrong} ${id}`);
         }
     }
 
