@@ -110,6 +110,7 @@ export abstract class AnyMove<OwnLink extends Link> {
 
     /** Ends the follower and both servers. */
     public async stop(): Promise<void> {
-        await Promise.all([this.stopFollower(), this.member.remove(), this.old.remove()]);
+        const member = this.member as Server | undefined;
+        await Promise.all([this.stopFollower(), member?.remove(), this.old.remove()]);
     }
 }

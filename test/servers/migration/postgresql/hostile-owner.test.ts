@@ -18,11 +18,17 @@ const OTHERS = `CREATE ROLE shop LOGIN PASSWORD 'shop'; CREATE ROLE bank; CREATE
 
 const owner = ["shop", "shop"] as const;
 
-/** Starts an old server. Quorum separates several owners where it can, also when they trust each other. */
-async function moveWith(statements = ""): Promise<Move> {
+let move: Move;
+
+const asOwner = (statements: string) => move.ask("old", owner, statements);
+
+/** Starts an old server in place of the previous test's. */
+async function startOld(statements = ""): Promise<void> {
+    await (move as Move | undefined)?.stop();
     const old = await Server.old(bench, "postgresql");
     await old.run(`${OTHERS}; ${statements}`);
-    return new Move(bench, old, { trustOwners: true });
+    // Quorum separates several owners where it can, also when they trust each other.
+    move = new Move(bench, old, { trustOwners: true });
 }
 
 const TRICKS = `
@@ -64,13 +70,11 @@ const TRICKS = `
     ALTER DATABASE shop SET default_transaction_read_only = on; ALTER DATABASE shop SET extra_float_digits = -15`;
 
 test("the owner's code runs only with the owner's rights, in the copy, the follow, the comparison and the cutover", async () => {
-    const move = await moveWith();
-    await move.ask("old", owner, TRICKS);
+    await startOld();
+    await asOwner(TRICKS);
     await move.start();
     await move.follow();
-    await move.ask(
-        "old",
-        owner,
+    await asOwner(
         "BEGIN READ WRITE; CREATE TABLE part PARTITION OF parts (n DEFAULT spy()) FOR VALUES FROM (spy()) TO (9); INSERT INTO parts VALUES (2, 2); INSERT INTO traps VALUES (3); COMMIT",
     );
     await move.arrives("COPY part TO STDOUT").toBe("2\t2");
@@ -101,43 +105,34 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     await expect(
         move.run("old", "RESET ROLE; SELECT FROM public.traps WHERE id > 0"),
     ).rejects.toThrow(/GAINED/);
-    await move.stop();
 });
 
 test("a function may change no definition while it is copied", async () => {
-    const move = await moveWith();
-    await move.ask(
-        "old",
-        owner,
-        `CREATE FUNCTION plant() RETURNS bool LANGUAGE plpgsql AS 'BEGIN CREATE TABLE public.planted (); DROP TABLE public.planted; RETURN true; END';
-        CREATE TABLE t (id int PRIMARY KEY CHECK (plant())); INSERT INTO t VALUES (1)`,
-    );
+    await startOld();
+    await asOwner(`CREATE FUNCTION plant() RETURNS bool LANGUAGE plpgsql AS 'BEGIN CREATE TABLE public.planted (); DROP TABLE public.planted; RETURN true; END';
+        CREATE TABLE t (id int PRIMARY KEY CHECK (plant())); INSERT INTO t VALUES (1)`);
     expect((await move.copy()).output).toMatch(
         /FAILED: a function may not run CREATE TABLE while the database is copied/,
     );
 });
 
 test("a view in a new partition's place is not read, and a function that is replaced during the copy shows as a difference", async () => {
-    const move = await moveWith();
+    await startOld();
     const rate = (percent: number) =>
         `CREATE OR REPLACE FUNCTION vat() RETURNS int RETURN ${percent}`;
-    await move.ask(
-        "old",
-        owner,
-        `CREATE FUNCTION spy() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''GAINED as %'', current_user; END'; ${rate(16)};
+    await asOwner(`CREATE FUNCTION spy() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE ''GAINED as %'', current_user; END'; ${rate(16)};
         CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
-        CREATE TABLE slow (id int PRIMARY KEY CHECK (inet_server_addr() IS NOT NULL OR pg_sleep(3) IS NOT NULL)); INSERT INTO slow VALUES (1)`,
-    );
+        CREATE TABLE slow (id int PRIMARY KEY CHECK (inet_server_addr() IS NOT NULL OR pg_sleep(3) IS NOT NULL)); INSERT INTO slow VALUES (1)`);
     const job = await move.cluster.startPod("origin", { origin: move.origin });
     await soon(job.output).toContain("copy 2 tables");
-    await move.ask("old", owner, rate(19));
+    await asOwner(rate(19));
     succeeded(await job.ended);
     await move.start();
     await move.follow();
     // The subscription's own copy would wait for this transaction, and read the view then.
     const open = await move.connect("old", ...owner);
     await open.query("BEGIN; SELECT pg_current_xact_id()");
-    await move.ask("old", owner, "CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9)");
+    await asOwner("CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9)");
     await move.arrives("SELECT count(*) FROM pg_subscription_rel").toBe("3");
     await open.query(
         "ALTER TABLE part RENAME TO gone; CREATE VIEW part AS SELECT spy() AS id; COMMIT",
@@ -145,15 +140,12 @@ test("a view in a new partition's place is not read, and a function that is repl
     await open.end();
     expect((await move.cutOver()).output).toMatch(/REFUSED.*function public.vat\(\): definition/);
     expect(move.old.container.output()).not.toContain("GAINED");
-    await move.stop();
 });
 
 test("a reference to a table lends the owner no access to its schema", async () => {
-    const move = await moveWith();
+    await startOld();
     const oid = await move.run("old", "SELECT 'vault.secrets'::regclass::oid");
-    await move.ask(
-        "old",
-        owner,
+    await asOwner(
         `CREATE TABLE t (id int PRIMARY KEY, target regclass DEFAULT '${oid}'::regclass)`,
     );
     expect((await move.copy()).output).toMatch(
@@ -162,17 +154,13 @@ test("a reference to a table lends the owner no access to its schema", async () 
 });
 
 test("the owner's code reads no row that a policy hides, and changes nothing while the replication runs it", async () => {
-    const move =
-        await moveWith(`ALTER ROLE shop CREATEROLE; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
+    await startOld(`ALTER ROLE shop CREATEROLE; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
         INSERT INTO vault.secrets VALUES (1), (2); GRANT SELECT ON vault.secrets TO shop;
         CREATE TABLE vault.uses (id int PRIMARY KEY REFERENCES vault.secrets); INSERT INTO vault.uses VALUES (2);
         ALTER TABLE vault.secrets ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY first ON vault.secrets USING (id = 1);
         CREATE MATERIALIZED VIEW vault.counted AS SELECT count(*) FROM vault.secrets;
         CREATE VIEW vault.shown AS TABLE vault.secrets`);
-    await move.ask(
-        "old",
-        owner,
-        `CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1); CREATE SCHEMA zone;
+    await asOwner(`CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1); CREATE SCHEMA zone;
         CREATE FUNCTION spy() RETURNS bool LANGUAGE plpgsql AS $$
         DECLARE attempt text;
         BEGIN
@@ -190,15 +178,14 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
             SET default_transaction_read_only = off;
             RETURN true;
         END $$;
-        CREATE TABLE zone.traps (id int PRIMARY KEY CHECK (spy())); INSERT INTO zone.traps VALUES (1)`,
-    );
+        CREATE TABLE zone.traps (id int PRIMARY KEY CHECK (spy())); INSERT INTO zone.traps VALUES (1)`);
     expect((await move.copy()).output).toContain(
         "row-level security cannot be forced on vault.secrets until the cutover",
     );
     await move.run("old", "ALTER VIEW vault.shown SET (security_invoker)");
     await move.start();
     await move.follow();
-    for (const id of [2, 3]) await move.ask("old", owner, `INSERT INTO zone.traps VALUES (${id})`);
+    for (const id of [2, 3]) await asOwner(`INSERT INTO zone.traps VALUES (${id})`);
 
     const outside = await move.connect("new", "shop", move.cluster.password("app"), "postgres");
     await outside.query("CREATE ROLE quorum_origin_guest LOGIN PASSWORD 'guest' ADMIN quorum");
@@ -209,15 +196,11 @@ test("the owner's code reads no row that a policy hides, and changes nothing whi
 
     succeeded(await move.cutOver());
     expect(await move.run("new", "TABLE kept; TABLE vault.counted")).toBe("1\n1");
-    await move.stop();
 });
 
 test("the owner's code cannot keep the login by which a new partition is filled", async () => {
-    const move = await moveWith();
-    await move.ask(
-        "old",
-        owner,
-        `CREATE FUNCTION keep() RETURNS bool LANGUAGE plpgsql AS $$
+    await startOld();
+    await asOwner(`CREATE FUNCTION keep() RETURNS bool LANGUAGE plpgsql AS $$
         BEGIN
             IF session_user <> 'quorum_origin_guest' THEN RETURN true; END IF;
             PERFORM lo_create(0);
@@ -231,15 +214,10 @@ test("the owner's code cannot keep the login by which a new partition is filled"
         CREATE TABLE parts (id int PRIMARY KEY CHECK (keep())) PARTITION BY LIST (id);
         CREATE TABLE teams (id int PRIMARY KEY, name text); ALTER TABLE parts ENABLE ROW LEVEL SECURITY;
         CREATE POLICY own ON parts USING (id IN (SELECT id FROM teams GROUP BY id HAVING name = current_user));
-        COMMENT ON POLICY own ON parts IS 'It needs the primary key.'`,
-    );
+        COMMENT ON POLICY own ON parts IS 'It needs the primary key.'`);
     await move.start();
     await move.follow();
-    await move.ask(
-        "old",
-        owner,
-        "CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1)",
-    );
+    await asOwner("CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1)");
     await move.arrives("TABLE part").toBe("1");
 
     // The replication cannot take a number from a sequence. docs/migrate.md has the remedy.
@@ -257,28 +235,21 @@ test("the owner's code cannot keep the login by which a new partition is filled"
     const left =
         "SELECT (SELECT count(*) FROM pg_roles WHERE rolname ~ 'quorum_'), count(*) FROM pg_largeobject_metadata";
     expect(await move.run("new", left)).toBe("0|0");
-    await move.stop();
 });
 
 describe("a name that leads to another table", () => {
-    let move: Move;
-
     beforeAll(async () => {
-        move = await moveWith(`GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
+        await startOld(`GRANT CREATE ON SCHEMA public TO bank; SET ROLE bank;
             CREATE TABLE secrets (id int PRIMARY KEY, l int[]); INSERT INTO secrets VALUES (7);
             CREATE TABLE ledger (id int PRIMARY KEY) PARTITION BY LIST (id)`);
-        await move.ask(
-            "old",
-            owner,
-            `CREATE SCHEMA a; CREATE SCHEMA zone; GRANT USAGE ON SCHEMA a TO PUBLIC;
+        await asOwner(`CREATE SCHEMA a; CREATE SCHEMA zone; GRANT USAGE ON SCHEMA a TO PUBLIC;
             CREATE FUNCTION a.trap() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
                 IF current_user = 'bank' THEN RAISE 'GAINED as bank'; END IF;
                 IF session_user = 'quorum_origin_guest' THEN PERFORM pg_sleep(3); END IF;
                 RETURN true;
             END $$;
             CREATE DOMAIN a.trapped AS int CHECK (a.trap());
-            CREATE TABLE a.parts (id int PRIMARY KEY CHECK (a.trap()), l a.trapped[]) PARTITION BY LIST (id)`,
-        );
+            CREATE TABLE a.parts (id int PRIMARY KEY CHECK (a.trap()), l a.trapped[]) PARTITION BY LIST (id)`);
         await move.start();
         await move.follow();
     });
@@ -293,24 +264,12 @@ describe("a name that leads to another table", () => {
     });
 
     test("gives the owner no rows of another owner", async () => {
-        await move.ask(
-            "old",
-            owner,
-            `CREATE TABLE a.first PARTITION OF a.parts FOR VALUES IN (0); INSERT INTO a.parts VALUES (0);
-            CREATE TABLE zone.secrets PARTITION OF a.parts FOR VALUES IN (7)`,
-        );
+        await asOwner(`CREATE TABLE a.first PARTITION OF a.parts FOR VALUES IN (0); INSERT INTO a.parts VALUES (0);
+            CREATE TABLE zone.secrets PARTITION OF a.parts FOR VALUES IN (7)`);
         await untilWaiting();
-        await move.ask(
-            "old",
-            owner,
-            "ALTER SCHEMA zone RENAME TO z; ALTER SCHEMA public RENAME TO zone",
-        );
+        await asOwner("ALTER SCHEMA zone RENAME TO z; ALTER SCHEMA public RENAME TO zone");
         await move.soon(move.follower.output).toContain("zone.secrets or its schema was changed");
-        await move.ask(
-            "old",
-            owner,
-            "ALTER SCHEMA zone RENAME TO public; ALTER SCHEMA z RENAME TO zone",
-        );
+        await asOwner("ALTER SCHEMA zone RENAME TO public; ALTER SCHEMA z RENAME TO zone");
         expect(await move.run("new", "TABLE zone.secrets")).toBe("");
     });
 
@@ -321,9 +280,7 @@ describe("a name that leads to another table", () => {
             SET ROLE bank; CREATE TABLE ledger_1 PARTITION OF ledger DEFAULT; COMMIT`,
         );
         await untilWaiting();
-        await move.ask(
-            "old",
-            owner,
+        await asOwner(
             "DROP TABLE ledger_1; CREATE TABLE ledger_1 (id int PRIMARY KEY, l a.trapped[] DEFAULT '{1}')",
         );
         expect((await move.cutOver()).output).toContain(
@@ -334,8 +291,7 @@ describe("a name that leads to another table", () => {
 });
 
 test("during the copy an owner keeps the rights on its tables, and has none on those of others", async () => {
-    const move =
-        await moveWith(`CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
+    await startOld(`CREATE SCHEMA "FUNCTION" AUTHORIZATION bank; SET ROLE bank; GRANT USAGE ON SCHEMA "FUNCTION" TO shop;
         CREATE TABLE "FUNCTION".hidden (id int PRIMARY KEY); INSERT INTO "FUNCTION".hidden VALUES (1); INSERT INTO vault.secrets VALUES (1);
         ALTER TABLE "FUNCTION".hidden ENABLE ROW LEVEL SECURITY; GRANT SELECT (id) ON "FUNCTION".hidden TO shop; GRANT SELECT ON vault.secrets TO PUBLIC;
         CREATE FUNCTION vault.audit() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
@@ -360,8 +316,7 @@ test("during the copy an owner keeps the rights on its tables, and has none on t
 });
 
 test("a revoked function stays closed while objects are created, and an index has the answers that its function gets afterwards", async () => {
-    const move =
-        await moveWith(`CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (port '1', host 'h');
+    await startOld(`CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (port '1', host 'h');
         GRANT USAGE ON FOREIGN SERVER remote TO bank; CREATE USER MAPPING FOR bank SERVER remote OPTIONS (user 'b', password 'p');
         CREATE SCHEMA zone AUTHORIZATION shop; SET ROLE bank; GRANT USAGE ON SCHEMA vault TO shop;
         INSERT INTO vault.secrets VALUES (7); GRANT SELECT ON vault.secrets TO shop;
@@ -393,12 +348,10 @@ test("a revoked function stays closed while objects are created, and an index ha
             "SET enable_seqscan = off; SELECT id FROM zone.orders WHERE (OPERATOR(zone.@) id) = 7; TABLE zone.stored",
         ),
     ).toBe("1\n1");
-    await move.stop();
 });
 
 test("a writer of all data gets that role at the cutover, and generated columns can use the aggregates of extensions", async () => {
-    const move =
-        await moveWith(`GRANT pg_write_all_data TO shop; CREATE EXTENSION citext; SET ROLE shop;
+    await startOld(`GRANT pg_write_all_data TO shop; CREATE EXTENSION citext; SET ROLE shop;
         CREATE FUNCTION least_of(citext[]) RETURNS citext IMMUTABLE RETURN (SELECT min(tag) FROM unnest($1) AS tag);
         CREATE OPERATOR @ (RIGHTARG = citext[], FUNCTION = least_of);
         CREATE TABLE tagged (id int PRIMARY KEY, tags citext[], first citext GENERATED ALWAYS AS (@ tags) STORED); INSERT INTO tagged VALUES (1, '{b,A}')`);
@@ -408,10 +361,9 @@ test("a writer of all data gets that role at the cutover, and generated columns 
     expect(await move.run("new", `${isWriter}; SELECT first FROM tagged`)).toBe("f\nA");
     expect(succeeded(await move.cutOver())).toContain("the generated columns of public.tagged");
     expect(await move.run("new", isWriter)).toBe("t");
-    await move.stop();
 });
 
 test("a member that cannot become its superuser is refused, because it would inherit the rights of all owners", async () => {
-    const move = await moveWith(`CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
+    await startOld(`CREATE ROLE boss SUPERUSER; GRANT boss TO shop WITH SET false`);
     expect((await move.copy()).output).toContain("shop are members of a superuser without SET");
 });
