@@ -1,6 +1,10 @@
 // Runs the containers of a cluster's jobs and members from their plans, with the images, the mounts and the environment of their pods.
 import { readText } from "../../../components/engines/bundle.js";
-import { jobContainers, type JobName } from "../../../components/engines/containers.js";
+import {
+    jobContainers,
+    type JobName,
+    memberContainers,
+} from "../../../components/engines/containers.js";
 import {
     type ContainerPlan,
     type JobPart,
@@ -88,6 +92,26 @@ export class Scripts {
             [...new Set(paths)].map((path) => [path, this.cluster.bench.newFolder()]),
         );
         return Promise.all(plans.map((plan) => this.start(plan, { ...scratch, ...mounts })));
+    }
+
+    /**
+     * The pod of the first member, for {@link startPod}: the plans of its server and its agent, and their mounts. Both listen only on the
+     * cluster's address, so the agent must reach its server by a socket. `sockets` is the folder of this machine that has MySQL's.
+     */
+    public member() {
+        const { bench, engine, address, disk } = this.cluster;
+        const [server, agent] = memberContainers(engine, this.facts, this.facts.first);
+        const files = Object.entries(engine.configuration(this.facts)).map(
+            ([name, text]): [string, string] => [name, text.replace(/0\.0\.0\.0$/m, address)],
+        );
+        const sockets = bench.newFolder();
+        const mounts = {
+            [server!.data!]: disk,
+            "/run/mysqld": sockets,
+            [PATHS.run]: bench.newFolder(),
+            [PATHS.configuration]: bench.newFolder(Object.fromEntries(files)),
+        };
+        return { server: server!, agent: agent!, mounts, sockets };
     }
 
     /** Runs a job to its end. `plan` is its plan without the engine's part. */

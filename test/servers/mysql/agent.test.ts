@@ -1,9 +1,8 @@
 // A MySQL server beside its running agent: restarts, the agent's commands, and its chores. The member is in no group, so the tests open
 // the server for writes, and call the chores themselves.
 import { type Connection, createConnection } from "mysql2/promise";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { memberContainers } from "../../../components/engines/containers.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { boundBinaryLogs } from "../../../components/engines/mysql/pod/agent/chores.js";
 import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
@@ -15,33 +14,16 @@ import { clusterLabels } from "../../../components/plan/names.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { AGENT_PORT } from "../../../components/pod/plans.js";
 import type { Pod } from "../../../components/pod/pod.js";
-import { eventually } from "../../harness/pods/kubernetes.js";
 import type { Container } from "../../harness/servers/container.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
+import { soon, until } from "../../harness/servers/waiting.js";
 
 const bench = new Bench();
 // The agent's driver has no tables for this character set.
 const cluster = new LocalCluster(bench, mysql, { settings: { character_set_server: "gbk" } });
 const scripts = new Scripts(cluster);
-const { facts } = scripts;
-const [serverPlan, agentPlan] = memberContainers(mysql, facts, facts.first);
-const run = bench.newFolder();
-const files = { ...mysql.configuration(facts) };
-// Only this member's address is used, so that others can have the port.
-files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", cluster.address);
-// An agent listens on all addresses, and other files of tests start agents at the same time.
-const PORT = AGENT_PORT + 10_000;
-const program = readFileSync(`${cluster.programMounts("agent")[PATHS.program]!}/agent.js`, "utf8");
-const mounts = {
-    [PATHS.program]: bench.newFolder({
-        "agent.js": program.replaceAll(`${AGENT_PORT}`, `${PORT}`),
-    }),
-    "/var/lib/mysql": cluster.disk,
-    "/run/mysqld": run,
-    [PATHS.run]: bench.newFolder(),
-    [PATHS.configuration]: bench.newFolder(files),
-};
+const { server: serverPlan, agent: agentPlan, mounts, sockets: run } = scripts.member();
 
 let [server, agent] = [] as Container[];
 let root: Connection;
@@ -52,21 +34,18 @@ const logIn = (user: string) =>
     createConnection({ socketPath: `${run}/mysqld.sock`, user, password: cluster.password(user) });
 
 async function connect(): Promise<void> {
-    await eventually("the server", 180, async () => Boolean((root = await logIn("root"))));
+    await until("the server", async () => (root = await logIn("root")));
     root.on("error", quiet);
     await sql("SET GLOBAL read_only = OFF");
 }
 
-const probe = (path: string) => fetch(`http://127.0.0.1:${PORT}/${path}`);
+const probe = (path: string) => fetch(`http://${cluster.address}:${AGENT_PORT}/${path}`);
 
 const ask = (...words: string[]) =>
-    scripts.run(
-        { ...agentPlan!, command: ["node", `${PATHS.program}/agent.js`, ...words] },
-        mounts,
-    );
+    scripts.run({ ...agentPlan, command: ["node", `${PATHS.program}/agent.js`, ...words] }, mounts);
 
 beforeAll(async () => {
-    [server, agent] = await scripts.startPod([serverPlan!, agentPlan!], mounts);
+    [server, agent] = await scripts.startPod([serverPlan, agentPlan], mounts);
     await connect();
     await sql("CREATE DATABASE app");
     await sql("CREATE DATABASE quorum");
@@ -80,7 +59,7 @@ afterAll(async () => {
 
 test("the agent reads the state of a server whose character set is gbk", async () => {
     const logAfterProbe = () => probe("ready").then(agent!.output);
-    await expect.poll(logAfterProbe, { timeout: 20_000 }).toContain("not part of the cluster yet");
+    await soon(logAfterProbe).toContain("not part of the cluster yet");
 });
 
 test("an application can use named time zones, triggers, functions, and tables without a primary key", async () => {
@@ -151,7 +130,7 @@ test("the agent outlives a killed container, whose server starts although anothe
     await server!.kill();
     writeFileSync(`${run}/mysqld.sock.lock`, "1\n");
     expect((await probe("alive")).status).toBe(200);
-    server = await scripts.start(serverPlan!, mounts);
+    server = await scripts.start(serverPlan, mounts);
     await connect();
     expect(await sql("SHOW DATABASES LIKE 'app'")).toHaveLength(1);
 });

@@ -4,7 +4,6 @@ import { type Connection, createConnection } from "mysql2/promise";
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { memberContainers } from "../../../components/engines/containers.js";
 import { script } from "../../../components/engines/engine.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
@@ -12,9 +11,9 @@ import { inspect } from "../../../components/engines/mysql/pod/agent/problems.js
 import { NETWORK, SESSION, using } from "../../../components/engines/mysql/pod/connection.js";
 import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import type { MysqlJobPlan } from "../../../components/engines/mysql/pod/plans.js";
-import { eventually } from "../../harness/pods/kubernetes.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
+import { until } from "../../harness/servers/waiting.js";
 import { MysqlScene } from "../../unit/engines/mysql/scene.js";
 import { membershipPlan } from "../../unit/pod/scene.js";
 
@@ -41,19 +40,10 @@ const sockets = new Map<LocalCluster, string>();
 
 /** Starts a member with empty data, and resolves to a connection as root. */
 async function startMember(of: Scripts, local: LocalCluster): Promise<Connection> {
-    const run = bench.newFolder();
-    // Only this member's address is used, so that others can have the port.
-    const files = { ...mysql.configuration(of.facts) };
-    files["primary.cnf"] = files["primary.cnf"]!.replace("0.0.0.0", local.address);
-    const mounts = {
-        "/var/lib/mysql": local.disk,
-        "/run/mysqld": run,
-        "/quorum/configuration": bench.newFolder(files),
-    };
-    const [server, agent] = memberContainers(mysql, of.facts, of.facts.first);
+    const { server, agent, mounts, sockets: run } = of.member();
     // The server may open 2000 files, which is less than one test's settings need.
-    const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited", ...server!.command];
-    const containers = await of.startPod([{ ...server!, command: limited }, agent!], mounts);
+    const limited = ["bash", "-c", 'ulimit -n 2000 && exec "$@"', "limited", ...server.command];
+    const containers = await of.startPod([{ ...server, command: limited }, agent], mounts);
     const login = {
         socketPath: `${run}/mysqld.sock`,
         user: "root",
@@ -61,9 +51,7 @@ async function startMember(of: Scripts, local: LocalCluster): Promise<Connection
     };
     sockets.set(local, login.socketPath);
     let connection!: Connection;
-    await eventually("the server", 180, async () =>
-        Boolean((connection = await createConnection(login))),
-    );
+    await until("the server", async () => (connection = await createConnection(login)));
     expect((await containers[1]!.kill()).output).toContain("an empty server was made");
     return connection;
 }
