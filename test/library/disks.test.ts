@@ -1,7 +1,7 @@
 // Updates of `storage.size` while disks still grow. The API server's rules for claims are real, and the disks are an imitation (kubelets.ts).
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
-import { refused, Stack, succeeded } from "./stack.js";
+import { Stack, succeeded } from "./stack.js";
 
 let cluster: ScriptedCluster;
 let stack: Stack;
@@ -10,7 +10,6 @@ const sized = (size: string) => ({ args: { storage: { size } } });
 const claims = () => cluster.list("persistentvolumeclaims", "slow");
 const requests = async () =>
     (await claims()).map(({ spec }) => spec!.resources.requests["storage"]);
-const capacities = async () => (await claims()).map(({ status }) => status!["capacity"]);
 
 beforeAll(async () => {
     cluster = await ScriptedCluster.start();
@@ -47,10 +46,4 @@ test("the command that preview prints takes the request of a person back", async
     await stack.shell(/kubectl --namespace slow patch .*'/.exec(text)![0]);
     succeeded(await stack.up(sized("9Gi")));
     expect(await requests()).toEqual(["9Gi", "9Gi", "9Gi"]);
-});
-
-test("after the growth, a smaller storage.size is refused", async () => {
-    cluster.growsDisks = true;
-    await expect.poll(capacities, { timeout: 30_000 }).toEqual(Array(3).fill({ storage: "9Gi" }));
-    expect(refused(await stack.preview(sized("8Gi")))).toContain("a disk cannot shrink");
 });

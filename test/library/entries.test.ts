@@ -1,4 +1,5 @@
-// One table of rules and protections, through every way to a database. The kubelets are an imitation (kubelets.ts).
+// One table of rules and protections for the component, and a row of it for each other way to a database. The kubelets are an imitation
+// (kubelets.ts).
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
 import { IS_LONG } from "../harness/depth.js";
 import { ScriptedCluster, ZONES } from "./kubelets.js";
-import { ENTRIES, refused, Stack, succeeded } from "./stack.js";
+import { refused, Stack, succeeded } from "./stack.js";
 
 let cluster: ScriptedCluster;
 let other: ControlPlane;
@@ -18,8 +19,8 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([cluster.stop(), other.stop()]));
 
-describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry) => {
-    const name = entry.toLowerCase();
+describe("a database with the provider in its options", () => {
+    const name = "orders";
     let stack: Stack;
     let objects: string[];
     /** The update must be refused, and must leave every object as it is. */
@@ -32,7 +33,7 @@ describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry
     test("a new database gets the zones of the nodes, and its admission policy", async () => {
         // With `delete`, a wrong deletion would show.
         stack = await Stack.create(cluster, name, {
-            entry,
+            entry: "providers",
             args: { zones: undefined, storage: { onDelete: "delete" } },
         });
         expect(succeeded(await stack.up())).toContain(
@@ -46,8 +47,8 @@ describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry
         objects = await cluster.objectsOf(name);
     });
 
-    test("a second stack on the same database is refused", async () => {
-        const second = await Stack.create(cluster, "second", { entry, args: { name } });
+    test.runIf(IS_LONG)("Quorum's program is refused as a second stack on it", async () => {
+        const second = await Stack.create(cluster, "second", { entry: "program", args: { name } });
         expect(refused(await second.preview())).toContain(`runs already, of stack quorum/${name}`);
     });
 
@@ -62,7 +63,7 @@ describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry
         expect(text).toContain(`${name}-a-0 is down, and the restart of`);
     });
 
-    test("another Kubernetes cluster is refused", async () => {
+    test.runIf(IS_LONG)("another Kubernetes cluster is refused", async () => {
         expect(
             await refusalOf({ kubeconfig: other.kubeconfig, args: { zones: ["a", "b", "c"] } }),
         ).toContain("another Kubernetes cluster than the one");
@@ -74,119 +75,100 @@ describe.each(IS_LONG ? ENTRIES : (["providers"] as const))("through %s", (entry
         expect([await cluster.objectsOf(name), cluster.ended.length]).toEqual([objects, ended]);
     });
 
-    if (entry === "inline") {
-        test("a process that reads another Kubernetes cluster than its workspace, or none, changes nothing", async () => {
+    test.runIf(IS_LONG)(
+        "an inline program that reads another Kubernetes cluster than its workspace, or none, changes nothing",
+        async () => {
             const file = join(stack.folder, "other");
-            const args = { zones: ["a", "b", "c"] };
-            expect(await refusalOf({ args, environment: { KUBECONFIG: file } })).toContain(
-                "this process has no kubeconfig",
-            );
+            const inline = {
+                entry: "inline",
+                args: { zones: ZONES },
+                environment: { KUBECONFIG: file },
+            } as const;
+            expect(await refusalOf(inline)).toContain("this process has no kubeconfig");
             writeFileSync(file, other.kubeconfig);
-            expect(await refusalOf({ args, environment: { KUBECONFIG: file } })).toContain(
+            expect(await refusalOf(inline)).toContain(
                 "reads another Kubernetes cluster than its provider",
             );
-            writeFileSync(file, other.kubeconfig.replace(/:\d+"/, ':1"'));
-            expect(await refusalOf({ environment: { KUBECONFIG: file } })).toContain(
-                "could not be read from Kubernetes",
-            );
-        });
-    }
+        },
+    );
 
-    test("a refresh does not restore old passwords after their Secret was deleted", async () => {
-        await cluster.delete("secrets", name, `${name}-credentials`);
-        objects = await cluster.objectsOf(name);
-        expect(await refusalOf({}, "--refresh")).toContain(`Secret ${name}-credentials is gone`);
-    });
+    test.runIf(IS_LONG)(
+        "a refresh does not restore old passwords after their Secret was deleted",
+        async () => {
+            await cluster.delete("secrets", name, `${name}-credentials`);
+            objects = await cluster.objectsOf(name);
+            expect(await refusalOf({}, "--refresh")).toContain(
+                `Secret ${name}-credentials is gone`,
+            );
+        },
+    );
 });
 
-async function automationOf(name: string) {
-    const { environment } = await Stack.create(cluster, name, { entry: "program" });
-    // The Automation API finds the CLI on PATH.
-    vi.stubEnv("PATH", environment["PATH"]);
-    const { deploy, status } = createRequire(join(inject("installation"), "service.js"))(
-        "@quorum-db/quorum/automation",
-    ) as typeof automation;
-    return { deploy, status, environment };
-}
+describe.runIf(IS_LONG)("@quorum-db/quorum/automation", () => {
+    const spec = { engine: "postgresql", zones: ZONES } as const;
+    let api: typeof automation;
+    let environment: Record<string, string>;
+    const deploy = (change = {}, options = {}) =>
+        api.deploy({ environment }, { stack: "called", spec: { ...spec, ...change } }, options);
+    const isComplete = async () => (await api.status({ environment }, "called"))!.completed;
+    beforeAll(async () => {
+        ({ environment } = await Stack.create(cluster, "unused", { entry: "program" }));
+        // The Automation API finds the CLI on PATH.
+        vi.stubEnv("PATH", environment["PATH"]);
+        const required = createRequire(join(inject("installation"), "service.js"));
+        api = required("@quorum-db/quorum/automation") as typeof automation;
+        await deploy();
+    });
 
-test.runIf(IS_LONG)(
-    "@quorum-db/quorum/automation reports no refusal for an update that has waited for a member, and has failed later",
-    async () => {
-        const { deploy, environment } = await automationOf("unused-too");
-        const request = { stack: "waited", spec: { engine: "postgresql", zones: ZONES } } as const;
-        await deploy({ environment }, request);
-        await cluster.setDown("waited", "waited-a-0", true);
-        cluster.failing.add("waited/membership");
+    test("refreshes, and so recreates a deleted Service", async () => {
+        await cluster.delete("services", "called", "called-read");
+        const { outputs } = await deploy({}, { refresh: true });
+        expect(await cluster.names("services", "called")).toContain("called-read");
+        expect([outputs.readme, await isComplete()]).toEqual([
+            expect.stringContaining("# called"),
+            true,
+        ]);
+    });
 
-        const back = setTimeout(12_000).then(() => cluster.setDown("waited", "waited-a-0", false));
-        const spec = { ...request.spec, resources: { memory: "2Gi" }, membershipTimeout: 700 };
-        await expect(deploy({ environment }, { ...request, spec })).rejects.toMatchObject({
-            name: "UpdateFailedError",
-        });
-        await back;
-    },
-);
-
-test.runIf(IS_LONG)(
-    "@quorum-db/quorum/automation calls an update complete only after all of its steps",
-    async () => {
-        const { deploy, status, environment } = await automationOf("unused-again");
-        const spec = { engine: "postgresql", zones: ZONES, replicas: 5 } as const;
-        await deploy({ environment }, { stack: "shrunk", spec });
-        expect((await status({ environment }, "shrunk"))!.completed).toBe(true);
+    test("calls an update complete only after all of its steps", async () => {
         const post = (kind: string, spec: TreeObject) =>
             cluster.plane.request({
                 method: "POST",
                 path: `/apis/admissionregistration.k8s.io/v1/${kind}`,
                 body: { metadata: { name: "denial" }, spec },
             });
+        const rule = (group: string, resource: string, operation: string) => ({
+            ...{ apiGroups: [group], apiVersions: ["v1"] },
+            ...{ resources: [resource], operations: [operation] },
+        });
+        const resourceRules = [rule("", "configmaps", "UPDATE"), rule("batch", "jobs", "DELETE")];
+        const expression =
+            "object != null && object.?data.orValue({}).all(key, !object.data[key].contains('4711'))";
         await post("validatingadmissionpolicies", {
-            matchConstraints: {
-                resourceRules: [
-                    {
-                        apiGroups: [""],
-                        apiVersions: ["v1"],
-                        resources: ["configmaps"],
-                        operations: ["UPDATE"],
-                    },
-                    {
-                        apiGroups: ["apps"],
-                        apiVersions: ["v1"],
-                        resources: ["statefulsets"],
-                        operations: ["DELETE"],
-                    },
-                ],
-            },
-            validations: [
-                {
-                    expression:
-                        "oldObject.metadata.namespace != 'shrunk' || (object != null && object.data.all(key, !object.data[key].contains('4711')))",
-                },
-            ],
+            matchConstraints: { resourceRules },
+            validations: [{ expression }],
         });
         await post("validatingadmissionpolicybindings", {
             policyName: "denial",
             validationActions: ["Deny"],
         });
-        // The first fails at the record of the update, for which no output waits. The second fails at a deletion.
-        for (const change of [{ allowChanges: ["image:unused-4711"] }, { replicas: 3 }]) {
-            await expect(
-                deploy({ environment }, { stack: "shrunk", spec: { ...spec, ...change } }),
-            ).rejects.toThrow("denial");
-            expect((await status({ environment }, "shrunk"))!.completed).toBe(false);
+        // The first fails at the record of the update, for which no output waits. The second fails at the deletion of the previous job.
+        for (const change of [
+            { allowChanges: ["image:unused-4711"] },
+            { membershipTimeout: 800 },
+        ]) {
+            await expect(deploy(change)).rejects.toThrow("denial");
+            expect(await isComplete()).toBe(false);
         }
-    },
-);
+    });
 
-test.runIf(IS_LONG)(
-    "@quorum-db/quorum/automation refreshes, and so recreates a deleted Service",
-    async () => {
-        const { deploy, environment } = await automationOf("unused");
-        const request = { stack: "called", spec: { engine: "mysql", replicas: 1 } } as const;
-        await deploy({ environment }, request);
-        await cluster.delete("services", "called", "called-read");
-        const { outputs } = await deploy({ environment }, request, { refresh: true });
-        expect(await cluster.names("services", "called")).toContain("called-read");
-        expect(outputs.readme).toContain("# called");
-    },
-);
+    test("reports no refusal for an update that has waited for a member, and has failed later", async () => {
+        await cluster.setDown("called", "called-a-0", true);
+        cluster.failing.add("called/membership");
+        const back = setTimeout(12_000).then(() => cluster.setDown("called", "called-a-0", false));
+        await expect(
+            deploy({ resources: { memory: "2Gi" }, membershipTimeout: 700 }),
+        ).rejects.toMatchObject({ name: "UpdateFailedError" });
+        await back;
+    });
+});

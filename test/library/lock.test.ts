@@ -2,7 +2,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
-import { IS_LONG } from "../harness/depth.js";
+import { IS_SOAK } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 
@@ -12,8 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const KEEPING = { args: { storage: { onDelete: "keep" } } };
-const GROWN = { args: { adopt: false, storage: { onDelete: "keep", size: "20Gi" } } };
+const KEEPING = { args: { adopt: false, storage: { onDelete: "keep", size: "20Gi" } } };
 
 const stackOf = (name: string, args: object = {}) =>
     Stack.create(cluster, name, {
@@ -40,7 +39,7 @@ async function unchanged(name: string, work: () => Promise<unknown>): Promise<vo
 
 describe.each([
     { name: "own", createNamespace: true },
-    ...(IS_LONG ? [{ name: "shared", createNamespace: false }] : []),
+    ...(IS_SOAK ? [{ name: "shared", createNamespace: false }] : []),
 ])("with createNamespace $createNamespace", ({ name, createNamespace }) => {
     let first: Stack;
     let winner: Stack;
@@ -48,7 +47,7 @@ describe.each([
 
     test("only one of two stacks creates the database, also if the other tries again", async () => {
         if (!createNamespace) await cluster.create("namespaces", { metadata: { name } });
-        [winner, loser] = await race(name, { createNamespace, ...KEEPING.args });
+        [first, loser] = await race(name, { createNamespace });
         await unchanged(name, async () => {
             expect(refused(await loser.up())).toMatch(
                 /is locked by stack .* has none of its objects/,
@@ -57,119 +56,79 @@ describe.each([
     });
 
     test("the stack that has failed takes no kept data over without adopt", async () => {
-        first = winner;
+        succeeded(await first.up({ args: { storage: { onDelete: "keep" } } }));
         succeeded(await first.pulumi({}, "stack", "export", "--file=old.json"));
         succeeded(await first.destroy());
         await unchanged(name, async () => {
-            const deleting = { args: { storage: { onDelete: "delete" } } };
-            expect(refused(await loser.up(deleting))).toContain("To take it over: adopt true");
+            expect(refused(await loser.up())).toContain("To take it over: adopt true");
             succeeded(await loser.destroy());
         });
     });
 
-    test.runIf(IS_LONG)("an adoption that leaves the lock out gets no object", async () => {
-        const stack = await stackOf(name, { createNamespace, adopt: true });
+    test("an adoption that leaves the lock out gets no object", async () => {
         await unchanged(name, async () => {
-            expect(refused(await stack.up({}, "--exclude", "**::database-lock"))).toContain(
-                "has not got the database's lock",
+            const text = refused(
+                await loser.up({ args: { adopt: true } }, "--exclude", "**::database-lock"),
             );
-            succeeded(await stack.destroy());
+            expect(text).toContain("has not got the database's lock");
+            succeeded(await loser.destroy());
         });
     });
 
     test("only one of two stacks adopts it, and the other's destroy deletes nothing", async () => {
         [winner, loser] = await race(name, { createNamespace, adopt: true }, "--continue-on-error");
-        await unchanged(name, async () => {
-            succeeded(await loser.destroy());
-        });
+        await unchanged(name, async () => succeeded(await loser.destroy()));
     });
 
     test("the stack that has adopted it can be renamed, and its disks grow", async () => {
-        succeeded(await winner.up({ args: { ...KEEPING.args, adopt: false } }));
         succeeded(await winner.pulumi({}, "stack", "rename", "renamed"));
-        succeeded(await winner.up(GROWN));
+        succeeded(await winner.up(KEEPING));
         expect(await cluster.list("persistentvolumeclaims", name)).toMatchObject([
             { spec: { resources: { requests: { storage: "20Gi" } } } },
         ]);
     });
 
-    test.runIf(IS_LONG)(
-        "an old state takes no data that another stack has kept, also after a refresh",
-        async () => {
-            succeeded(await winner.destroy());
-            succeeded(await first.pulumi({}, "stack", "import", "--file=old.json"));
-            await unchanged(name, async () => {
-                expect(refused(await first.up(GROWN, "--refresh"))).toContain(
-                    "To take it over: adopt true",
-                );
-            });
-        },
-    );
+    test("a transform of the labels by which Quorum finds its objects is refused", async () => {
+        const transform = { common: { "app.kubernetes.io/part-of": "shop" } };
+        await unchanged(name, async () => {
+            const text = refused(await winner.up({ ...KEEPING, transform }));
+            expect(text).toContain("a transform changes the label");
+        });
+    });
+
+    test("the stack keeps its ID through --replace, also after the lock was deleted by hand, and recreates the lock", async () => {
+        const replace = () => winner.up(KEEPING, "--replace", "**::database-stack-id");
+        expect(refused(await replace())).toContain("its ID cannot be replaced");
+        await cluster.delete("configmaps", name, `${name}-lock`);
+        expect(refused(await replace())).toContain("its ID cannot be replaced");
+        expect(succeeded(await winner.up(KEEPING, "--refresh"))).toContain(`${name}-lock is gone`);
+        expect(await cluster.names("configmaps", name)).toContain(`${name}-lock`);
+    });
+
+    test("a state from before the adoption is refused, and the remedy deletes nothing", async () => {
+        succeeded(await first.pulumi({}, "stack", "import", "--file=old.json"));
+        await unchanged(name, async () => {
+            refused(await first.destroy("--run-program"));
+            const text = refused(await first.up(KEEPING, "--refresh"));
+            expect(text).toContain("PULUMI DESTROY WOULD DELETE THAT DATABASE");
+            await first.shell(/pulumi state delete .*? --force/.exec(text)![0]);
+            succeeded(await first.destroy());
+        });
+    });
+
+    test("that state takes no data that the other stack has kept, also after a refresh", async () => {
+        succeeded(await winner.destroy());
+        succeeded(await first.pulumi({}, "stack", "import", "--file=old.json"));
+        await unchanged(name, async () => {
+            expect(refused(await first.up(KEEPING, "--refresh"))).toContain(
+                "To take it over: adopt true",
+            );
+        });
+    });
 });
 
-test.runIf(IS_LONG)(
-    "of two stacks that create a database with onDelete delete, only one gets the namespace",
-    async () => {
-        const [, loser] = await race("deleting");
-        await unchanged("deleting", async () => {
-            succeeded(await loser.destroy());
-        });
-    },
-);
-
-test.runIf(IS_LONG)("a first update that has created nothing causes no warning", async () => {
+test("a first update that has created nothing causes no warning", async () => {
     const stack = await stackOf("empty");
     refused(await stack.up({}, "--exclude", "**::database-stack-id"));
     expect(succeeded(await stack.preview())).not.toContain("has no member, claim or password");
-});
-
-describe.runIf(IS_LONG)("a stack that has the lock", () => {
-    let stack: Stack;
-    beforeAll(async () => {
-        stack = await stackOf("held");
-        succeeded(await stack.up(KEEPING));
-    });
-
-    test("keeps it through --replace of its ID, and through a rename", async () => {
-        await unchanged("held", async () => {
-            expect(
-                refused(await stack.up(KEEPING, "--replace", "**::database-stack-id")),
-            ).toContain("its ID cannot be replaced");
-            succeeded(await stack.pulumi({}, "stack", "rename", "renamed"));
-            succeeded(await stack.up(KEEPING));
-        });
-    });
-
-    test("is refused with a transform of the labels by which Quorum finds its objects", async () => {
-        const transform = { common: { "app.kubernetes.io/part-of": "shop" } };
-        await unchanged("held", async () => {
-            expect(refused(await stack.up({ ...KEEPING, transform }))).toContain(
-                "a transform changes the label",
-            );
-            succeeded(await stack.up(KEEPING));
-        });
-    });
-
-    test("keeps its ID after a deletion by hand, and recreates the lock", async () => {
-        await cluster.delete("configmaps", "held", "held-lock");
-        expect(refused(await stack.up(KEEPING, "--replace", "**::database-stack-id"))).toContain(
-            "its ID cannot be replaced",
-        );
-        expect(succeeded(await stack.up(KEEPING, "--refresh"))).toContain("held-lock is gone");
-        expect(await cluster.names("configmaps", "held")).toContain("held-lock");
-    });
-
-    test("is refused with an old state after another stack has adopted the data, and the remedy deletes nothing", async () => {
-        succeeded(await stack.pulumi({}, "stack", "export", "--file=old.json"));
-        succeeded(await stack.destroy());
-        succeeded(await (await stackOf("held", { adopt: true })).up());
-        succeeded(await stack.pulumi({}, "stack", "import", "--file=old.json"));
-        await unchanged("held", async () => {
-            refused(await stack.destroy("--run-program"));
-            const text = refused(await stack.up({}, "--refresh"));
-            expect(text).toContain("PULUMI DESTROY WOULD DELETE THAT DATABASE");
-            await stack.shell(/pulumi state delete .*? --force/.exec(text)![0]);
-            succeeded(await stack.destroy());
-        });
-    });
 });

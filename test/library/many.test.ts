@@ -1,6 +1,6 @@
-// Many databases in one program, and many updates in one process. The kubelets are an imitation (kubelets.ts). QUORUM_LONG=1 runs more.
+// Many databases in one program, and many updates in one process. The kubelets are an imitation (kubelets.ts). The soak runs more.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { IS_LONG } from "../harness/depth.js";
+import { IS_SOAK } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 
@@ -11,13 +11,12 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 test("more new databases than --parallel has steps come up, and too few steps for one are refused", async () => {
-    const [count, args, flags] = IS_LONG ? [12, {}, []] : [3, { replicas: 1 }, ["--parallel=2"]];
+    const [count, args, flags] = IS_SOAK ? [12, {}, []] : [3, { replicas: 1 }, ["--parallel=2"]];
     const stack = await Stack.create(cluster, "many", { entry: "providers", count, args });
     expect(refused(await stack.up({}, "--parallel=1"))).toMatch(
         /run it with --parallel \d or more/,
     );
-    // Otherwise the CLI spends most of the time on writing a state of 11 MB after each step.
-    succeeded(await stack.up({ environment: { PULUMI_SKIP_CHECKPOINTS: "true" } }, ...flags));
+    succeeded(await stack.up({}, ...flags));
     expect(cluster.ended.filter((job) => job.endsWith("/membership"))).toHaveLength(count);
     expect(
         (await stack.resources()).filter(
@@ -27,7 +26,7 @@ test("more new databases than --parallel has steps come up, and too few steps fo
 });
 
 test("after inline updates, some of them aborted, the idle process sends no request", async () => {
-    const rounds = IS_LONG ? 20 : 2;
+    const rounds = IS_SOAK ? 20 : 2;
     const stack = await Stack.create(cluster, "service", {
         entry: "inline",
         args: { replicas: 1 },

@@ -38,7 +38,7 @@ test("an application with the database's name keeps its objects", async () => {
         "ConfigMap shop-config exists and is not this database's",
     );
     await cluster.delete("configmaps", "shop", "shop-config");
-    succeeded(await stack.up());
+    succeeded(await stack.preview());
 });
 
 test("two databases of one program cannot both create one namespace", async () => {

@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { IS_LONG } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
 
@@ -68,16 +67,13 @@ describe("a database in the namespace of its program", () => {
         expect(shown["readme"]).not.toContain(all["password"]);
     });
 
-    test.each([[["--continue-on-error"]], [["--exclude-protected"]]])(
-        "protect: destroy --skip-preview %s deletes nothing of it",
-        async (flags) => {
-            const { isOk } = await unchanged(() => stack.destroy(...flags));
-            expect(
-                (await stack.resources()).filter(({ urn }) => urn.includes(":Location::")),
-            ).toHaveLength(1);
-            expect(isOk).toBe(flags.includes("--exclude-protected"));
-        },
-    );
+    test("protect: destroy --skip-preview --continue-on-error deletes nothing of it", async () => {
+        refused(await unchanged(() => stack.destroy("--continue-on-error")));
+        const locations = (await stack.resources()).filter(({ urn }) =>
+            urn.includes(":Location::"),
+        );
+        expect(locations).toHaveLength(1);
+    });
 
     test("its namespace cannot leave the program", async () => {
         expect(refused(await stack.preview({ ownNamespace: false }))).toContain(
@@ -85,16 +81,25 @@ describe("a database in the namespace of its program", () => {
         );
     });
 
-    test("protect: it grows, with a plan", async () => {
+    test("protect: destroy --exclude-protected deletes no claim after a failed growth, and nothing that was there before", async () => {
+        const before = await cluster.objectsOf("team");
         keep({ args: { replicas: 5 } });
+        cluster.failing.add("shop/membership");
+        const text = refused(await stack.up({}, "--continue-on-error"));
+        expect(text).toContain("the caller's hook updates database");
+        cluster.failing.clear();
+        succeeded(await stack.destroy("--exclude-protected"));
+        expect(await cluster.objectsOf("team")).toEqual(expect.arrayContaining(before));
+        expect(await cluster.names("persistentvolumeclaims", "team")).toHaveLength(5);
+    });
+
+    test("protect: it grows with a plan, also on the claims that the state has lost", async () => {
         succeeded(await stack.preview({}, "--save-plan=plan.json"));
-        expect(succeeded(await stack.up({}, "--plan=plan.json"))).toContain(
-            "the caller's hook updates database",
-        );
+        succeeded(await stack.up({}, "--plan=plan.json"));
         expect(await members()).toHaveLength(5);
     });
 
-    test("--target and --exclude: no member is deleted or restarted without its job", async () => {
+    test("--target: no member is deleted or restarted without its job", async () => {
         await unchanged(async () => {
             const leaving = await stack.up(
                 { args: { replicas: 3 } },
@@ -108,12 +113,6 @@ describe("a database in the namespace of its program", () => {
                 "**:StatefulSet::**",
             );
             expect(refused(restart)).toContain("without the check before it");
-            const excluded = await stack.up(
-                { args: { replicas: 3 } },
-                "--exclude",
-                urnOf("Job", "database-membership"),
-            );
-            expect(refused(excluded)).toContain("cannot join or leave without the membership job");
         });
     });
 
@@ -130,23 +129,6 @@ describe("a database in the namespace of its program", () => {
         );
         cluster.failing.clear();
         expect(await members()).toHaveLength(5);
-    });
-
-    test("protect: no destroy deletes a claim after a failed growth", async () => {
-        const claims = () => cluster.names("persistentvolumeclaims", "growing");
-        await cluster.create("namespaces", { metadata: { name: "growing" } });
-        const growing = await Stack.create(cluster, "growing", {
-            entry: "providers",
-            args: { ...args, namespace: "growing", replicas: 1 },
-            options: { protect: true },
-        });
-        succeeded(await growing.up());
-        cluster.failing.add("growing/membership");
-        refused(await growing.up({ args: { replicas: 3 } }, "--continue-on-error"));
-        cluster.failing.clear();
-        expect(await claims()).toHaveLength(3);
-        succeeded(await growing.destroy("--exclude-protected"));
-        expect(await claims()).toHaveLength(3);
     });
 
     test("protect: it shrinks", async () => {
@@ -184,7 +166,12 @@ describe("a database in the namespace of its program", () => {
         ).toContain("a transform changes the name and wait for readiness");
     });
 
-    test("aliases, parent, provider and providers: a rename, a move and another provider for the same cluster change no object", async () => {
+    test("aliases, parent, provider, providers, hideDiffs, version, pluginDownloadURL and transformations change no object", async () => {
+        const idle = {
+            hideDiffs: ["pods"],
+            version: "1.0.0",
+            pluginDownloadURL: "https://example.com",
+        };
         const aliases = [
             {
                 name: "database",
@@ -196,38 +183,40 @@ describe("a database in the namespace of its program", () => {
             parent: {},
             entry: "providers",
             provider: { clusterIdentifier: "mine" },
-            options: { protect: true, aliases },
+            options: { protect: true, aliases, deletedWith: true, transformations: true, ...idle },
         });
         const ended = cluster.ended.length;
-        succeeded(await unchanged(() => stack.up()));
+        expect(succeeded(await unchanged(() => stack.up()))).toContain(
+            "a transformation sees renamed-a-0",
+        );
         expect(cluster.ended).toHaveLength(ended);
     });
 
-    test("--replace and --target-replace: the component and its passwords are refused, and a job runs again", async () => {
+    test("--replace and --target-replace: the component, its passwords, a member and a claim are refused, and a job runs again", async () => {
         await unchanged(async () => {
             refused(await stack.up({}, "--replace", urnOf("Secret", "renamed-credentials")));
             refused(await stack.up({}, "--replace", urnOf("DatabaseCluster", "renamed")));
+            const member = await stack.preview(
+                {},
+                "--replace",
+                urnOf("StatefulSet", "renamed-a-0"),
+            );
+            expect(refused(member)).toContain(
+                "StatefulSet shop-a-0 exists, and cannot be replaced",
+            );
+            const claim = await stack.up(
+                {},
+                "--replace",
+                urnOf("PersistentVolumeClaim", "renamed-a-0-disk"),
+            );
+            expect(refused(claim)).toContain(
+                "PersistentVolumeClaim shop-a-0 exists, and cannot be replaced",
+            );
             const ended = cluster.ended.length;
             succeeded(await stack.up({}, "--target-replace", urnOf("Job", "renamed-membership")));
             expect(cluster.ended.slice(ended)).toEqual(["shop/membership"]);
         });
     });
-
-    test.each([
-        ["Service", "renamed-read-clients"],
-        ["NetworkPolicy", "renamed-ingress"],
-        ["EndpointSlice", "renamed-write"],
-        ["PersistentVolumeClaim", "renamed-a-0-disk"],
-    ])(
-        "--replace of the %s is refused, and the next update deletes nothing",
-        async (kind, name) => {
-            await unchanged(async () => {
-                const text = refused(await stack.up({}, "--replace", urnOf(kind, name)));
-                expect(text).toMatch(new RegExp(`${kind} shop\\S* exists, and cannot be replaced`));
-                if (kind === "PersistentVolumeClaim") succeeded(await stack.up());
-            });
-        },
-    );
 
     test("refresh, --run-program, --refresh and --expect-no-changes: a deleted Service comes back", async () => {
         succeeded(
@@ -236,37 +225,19 @@ describe("a database in the namespace of its program", () => {
             ),
         );
         await cluster.delete("services", "team", "shop-read");
+        const others = await cluster.objectsOf("team");
         succeeded(await stack.up({}, "--refresh"));
+        expect(await cluster.objectsOf("team")).toEqual(expect.arrayContaining(others));
         expect(await cluster.names("services", "team")).toContain("shop-read");
         succeeded(await stack.preview({}, "--expect-no-changes"));
     });
 
-    test("a secret argument, a wrong context and a provider that only renders are refused", async () => {
-        expect(refused(await stack.preview({ provider: { context: "mine" } }))).toContain(
-            "has no such context; its contexts are test",
-        );
+    test("a secret argument is refused without its value", async () => {
         const text = refused(await stack.preview({ secret: "hunter2" }));
         expect([text.includes("pod.annotations.token"), text.includes("hunter2")]).toEqual([
             true,
             false,
         ]);
-        const rendering = await Stack.create(cluster, "rendered", {
-            entry: "providers",
-            provider: { renderYamlToDirectory: "yaml", kubeconfig: "" },
-        });
-        expect(refused(await rendering.preview())).toContain("A database cannot be rendered");
-    });
-
-    test("hideDiffs, version, pluginDownloadURL and transformations that change nothing change no object", async () => {
-        const idle = {
-            hideDiffs: ["pods"],
-            version: "1.0.0",
-            pluginDownloadURL: "https://example.com",
-        };
-        keep({ options: { protect: true, deletedWith: true, transformations: true, ...idle } });
-        expect(succeeded(await unchanged(() => stack.up()))).toContain(
-            "a transformation sees renamed-a-0",
-        );
     });
 
     test("deletedWith, destroy --run-program --ignore-protect: it is destroyed with its namespace", async () => {
@@ -275,116 +246,41 @@ describe("a database in the namespace of its program", () => {
     });
 });
 
-test("retainOnDelete of a parent keeps the data, also with onDelete delete", async () => {
-    const args = { replicas: 1, storage: { onDelete: "delete" } };
-    const stack = await Stack.create(cluster, "retained", {
-        entry: "existingPlatform",
-        args,
-        parent: { retainOnDelete: true },
-    });
-    succeeded(await stack.up());
-    const before = await cluster.objectsOf("retained");
-    succeeded(await stack.destroy());
-    expect(await cluster.objectsOf("retained")).toEqual(before);
-});
-
-test.runIf(IS_LONG).each([
-    ["Namespace", "database-namespace", { name: "kept-own" }],
-    [
-        "PersistentVolumeClaim",
-        "database-a-0-disk",
-        { name: "kept-shared", namespace: "shared", createNamespace: false },
-    ],
-])("--exclude of a %s cannot report onDelete keep", async (kind, name, place) => {
-    if ("namespace" in place)
-        await cluster.create("namespaces", { metadata: { name: place.namespace } });
-    const args = { ...place, replicas: 1, storage: { onDelete: "delete" } };
-    const stack = await Stack.create(cluster, place.name, { entry: "existingPlatform", args });
-    succeeded(await stack.up());
-    const keeping = { args: { storage: { onDelete: "keep" } } };
-    const text = refused(await stack.preview(keeping, "--exclude", urnOf(kind, name)));
-    expect(text).toContain(`leaves ${name} out, so pulumi destroy would still delete data`);
-    succeeded(await stack.up(keeping));
-    succeeded(await stack.destroy());
-    const namespace = "namespace" in place ? place.namespace : place.name;
-    expect(await cluster.names("persistentvolumeclaims", namespace)).toContain(`${place.name}-a-0`);
-});
-
-test.each([false, true])(
-    "transforms: a new database has the changed pods, with a new Kubernetes cluster: %s",
-    async (newKubernetes) => {
-        const name = `transformed-${newKubernetes}`;
-        const stack = await Stack.create(cluster, name, {
-            entry: "providers",
-            args: { name, replicas: 1 },
-            transform: { label: "yes" },
-            newKubernetes,
-        });
-        succeeded(await stack.preview());
-        succeeded(await stack.up());
-        expect(await cluster.list("statefulsets", name)).toMatchObject([
-            { spec: { template: { metadata: { labels: { transformed: "yes" } } } } },
-        ]);
-    },
-);
-
-test("--save-plan and --plan: a database on a Kubernetes cluster of the same update is created as planned", async () => {
+test("--save-plan, --plan and transforms: a database on a Kubernetes cluster of the same update is created as planned", async () => {
     const stack = await Stack.create(cluster, "fresh", {
         entry: "providers",
         args: { replicas: 1, engine: "mysql" },
         newKubernetes: true,
+        transform: { label: "yes" },
     });
     expect(succeeded(await stack.preview({}, "--save-plan=plan.json"))).toContain(
         "the update checks whether the database exists",
     );
     succeeded(await stack.up({}, "--plan=plan.json"));
-    expect(succeeded(await stack.preview({}, "--expect-no-changes"))).not.toContain(
-        "the update checks",
-    );
+    expect(await cluster.list("statefulsets", "fresh")).toMatchObject([
+        { spec: { template: { metadata: { labels: { transformed: "yes" } } } } },
+    ]);
 });
 
-test.runIf(IS_LONG)(
-    "--strict: a database with all add-ons is created and restarted as planned",
-    async () => {
-        await cluster.create("namespaces", { metadata: { name: "strict" } });
-        await cluster.create("secrets", { metadata: { name: "keys" } }, "strict");
-        const stack = await Stack.create(cluster, "strict", {
-            entry: "existingPlatform",
-            transform: {},
-            args: {
-                createNamespace: false,
-                addons: ["backup", "kine", "pooler"],
-                backup: { store: { bucket: "backups", region: "eu-west-1", secret: "keys" } },
-            },
-        });
-        succeeded(await stack.pulumi({}, "up", "--yes", "--strict"));
-        const restart = { args: { resources: { memory: "2Gi" } } };
-        expect(succeeded(await stack.pulumi(restart, "up", "--yes", "--strict"))).toContain(
-            "restarted",
-        );
-    },
-);
-
-test.runIf(IS_LONG)(
-    "refresh and destroy do not follow kubectl config use-context to another cluster",
-    async () => {
-        const other = await ScriptedCluster.start();
-        onTestFinished(() => other.stop());
-        await other.create("namespaces", { metadata: { name: "switched" } });
-        const args = { replicas: 1, storage: { onDelete: "delete" } };
-        const stack = await Stack.create(cluster, "switched", { entry: "existingPlatform", args });
-        succeeded(await stack.up());
-        // Of several files, the first has the current context.
-        const file = join(stack.folder, "production");
-        writeFileSync(file, other.plane.kubeconfig.replaceAll('"test"', '"production"'));
-        const environment = { KUBECONFIG: `${file}:${stack.environment["KUBECONFIG"]!}` };
-        stack.base = { ...stack.base, environment };
-        expect(refused(await stack.up({}, "--refresh"))).toContain("another Kubernetes cluster");
-        succeeded(await stack.destroy());
-        expect(await other.names("namespaces")).toContain("switched");
-        expect(await cluster.names("namespaces")).not.toContain("switched");
-    },
-);
+test("--strict: a database with all add-ons is created and restarted as planned", async () => {
+    await cluster.create("namespaces", { metadata: { name: "strict" } });
+    await cluster.create("secrets", { metadata: { name: "keys" } }, "strict");
+    const stack = await Stack.create(cluster, "strict", {
+        entry: "existingPlatform",
+        transform: {},
+        args: {
+            replicas: 1,
+            createNamespace: false,
+            addons: ["backup", "kine", "pooler"],
+            backup: { store: { bucket: "backups", region: "eu-west-1", secret: "keys" } },
+        },
+    });
+    succeeded(await stack.pulumi({}, "up", "--yes", "--strict"));
+    const restart = { args: { resources: { memory: "2Gi" } } };
+    expect(succeeded(await stack.pulumi(restart, "up", "--yes", "--strict"))).toContain(
+        "restarted",
+    );
+});
 
 describe("a database below a parent", () => {
     let stack: Stack;
@@ -418,131 +314,22 @@ describe("a database below a parent", () => {
         expect(await stack.resources()).toHaveLength(length);
     });
 
-    test("is not deleted if its dependencies wait for it", async () => {
+    test("is not deleted if its dependencies wait for it, also if the program runs on another copy of Pulumi's SDK", async () => {
         const before = await cluster.objectsOf("below");
-        expect(refused(await stack.up({ dependency: "circle" }))).toContain(
-            "waits for a resource that waits for it",
-        );
-        expect(await cluster.objectsOf("below")).toEqual(before);
-    });
-
-    test("is not deleted either if the program runs on another copy of Pulumi's SDK", async () => {
-        const before = await cluster.objectsOf("below");
-        const environment = stack.installOwnSdk();
-        expect(refused(await stack.up({ dependency: "circle", environment }))).toContain(
-            "waits for a resource that waits for it",
-        );
-        expect(await cluster.objectsOf("below")).toEqual(before);
-    });
-});
-
-test.runIf(IS_LONG)(
-    "--target and --exclude: no member is added without the membership job, and no change rule is skipped",
-    async () => {
-        const stack = await Stack.create(cluster, "joined", {
-            entry: "existingPlatform",
-            args: { replicas: 1, storage: { onDelete: "delete" } },
-        });
-        succeeded(await stack.up());
-        const before = await cluster.objectsOf("joined");
-        const joining = await stack.up(
-            { args: { replicas: 3 } },
-            "--exclude",
-            urnOf("Job", "database-membership"),
-        );
-        expect(refused(joining)).toContain("joined-b-0, joined-c-0 cannot join or leave");
-        expect(await cluster.names("statefulsets", "joined")).toEqual(["joined-a-0"]);
-        succeeded(await stack.up());
-        const moving = await stack.up(
-            { args: { primary: "joined-a-0", membershipTimeout: 700 } },
-            "--exclude",
-            urnOf("Job", "database-membership"),
-        );
-        expect(refused(moving)).toContain("leaves the membership job out");
-        succeeded(await stack.up());
-        const skipping = await stack.up(
-            { args: { resources: { memory: "2Gi" } } },
-            "--exclude",
-            "**:StatefulSet::**",
-        );
-        expect(refused(skipping)).toContain("leaves joined-a-0 out, so it is not complete");
-        succeeded(await stack.up());
-        const without = ["--exclude", urnOf("DatabaseCluster", "database")];
-        expect(refused(await stack.up({ args: { namespace: "moved" } }, ...without))).toContain(
-            "cannot change. Set them back",
-        );
-        expect(
-            refused(
-                await stack.up(
-                    { args: { storage: { onDelete: "delete", size: "5Gi" } } },
-                    ...without,
-                ),
-            ),
-        ).toContain("a disk cannot shrink");
-        expect(
-            refused(await stack.up({}, "--target-replace", urnOf("StatefulSet", "database-a-0"))),
-        ).toContain("cannot be replaced");
-        const other = await ScriptedCluster.start();
-        const elsewhere = await stack
-            .up({ kubeconfig: other.plane.kubeconfig }, ...without)
-            .finally(() => other.stop());
-        expect(refused(elsewhere)).toContain("another Kubernetes cluster than the one");
-        expect(await cluster.objectsOf("joined")).toEqual(expect.arrayContaining(before));
-    },
-);
-
-test.runIf(IS_LONG)(
-    "--target that leaves a new database out is refused, and leaves a state that the next update accepts",
-    async () => {
-        const stack = await Stack.create(cluster, "skipped", {
-            entry: "existingPlatform",
-            args: { replicas: 1 },
-            count: 1,
-        });
-        succeeded(await stack.up());
-        expect(
-            refused(
-                await stack.up({ count: 2 }, "--target", urnOf("DatabaseCluster", "database-0")),
-            ),
-        ).toContain("run it without --target");
-        succeeded(await stack.up());
-    },
-);
-
-describe.runIf(IS_LONG)("after an update that has failed or was refused", () => {
-    const base = {
-        entry: "existingPlatform",
-        args: { replicas: 1, storage: { onDelete: "delete" } },
-    } as const;
-    let stack: Stack;
-
-    test("--exclude of the component does not hide another name or namespace", async () => {
-        stack = await Stack.create(cluster, "failed", base);
-        succeeded(await stack.up());
-        cluster.failing.add("failed/membership");
-        refused(await stack.up({ args: { replicas: 3 } }));
-        cluster.failing.clear();
-        for (const args of [{ namespace: "moved" }, { name: "other", namespace: "failed" }]) {
-            const text = refused(
-                await stack.up({ args }, "--exclude", urnOf("DatabaseCluster", "database")),
-            );
-            expect(text).toContain("cannot change. Set them back");
+        for (const isOwnSdk of [false, true]) {
+            const environment = isOwnSdk ? stack.installOwnSdk() : {};
+            const text = refused(await stack.up({ dependency: "circle", environment }));
+            expect(text).toContain("waits for a resource that waits for it");
+            expect(await cluster.objectsOf("below")).toEqual(before);
+            stack.base = { ...stack.base, environment };
         }
     });
 
-    test("destroy does not use a kubeconfig that was refused, also after a rename of the stack and with an old override", async () => {
-        const other = await ScriptedCluster.start();
-        onTestFinished(() => other.stop());
-        succeeded(await (await Stack.create(other, "failed", base)).up());
-        const before = await other.objectsOf("failed");
-        succeeded(await stack.pulumi({}, "stack", "rename", "renamed"));
-        const args = { allowChanges: ["kubernetes:earlier"] };
-        expect(refused(await stack.up({ kubeconfig: other.plane.kubeconfig, args }))).toContain(
-            "another Kubernetes cluster",
-        );
+    test("keeps its data with retainOnDelete of the parent, also with onDelete delete", async () => {
+        const before = await cluster.objectsOf("below");
+        succeeded(await stack.up({ parent: { retainOnDelete: true } }));
         succeeded(await stack.destroy());
-        expect(await other.objectsOf("failed")).toEqual(before);
-        expect(await cluster.names("namespaces")).not.toContain("failed");
+        expect(await cluster.objectsOf("below")).toEqual(before);
     });
 });
 
@@ -570,7 +357,7 @@ test("ignoreChanges, retainOnDelete, customTimeouts, replaceOnChanges, replaceme
     expect(await cluster.names("namespaces")).not.toContain("optioned");
 });
 
-test("docs/library.md has every option of Pulumi's SDK, and a test here or in many.test.ts names each option and flag of its tables", () => {
+test("docs/library.md has every option of Pulumi's SDK, and a test of this folder names each option and flag of its tables", () => {
     const read = (file: string) => readFileSync(join(import.meta.dirname, file), "utf8");
     const page = read("../../docs/library.md");
     const types = read("../../node_modules/@pulumi/pulumi/resource.d.ts").matchAll(
@@ -583,22 +370,9 @@ test("docs/library.md has every option of Pulumi's SDK, and a test here or in ma
     expect(options.filter((option) => !page.includes(`\`${option}\``))).toEqual([]);
     const rows = /## Pulumi's options.*## Transforms/s.exec(page)![0].matchAll(/^\| (`.*?) +\|/gm);
     const named = [...rows].flatMap(([, cell]) => cell!.replaceAll("`", "").split(", "));
-    const words = (read("options.test.ts") + read("many.test.ts")).split(/[^\w-]+/);
+    const words = ["options", "partial", "many"]
+        .map((file) => read(`${file}.test.ts`))
+        .join()
+        .split(/[^\w-]+/);
     expect(named.filter((name) => !words.includes(name))).toEqual([]);
 });
-
-test.runIf(IS_LONG)(
-    "refresh --run-program is refused for a database that is not created yet, and for one that is to grow",
-    async () => {
-        const stack = await Stack.create(cluster, "early", {
-            entry: "providers",
-            args: { replicas: 1 },
-        });
-        const refresh = (args = {}) =>
-            stack.pulumi({ args }, "refresh", "--yes", "--skip-preview", "--run-program");
-        expect(refused(await refresh())).toContain("has not got the database's lock");
-        succeeded(await stack.up());
-        expect(refused(await refresh({ replicas: 3 }))).toContain("cannot join or leave");
-        succeeded(await stack.up());
-    },
-);

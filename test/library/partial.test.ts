@@ -1,5 +1,7 @@
 // Updates that leave resources out, and that lead to another database's place. The kubelets are an imitation (kubelets.ts).
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, Stack, succeeded } from "./stack.js";
 
@@ -11,14 +13,18 @@ describe("a database of one member", () => {
     const without = (kind: string, name = "**") => ["--exclude", `**:${kind}::${name}`];
     let cluster: ScriptedCluster;
     let stack: Stack;
+    /** The message of an update that must be refused. */
+    const refusalOf = async (args: object, flags: string[]) =>
+        refused(await stack.up({ args }, ...flags));
     beforeAll(async () => {
         cluster = await ScriptedCluster.start();
-        stack = await Stack.create(cluster, "part", base);
+        const args = { ...base.args, credentials: { rotate: 1 }, storage: { onDelete: "delete" } };
+        stack = await Stack.create(cluster, "part", { ...base, args });
     });
     afterAll(() => cluster.stop());
 
     test("is not complete without its membership job", async () => {
-        const text = refused(await stack.up({}, ...without("Job", "database-membership")));
+        const text = await refusalOf({}, without("Job", "database-membership"));
         expect(text).toContain("leaves database-membership out");
         expect(await cluster.names("configmaps", "part")).not.toContain("part-reached");
     });
@@ -30,78 +36,83 @@ describe("a database of one member", () => {
         succeeded(await stack.up());
     });
 
-    test("continues a failed update with the same entry in allowChanges", async () => {
+    test("has its change rules without the component, also after a failed update, which continues with the same allowChanges", async () => {
         const args = { allowChanges: ["majorityLeaves:part-b-0"], membershipTimeout: 700 };
         cluster.failing.add("part/membership");
-        refused(await stack.up({ args }));
+        await refusalOf(args, []);
         cluster.failing.clear();
+        expect(await refusalOf({ namespace: "moved" }, without("DatabaseCluster"))).toContain(
+            "cannot change. Set them back",
+        );
         succeeded(await stack.up({ args }));
     });
 
-    test("is not restarted with its old settings", async () => {
-        const args = { settings: { max_connections: "77" } };
-        const flags = without("ConfigMap", "database-configuration-*");
-        expect(refused(await stack.up({ args }, ...flags))).toMatch(
+    test.each([
+        [
+            "is not restarted with its old settings",
+            { settings: { max_connections: "77" } },
+            without("ConfigMap", "database-configuration-*"),
             /leaves database-configuration-\w+ out/,
-        );
+        ],
+        [
+            "is not complete without a changed member",
+            { resources: { memory: "2Gi" } },
+            without("StatefulSet"),
+            /leaves part-a-0 out, so it is not complete/,
+        ],
+        [
+            "gets no member without the membership job",
+            { replicas: 3 },
+            without("Job", "database-membership"),
+            /part-b-0, part-c-0 cannot join or leave/,
+        ],
+    ])("%s", async (_, args, flags, message) => {
+        expect(await refusalOf(args, flags)).toMatch(message);
+        expect(await cluster.list("statefulsets", "part")).toMatchObject([
+            { metadata: { generation: 1 } },
+        ]);
     });
 
     test("does not count a job of a rotation by its success in the previous one", async () => {
-        const args = { ...base.args, addons: ["kine"], credentials: { rotate: 1 } };
-        const rotated = await Stack.create(cluster, "rotated", { ...base, args, transform: {} });
-        succeeded(await rotated.up());
-        const next = { args: { credentials: { rotate: 2 } } };
-        for (const job of ["database-rotation", "database-kine"])
-            expect(refused(await rotated.up(next, ...without("Job", `${job}*`)))).toContain(
-                `leaves ${job}`,
-            );
-        succeeded(await rotated.up(next));
+        const args = { ...stack.base.args, credentials: { rotate: 2 } };
+        stack.base = { ...base, args };
+        expect(await refusalOf({}, without("Job", "database-rotation*"))).toContain(
+            "leaves database-rotation",
+        );
+        succeeded(await stack.up());
     });
 
-    test("does not move to the kept data of another stack", async () => {
-        const other = await Stack.create(cluster, "kept", base);
-        succeeded(await other.up());
-        succeeded(await other.destroy());
-        const args = { name: "kept", adopt: true };
-        expect(refused(await stack.preview({ args }))).toContain('name "part" -> "kept"');
+    test("cannot report onDelete keep without its namespace", async () => {
+        const args = { storage: { onDelete: "keep" } };
+        const text = refused(
+            await stack.preview({ args }, ...without("Namespace", "database-namespace")),
+        );
+        expect(text).toContain(
+            "leaves database-namespace out, so pulumi destroy would still delete data",
+        );
     });
 
-    test("is not downgraded after an upgrade that neither specification has", async () => {
-        const flags = [...without("DatabaseCluster"), ...without("ConfigMap", "database-reached")];
-        succeeded(await stack.up({ args: { version: "9.7.1" } }, ...flags));
-        expect(refused(await stack.preview())).toContain('version "9.7.1" -> "8.4.5"');
-    });
-
-    test("keeps the namespace of its program when that is handed over as the refusal says", async () => {
+    test("keeps the namespace of its program when that is handed over as the refusal says, and gets no kept data of it", async () => {
         const args = { ...base.args, namespace: "team", createNamespace: false };
         const tenant = await Stack.create(cluster, "tenant", {
             entry: "providers",
             args,
-            ownNamespace: true,
+            ownNamespace: "retained",
         });
         succeeded(await tenant.up());
-        for (const change of [
-            { ownNamespace: "read" },
-            { ownNamespace: false, newKubernetes: true },
-        ] as const)
-            expect(refused(await tenant.preview(change))).toContain(
-                "give that resource retainOnDelete",
-            );
-        refused(await tenant.up({ ownNamespace: "renamed" }));
-        const [, second] = /resource (\S+::renamed) leaves/.exec(refused(await tenant.up()))!;
-        await tenant.shell(`pulumi state delete '${second!}'`);
-        succeeded(await tenant.up({ ownNamespace: "retained" }));
         const allowed = {
             ownNamespace: "read",
             args: { allowChanges: ["namespace:team"] },
         } as const;
-        const withoutDeletion = without("Namespace", "team");
-        succeeded(await tenant.up(allowed, ...withoutDeletion));
-        expect(refused(await tenant.preview({ ownNamespace: "read" }))).toContain(
-            "leaves the database's dependsOn",
+        succeeded(await tenant.up(allowed, ...without("Namespace", "team")));
+        expect(refused(await tenant.preview({ ownNamespace: "read" }))).toMatch(
+            /leaves the database's dependsOn.*give that resource retainOnDelete/,
         );
         expect(succeeded(await tenant.up(allowed))).toContain("must be marked [retain]");
+        succeeded(await tenant.destroy());
         expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["tenant-a-0"]);
+        const moved = { ...args, name: "tenant", adopt: true };
+        expect(refused(await stack.preview({ args: moved }))).toContain('name "part" -> "tenant"');
     });
 
     test("does not start without the data of its origin", async () => {
@@ -117,5 +128,34 @@ describe("a database of one member", () => {
         const text = refused(await restored.up({ args }, ...without("Job", "database-origin")));
         expect(text).toContain("leaves database-origin out");
         expect(await cluster.names("statefulsets", "restored")).toEqual([]);
+    });
+
+    test("is not downgraded after an upgrade that neither specification has", async () => {
+        const flags = [...without("DatabaseCluster"), ...without("ConfigMap", "database-reached")];
+        succeeded(await stack.up({ args: { version: "9.7.1" } }, ...flags));
+        expect(refused(await stack.preview())).toContain('version "9.7.1" -> "8.4.5"');
+        stack.base = { ...base, args: { ...stack.base.args, version: "9.7.1" } };
+    });
+
+    test("is destroyed in its own Kubernetes cluster, after a refused kubeconfig, a rename and kubectl config use-context", async () => {
+        const other = await ScriptedCluster.start();
+        onTestFinished(() => other.stop());
+        await other.create("namespaces", { metadata: { name: "part" } });
+        succeeded(await stack.pulumi({}, "stack", "rename", "renamed"));
+        const { kubeconfig } = other.plane;
+        const args = { allowChanges: ["kubernetes:earlier"] };
+        expect(refused(await stack.up({ kubeconfig, args }))).toContain(
+            "another Kubernetes cluster",
+        );
+        // Of several files, the first has the current context.
+        const file = join(stack.folder, "production");
+        writeFileSync(file, kubeconfig.replaceAll('"test"', '"production"'));
+        const environment = { KUBECONFIG: `${file}:${stack.environment["KUBECONFIG"]!}` };
+        stack.base = { ...stack.base, environment };
+        for (const flags of [["--refresh"], without("DatabaseCluster")])
+            expect(await refusalOf({}, flags)).toContain("another Kubernetes cluster");
+        succeeded(await stack.destroy());
+        expect(await other.names("namespaces")).toContain("part");
+        expect(await cluster.names("namespaces")).not.toContain("part");
     });
 });

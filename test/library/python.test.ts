@@ -38,14 +38,6 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
         });
     const example = (...args: string[]) => run(join(EXAMPLE, "__main__.py"), args);
 
-    /** The update must be refused, and must leave every object as it is. */
-    async function refusalOf(...args: string[]): Promise<string> {
-        const objects = await cluster.objectsOf("orders");
-        const text = refused(await example(...args));
-        expect(await cluster.objectsOf("orders")).toEqual(objects);
-        return text;
-    }
-
     beforeAll(async () => {
         cluster = await ScriptedCluster.start();
         const cwd = mkdtempSync(join(inject("installation"), "python-"));
@@ -110,25 +102,14 @@ describe("a program in Python", unless(lackOf("python3", Boolean(python))), () =
         expect(await pulumi("stack", "export")).not.toContain(password);
     });
 
-    test("a second stack on the same database is refused", async () => {
-        expect(await refusalOf("second", "preview")).toContain("runs already, of stack shop/dev");
-    });
-
     test("a restart while a member is down is refused", async () => {
         await cluster.setDown("orders", "orders-a-0", true);
         await pulumi("config", "set", "--stack", "dev", "memory", "2Gi");
         // An update would wait two minutes for the member.
-        const text = await refusalOf("dev", "preview");
+        const text = refused(await example("dev", "preview"));
         await pulumi("config", "rm", "--stack", "dev", "memory");
         await cluster.setDown("orders", "orders-a-0", false);
         expect(text).toContain("orders-a-0 is down, and the restart of");
-    });
-
-    test("a refresh does not restore old passwords after their Secret was deleted", async () => {
-        await cluster.delete("secrets", "orders", "orders-credentials");
-        expect(await refusalOf("dev", "up", "--refresh")).toContain(
-            "Secret orders-credentials is gone",
-        );
     });
 
     test("a kubeconfig that would have no effect is refused", async () => {

@@ -11,12 +11,10 @@ import { binary } from "../../sandbox/tools.js";
 import { IS_LONG } from "../harness/depth.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
 
-/** The ways to a database: Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */
-export const ENTRIES = ["program", "existingPlatform", "providers", "inline"] as const;
-
 /** What a program contains (fixtures/program.js). Quorum's own program takes only `args` and `kubeconfig`. */
 export interface Scenario {
-    readonly entry: (typeof ENTRIES)[number];
+    /** Quorum's program; the component with `existingPlatform`, or with `opts.providers`; an inline program. */
+    readonly entry: "program" | "existingPlatform" | "providers" | "inline";
     readonly args?: object;
     readonly kubeconfig?: string;
     /** The name of the component, and how many there are. */
@@ -49,7 +47,7 @@ export interface Scenario {
     /** Whether there is a second component of the same name, below another parent. */
     readonly twin?: boolean;
     /** Whether the program creates the namespace and a StorageClass. With `read`, it only reads the namespace. */
-    readonly ownNamespace?: boolean | "read" | "retained" | "renamed";
+    readonly ownNamespace?: boolean | "read" | "retained";
     /** Whether the kubeconfig of the program's own provider is an output. */
     readonly newKubernetes?: boolean;
     /** A secret annotation. */
