@@ -10,7 +10,7 @@ import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
-import { isProtected, knowsHooks, unknownText, valueIfKnown } from "./running/update";
+import { isProtected, unknownText, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
 import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
 import { applicationLogin, bindingAfter, bindingOf, registerBinding } from "./objects/binding";
@@ -38,7 +38,7 @@ import { readmeOf } from "./objects/readme";
 import { registerReached } from "./objects/record";
 import { type Place, placeOf } from "./objects/remote";
 import { registerRotation } from "./objects/rotation";
-import { tellStrays } from "./objects/strays";
+import { lookForStrays } from "./objects/strays";
 import { registerUsers } from "./objects/users";
 import { adoptingProviderOf } from "./objects/platform";
 import { openStorage } from "./storage";
@@ -82,7 +82,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         connection,
         isProtected: isProtected(parent),
     });
-    const hasPast = running !== undefined && knowsHooks() && (!guard.isCreation || spec.adopt);
+    const hasPast = request.hasLooked && (!guard.isCreation || spec.adopt);
     const leftovers = hasPast
         ? new Leftovers({
               ...{ cluster, kubernetes, guard, state: request.state },
@@ -90,6 +90,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
               id: await valueIfKnown(holder.id),
           })
         : undefined;
+    const tellStrays = hasPast ? lookForStrays(spec, request) : undefined;
     const circumstances = { ...request, guard, leftovers };
     const register = <T>(work: () => T) => children.register(cluster, circumstances, work);
     const locked = register(() => inNamespace(cluster, holder));
@@ -119,7 +120,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
             await checkStoredPods(cluster, outputs.members, request);
         }
         await children.retention.check(spec.name);
-        if (hasPast) await tellStrays(spec, request, children.names);
+        await tellStrays?.(children.names);
     };
     return {
         ...outputs,

@@ -105,6 +105,7 @@ export async function requestOf(asked: Asked) {
         ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
         namespaces,
         state,
+        hasLooked: running !== undefined && settings !== undefined,
         isLater: inspection.isLater,
         // Whoever creates a Kubernetes cluster may also create policies in it.
         hasAdmissionPolicy: running

@@ -146,7 +146,17 @@ describe("the component in an inline program", () => {
         // The kubelets start no Deployment.
         await stack.killed({ args }, has("deployments", "shop-pooler"));
 
+        const namesake = {
+            name: "namesake",
+            labels: { ...labels, "quorum.dev/namespace": "other" },
+        };
+        await cluster.create(
+            "secrets?fieldManager=pulumi-kubernetes",
+            { metadata: namesake },
+            "shop",
+        );
         const text = succeeded(await stack.up({ args: { replicas: 3 } }));
+        expect(text).not.toContain("namesake");
         await stack.shell(/kubectl --namespace shop delete .*/.exec(text)![0]);
         expect(await cluster.names("deployments", "shop")).toEqual([]);
         expect(await cluster.names("statefulsets", "shop")).toHaveLength(3);
