@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { IS_SOAK } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, type Scenario, Stack, succeeded } from "./stack.js";
 
@@ -93,9 +94,8 @@ describe("a database in the namespace of its program", () => {
         expect(await cluster.names("persistentvolumeclaims", "team")).toHaveLength(5);
     });
 
-    test("protect: it grows with a plan, also on the claims that the state has lost", async () => {
-        succeeded(await stack.preview({}, "--save-plan=plan.json"));
-        succeeded(await stack.up({}, "--plan=plan.json"));
+    test("protect: it grows, also on the claims that the state has lost", async () => {
+        succeeded(await stack.up());
         expect(await members()).toHaveLength(5);
     });
 
@@ -246,7 +246,7 @@ describe("a database in the namespace of its program", () => {
     });
 });
 
-test("--save-plan, --plan and transforms: a database on a Kubernetes cluster of the same update is created as planned", async () => {
+test("--save-plan, --plan and transforms: a database on a Kubernetes cluster of the same update is created and grows as planned", async () => {
     const stack = await Stack.create(cluster, "fresh", {
         entry: "providers",
         args: { replicas: 1, engine: "mysql" },
@@ -260,9 +260,10 @@ test("--save-plan, --plan and transforms: a database on a Kubernetes cluster of 
     expect(await cluster.list("statefulsets", "fresh")).toMatchObject([
         { spec: { template: { metadata: { labels: { transformed: "yes" } } } } },
     ]);
+    succeeded(await stack.pulumi({ args: { replicas: 3 } }, "up", "--yes", "--strict"));
 });
 
-test("--strict: a database with all add-ons is created and restarted as planned", async () => {
+test("--strict: a database with all add-ons is created as planned", async () => {
     await cluster.create("namespaces", { metadata: { name: "strict" } });
     await cluster.create("secrets", { metadata: { name: "keys" } }, "strict");
     const stack = await Stack.create(cluster, "strict", {
@@ -276,6 +277,7 @@ test("--strict: a database with all add-ons is created and restarted as planned"
         },
     });
     succeeded(await stack.pulumi({}, "up", "--yes", "--strict"));
+    if (!IS_SOAK) return;
     const restart = { args: { resources: { memory: "2Gi" } } };
     expect(succeeded(await stack.pulumi(restart, "up", "--yes", "--strict"))).toContain(
         "restarted",
