@@ -215,6 +215,13 @@ export class Receiver {
             return;
         }
         await this.findEnd();
+        // Of two pieces with one number, a base backup relies on the one in the index. The other one may reach further.
+        const { logIndex } = this.survey!.evidence;
+        const [piece, end] = [logIndex?.ends.at(-1), this.head?.piece];
+        if (piece && piece.chain === end?.chain && piece.number === end.number) {
+            this.head = { piece, position: logIndex!.position };
+            this.ends = logIndex!.ends;
+        }
         throw new Error("another receiver also writes to the archive");
     }
 
