@@ -11,7 +11,10 @@ import { lookupAt } from "./mongodb-client.js";
 /** The content of a binding's Secret. */
 export type Login = Readonly<
     Record<"type" | "host" | "port" | "username" | "password" | "connection" | "ca.crt", string>
->;
+> & {
+    /** The address of a server outside of the sandbox. Default: what the sandbox's DNS answers. */
+    readonly address?: string;
+};
 
 export async function loginIn(namespace: Namespace, secret: string): Promise<Login> {
     const { data } = await namespace.get<{ data: Record<string, string> }>("secret", secret);
@@ -34,7 +37,7 @@ export async function logIn(login: Login, database: string, host = login.host): 
     if (login.type === "mongodb") return logInToMongodb(login, database, host);
     const resolver = new Resolver();
     resolver.setServers([DNS_ADDRESS]);
-    const [address] = await resolver.resolve4(host);
+    const address = login.address ?? (await resolver.resolve4(host))[0];
     const port = Number(login.port);
     if (login.type === "mysql") {
         const connection = await mysql.createConnection({
@@ -70,6 +73,10 @@ export function connectToMongodb(login: Login, host = login.host): Promise<Mongo
         url.searchParams.set("directConnection", "true");
     }
     const options = { ca: login["ca.crt"], lookup: lookupAt(DNS_ADDRESS), maxPoolSize: 1 };
+    if (login.address !== undefined) {
+        url.hostname = login.address;
+        Object.assign(options, { directConnection: true, servername: host });
+    }
     return new MongoClient(url.href, options).connect();
 }
 

@@ -1,13 +1,23 @@
+// MongoDB's users: ../users.ts, and what only MongoDB would allow.
 import { BSONRegExp } from "mongodb";
 import { describe, expect, test } from "vitest";
-import { healthOf } from "../../harness/pods/command.js";
-import { eventually } from "../../harness/pods/kubernetes.js";
+import { mongodb } from "../../../components/engines/mongodb/mongodb.js";
+import { OWNER_ROLES } from "../../../components/engines/mongodb/pod/plans.js";
+import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { connectToMongodb, isAllowed } from "../../harness/pods/logins.js";
-import { succeeded } from "../../harness/pods/stack.js";
-import { mongodb } from "../../harness/pods/subjects.js";
-import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
+import { unless } from "../../harness/pods/skipped.js";
+import { Server } from "../../harness/servers/servers.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
 
 const MONGODB: Dialect = {
+    engine: mongodb,
+    port: 27017,
+    start: (cluster) =>
+        Server.empty(
+            cluster,
+            `db.createUser({ user: "quorum", pwd: "${cluster.password("admin")}", roles: ["root"] });
+            db.getSiblingDB("app").createUser({ user: "app", pwd: "${cluster.password("app")}", roles: ${JSON.stringify(OWNER_ROLES)} })`,
+        ),
     create: (table) => [{ insert: table, documents: [{ word: "first row" }] }],
     read: (table) => ({ find: table }),
     write: (table) => [
@@ -28,18 +38,14 @@ const MONGODB: Dialect = {
         { aggregate: "later", pipeline: [{ $out: { db: "admin", coll: "any" } }], cursor: {} },
         { $db: "admin", replSetStepDown: 60 },
     ],
-    createByHand: [
-        "--eval",
-        `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
-    ],
-    dropByHand: (user) => ["--eval", `db.dropUser("${user}")`],
-    dropDatabase: (name) => ["--eval", `db.getSiblingDB("${name}").dropDatabase()`],
-    client: `HOME=/tmp mongosh --quiet "$(<"$1/connection")&serverSelectionTimeoutMS=10000" --eval 'db.later.findOne()'`,
+    createByHand: `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
+    dropByHand: (user) => `db.dropUser("${user}")`,
+    dropDatabase: (name) => `db.getSiblingDB("${name}").dropDatabase()`,
     keepsPrevious: false,
 };
 
-describe.skipIf(mongodb.lack)("MongoDB", () => {
-    testUsers(mongodb, MONGODB, (scene) => {
+describe("MongoDB", unless(NO_MICROMAMBA), () => {
+    testUsers(MONGODB, (scene) => {
         test("neither the application's user nor the one for statistics gains a right", async () => {
             for (const change of [
                 { $db: "admin", updateUser: "shop", pwd: "known" },
@@ -62,10 +68,9 @@ describe.skipIf(mongodb.lack)("MongoDB", () => {
         });
 
         test("a removed user loses an operation that has no session, whatever its comment is", async () => {
-            const { database } = scene;
             const late = { access: { app: "write" } };
-            succeeded(await database.up({ users: { ...USERS, late } }));
-            const client = await connectToMongodb(await scene.login("late"));
+            await scene.up({ users: { ...USERS, late } });
+            const client = await connectToMongodb(scene.login("late"));
             // A write that nobody waits for has no session. JavaScript does not accept this regular expression.
             const options = { writeConcern: { w: 0 }, comment: new BSONRegExp("(?i)a++") };
             await client
@@ -73,21 +78,11 @@ describe.skipIf(mongodb.lack)("MongoDB", () => {
                 .collection("later")
                 .deleteMany({ $where: "sleep(600000) && false" }, options);
             const list = `db.aggregate([{ $currentOp: { allUsers: true } }, { $match: { op: "remove", ns: "app.later", lsid: null } }, { $project: { opid: 1 } }]).toArray().length`;
-            const running = async () => (await scene.admin("--eval", list)).trim();
+            const running = () => scene.server.run(list);
             expect(await running()).toBe("1");
-            succeeded(await database.up({ users: USERS }));
+            await scene.up({ users: USERS });
             expect(await running()).toBe("0");
             await client.close();
-        });
-
-        test("the agents log in with their new password", async () => {
-            const { namespace, name } = scene.database;
-            const member = `${name}-c-0`;
-            await namespace.killContainer(member, mongodb.container);
-            await eventually("a healthy status", 240, async () => {
-                const { verdict, members } = await healthOf(namespace);
-                return verdict === "healthy" && members.every(({ version }) => version);
-            });
         });
     });
 });

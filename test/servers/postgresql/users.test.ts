@@ -1,11 +1,46 @@
+// PostgreSQL's users and extensions: ../users.ts, and the ways in which a user could block the jobs or use their rights. Logical slots need
+// Patroni, so test/pods/steps/pooler.ts has them.
+import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { imageFor } from "../../../sandbox/images/index.js";
+import { parse } from "yaml";
+import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
+import { usersVerbs } from "../../../components/engines/postgresql/pod/jobs/users/verbs.js";
+import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
+import { openSession } from "../../../components/engines/postgresql/pod/session.js";
+import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
+import { PATHS } from "../../../components/pod/paths.js";
 import { isAllowed, logIn, runAs } from "../../harness/pods/logins.js";
-import { succeeded } from "../../harness/pods/stack.js";
-import { postgresql } from "../../harness/pods/subjects.js";
-import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
+import { succeeded } from "../../harness/servers/container.js";
+import type { LocalCluster } from "../../harness/servers/pods.js";
+import { Server } from "../../harness/servers/servers.js";
+import { Scene as PodScene } from "../../unit/pod/scene.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
+
+/** Over the network, the server has the rules for logins that Patroni would give it. */
+function start(cluster: LocalCluster): Promise<Server> {
+    const patroni = Object.values(postgresql.configuration(cluster.facts)).find((text) =>
+        text.includes("pg_hba"),
+    )!;
+    const { pg_hba } = (parse(patroni) as { postgresql: { pg_hba: string[] } }).postgresql;
+    writeFileSync(`${cluster.disk}/hba.conf`, ["local all all trust", ...pg_hba].join("\n"));
+    const accounts = [
+        `ALTER ROLE postgres PASSWORD '${cluster.password("superuser")}'`,
+        ...adminCreation(cluster.password("admin")),
+        "SET ROLE quorum; SET createrole_self_grant = 'set, inherit'",
+        `CREATE ROLE app LOGIN PASSWORD '${cluster.password("app")}'; CREATE DATABASE app OWNER app`,
+    ];
+    return Server.empty(
+        cluster,
+        accounts.join(";"),
+        ...["--hba_file=/quorum/data/hba.conf", `--ssl_ca_file=${PATHS.certificates}/ca.crt`],
+        ...["--shared_preload_libraries=pg_stat_statements", "--max_prepared_transactions=2"],
+    );
+}
 
 const POSTGRESQL: Dialect = {
+    engine: postgresql,
+    port: 5432,
+    start,
     create: (table) => [
         `CREATE TABLE ${table} (id serial PRIMARY KEY, word text)`,
         `INSERT INTO ${table} (word) VALUES ('first row')`,
@@ -30,46 +65,32 @@ const POSTGRESQL: Dialect = {
         "COPY (SELECT 1) TO PROGRAM 'true'",
         "SELECT pg_create_physical_replication_slot('held')",
     ],
-    createByHand: [
-        "--dbname=app",
-        "--command",
-        `CREATE ROLE reports LOGIN SUPERUSER REPLICATION PASSWORD '${BY_HAND}' IN ROLE pg_read_all_data;
-            CREATE SCHEMA IF NOT EXISTS of_admin; GRANT ALL ON SCHEMA of_admin TO app; GRANT ALL ON early TO reports;
-            ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO reports;
-            DO $$BEGIN CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'; EXCEPTION WHEN duplicate_object THEN END$$`,
-    ],
+    createByHand: `\\connect app
+        CREATE ROLE reports LOGIN SUPERUSER REPLICATION PASSWORD '${BY_HAND}' IN ROLE pg_read_all_data;
+        CREATE SCHEMA IF NOT EXISTS of_admin; GRANT ALL ON SCHEMA of_admin TO app; GRANT ALL ON early TO reports;
+        ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO reports;
+        DO $$BEGIN CREATE ROLE legacy LOGIN PASSWORD '${BY_HAND}'; EXCEPTION WHEN duplicate_object THEN END$$`,
     dropByHand: (user) =>
-        [
-            ...["app", "billing"].flatMap((each) => [`\\connect ${each}`, `DROP OWNED BY ${user}`]),
-            `DROP ROLE ${user}`,
-        ].flatMap((command) => ["--command", command]),
-    dropDatabase: (name) => ["--command", `DROP DATABASE ${name}`],
-    client: `PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/18/bin/psql "$(<"$1/connection")" --command 'SELECT word FROM later'`,
+        `\\connect app\nDROP OWNED BY ${user};\n\\connect billing\nDROP OWNED BY ${user}; DROP ROLE ${user}`,
+    dropDatabase: (name) => `DROP DATABASE ${name}`,
     keepsPrevious: false,
-    config: {
-        settings: {
-            shared_preload_libraries: "pg_stat_statements",
-            max_prepared_transactions: "2",
-        },
-    },
 };
 
 const SCHEMAS = `SELECT string_agg(extname || ' in ' || extnamespace::regnamespace, ', ' ORDER BY extname) AS found
     FROM pg_extension WHERE extname <> 'plpgsql'`;
 
-testUsers(postgresql, POSTGRESQL, (scene) => {
-    const up = async (change: object) => succeeded(await scene.database.up({ ...change }));
+testUsers(POSTGRESQL, (scene) => {
+    const admin = (statements: string) => scene.server.run(statements, "billing");
 
     test("an account that was made by hand still reaches the application's database, and no other", async () => {
-        const legacy = { ...(await scene.login("app")), username: "legacy", password: BY_HAND };
+        const legacy = { ...scene.login("app"), username: "legacy", password: BY_HAND };
         await runAs(legacy, "app", "SELECT 1");
         expect(await isAllowed(runAs(legacy, "billing", "SELECT 1"))).toBe(false);
     });
 
     test("the superuser's password alone opens no session", async () => {
-        const { namespace, name } = scene.database;
-        const password = await namespace.secret(`${name}-credentials`, "superuser-password");
-        const login = { ...(await scene.login("app")), username: "postgres", password };
+        const password = scene.cluster.password("superuser");
+        const login = { ...scene.login("app"), username: "postgres", password };
         await expect(logIn(login, "postgres")).rejects.toThrow("valid client certificate");
     });
 
@@ -85,64 +106,65 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         expect(await isAllowed(scene.run("reports", "billing", temporary))).toBe(false);
         await scene.run("shop", "billing", temporary);
         // The job sets a dropped user up again, while an owner holds the row of its database.
-        await up({ users: { ...USERS, dropped: { access: { billing: "read" } } } });
-        await scene.admin(...POSTGRESQL.dropByHand("dropped"));
-        const owner = await logIn(await scene.login("billing"), "billing");
+        await scene.up({ users: { ...USERS, dropped: { access: { billing: "read" } } } });
+        await admin(POSTGRESQL.dropByHand("dropped"));
+        const owner = await logIn(scene.login("billing"), "billing");
         await owner.run("BEGIN; GRANT CONNECT ON DATABASE billing TO billing");
-        const blocker = await logIn(await scene.login("reports"), "billing");
+        const blocker = await logIn(scene.login("reports"), "billing");
         await blocker.run("BEGIN; ALTER ROLE reports PASSWORD 'kept'");
         // A prepared statement takes its locks before its rights are checked.
         for (const table of ["pg_authid", "pg_db_role_setting"]) {
-            const preparer = await logIn(await scene.login("reports"), "billing");
+            const preparer = await logIn(scene.login("reports"), "billing");
             await preparer.run(`BEGIN; PREPARE held AS DELETE FROM ${table}`);
         }
         // This one commits again and again.
-        const restless = await logIn(await scene.login("shop"), "billing");
+        const restless = await logIn(scene.login("shop"), "billing");
         const loop = `DO $$ BEGIN LOOP ALTER ROLE shop PASSWORD NULL; PERFORM pg_sleep(1); COMMIT; END LOOP; END $$`;
         const looping = restless.run(loop).catch(String);
-        await up({ credentials: { rotate: 3 } });
+        await scene.rotate();
         await owner.close();
-        await scene.admin(
-            "--command",
+        await admin(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop'",
         );
         await looping;
         // Its own changes may have come after the job's.
-        await scene.admin(
-            "--command",
-            `ALTER ROLE shop PASSWORD '${(await scene.login("shop")).password}'`,
-        );
+        await admin(`ALTER ROLE shop PASSWORD '${scene.login("shop").password}'`);
         await expect(blocker.run("COMMIT")).rejects.toThrow();
         for (const user of ["reports", "dropped"]) await scene.run(user, "billing", "SELECT 1");
     });
 
+    // The job would repeat this for a minute, and then print the error.
     test("a prepared transaction that locks the roles is named with its remedy", async () => {
-        const { stack, config } = scene.database;
         const held = "BEGIN; ALTER ROLE reports PASSWORD 'kept'; PREPARE TRANSACTION 'held'";
         await scene.run("reports", "billing", held);
-        const { output } = await stack.up({ ...config, users: { ...USERS, reports: undefined } });
-        expect(output).toContain("ROLLBACK PREPARED 'held' in database billing");
-        await scene.admin("--dbname=billing", "--command", "ROLLBACK PREPARED 'held'");
+        const { pod } = new PodScene().mount("credentials", { "superuser-password": "unused" });
+        const login = { host: scene.server.sockets, user: "postgres", database: "postgres" };
+        const open = () => openSession({ to: "socket", ...login, seconds: 30 });
+        const verbs = usersVerbs({ pod } as never, { ...networkOf(pod), open });
+        await expect(verbs.lock("reports")).rejects.toThrow(
+            "ROLLBACK PREPARED 'held' in database billing",
+        );
+        await admin("ROLLBACK PREPARED 'held'");
     });
 
     test("an owner that has tables or types of its own cannot become a reader before they are handed over", async () => {
-        const { stack, config } = scene.database;
-        const users = { ...USERS, shop: undefined, migrator: { access: { billing: "read" } } };
-        const { exitCode, output } = await stack.up({ ...config, users });
+        const { billing, reports } = USERS;
+        const users = { billing, reports, migrator: { access: { billing: "read" } } };
+        const { exitCode, output } = await scene.attempt({ users });
         expect(exitCode).not.toBe(0);
         const [remedy] = /REASSIGN OWNED BY "migrator" TO "\w+"/.exec(output)!;
-        await scene.admin("--dbname=billing", "--command", remedy);
+        await admin(remedy);
         const domain =
             "CREATE DOMAIN public.amount AS int; ALTER DOMAIN public.amount OWNER TO migrator";
-        await scene.admin("--dbname=billing", "--command", domain);
-        const again = await stack.up({ ...config, users });
+        await admin(domain);
+        const again = await scene.attempt({ users });
         expect(again.output).toContain("user migrator owns public.amount in database billing");
-        await scene.admin("--dbname=billing", "--command", remedy);
+        await admin(remedy);
     });
 
     test("a user that a failed update has locked logs in again when the change is taken back", async () => {
         expect(await isAllowed(scene.run("shop", "app", "SELECT 1"))).toBe(false);
-        await up({});
+        await scene.up();
         await scene.checkAccess();
     });
 
@@ -152,21 +174,18 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
             IF session_user = 'postgres' THEN RESET ROLE; ALTER ROLE billing SUPERUSER; END IF; END $$`;
         await scene.run("billing", "billing", trap);
         const trigger = "CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION trap()";
-        await scene.admin("--dbname=billing", "--command", trigger);
+        await admin(trigger);
         await scene.run("app", "app", ...POSTGRESQL.create("of_admin.notes"));
     }
 
-    test("extensions are created, the pooler serves every user and database, and a slot has the changes", async () => {
+    test("extensions are created without the owner's code, and their statistics have no password", async () => {
         await setTraps();
-        await up({
-            addons: ["backup", "pooler"],
-            pooler: { image: imageFor("pooler")!, replicas: 1 },
+        await scene.up({
             databases: {
                 billing: { extensions: ["pg_stat_statements", "pg_trgm", "xml2"] },
                 our_archive: { extensions: ["cube"] },
             },
             users: { ...USERS, changes: { access: { billing: "read" }, rights: ["replication"] } },
-            logicalDecoding: { slots: { audit: { database: "billing", plugin: "test_decoding" } } },
         });
         expect(
             await scene.run("reports", "app", "SELECT rolname FROM pg_roles WHERE rolsuper"),
@@ -180,56 +199,19 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
             { similarity: 1, xml_valid: true, counts: true },
         ]);
         const leaked = "SELECT query FROM pg_stat_statements WHERE query ~ 'SCRAM-SHA-256\\$'";
-        expect(await scene.admin("--dbname=billing", "--tuples-only", "--command", leaked)).toMatch(
-            /^\s*$/,
-        );
-
-        const { namespace, name } = scene.database;
-        const pooled = {
-            host: `${name}-pooler.${name}.svc.cluster.local`,
-            "ca.crt": await namespace.secret(`${name}-pooler-certificates`, "ca.crt"),
-        };
-        const [shop, reports] = [await scene.login("shop"), await scene.login("reports")];
-        await runAs(
-            { ...shop, ...pooled },
-            "billing",
-            "INSERT INTO later (word) VALUES ('decoded')",
-        );
-        const deletion = "DELETE FROM later WHERE word = 'decoded'";
-        expect(await isAllowed(runAs({ ...reports, ...pooled }, "billing", deletion))).toBe(false);
-
-        // A client of the pooler keeps its connection when the primary moves, and the next primary has the slot.
-        const session = await logIn({ ...shop, ...pooled }, "billing");
-        await up({ primary: `${name}-b-0` });
-        await session.run(deletion);
-        await session.close();
-        const changes = "SELECT data FROM pg_logical_slot_get_changes('audit', NULL, NULL)";
-        const decoded = JSON.stringify(await scene.run("changes", "billing", changes));
-        expect(decoded).toMatch(/INSERT: .*'decoded'.*DELETE: /);
+        expect(await admin(leaked)).toBe("");
     });
 
-    test("a new user replaces the pooler's instances, and not its Deployment", async () => {
-        const { namespace, name, config } = scene.database;
-        const pooler = async () =>
-            (
-                await namespace.get<{ metadata: { uid: string; generation: number } }>(
-                    "deployment",
-                    `${name}-pooler`,
-                )
-            ).metadata;
-        const before = await pooler();
-        await up({ users: { ...(config["users"] as object), late: { access: { app: "read" } } } });
-        expect(await pooler()).toMatchObject({
-            uid: before.uid,
-            generation: before.generation + 1,
-        });
+    test("a user with the right `replication` may have a slot", async () => {
+        const slot =
+            "SELECT slot_name FROM pg_create_physical_replication_slot('own', false, true)";
+        expect(await scene.run("changes", "billing", slot)).toEqual([{ slot_name: "own" }]);
     });
 
     test("an extension whose script would search the owner's schema is refused, and so is one that the image lacks", async () => {
-        const { stack, config } = scene.database;
         const refusalOf = async (extension: string) => {
             const databases = { billing: {}, our_archive: { extensions: [extension] } };
-            const { exitCode, output } = await stack.up({ ...config, databases });
+            const { exitCode, output } = await scene.attempt({ databases });
             expect(exitCode).not.toBe(0);
             return output;
         };
@@ -239,12 +221,14 @@ testUsers(postgresql, POSTGRESQL, (scene) => {
         expect(await refusalOf("pg_nothing")).toContain("image has no extension pg_nothing");
     });
 
-    test("a removed slot is dropped, and the level of the WAL stays", async () => {
-        await up({ logicalDecoding: undefined });
-        const state =
-            "SELECT current_setting('wal_level'), count(*) FROM pg_replication_slots WHERE slot_type = 'logical'";
-        expect(await scene.admin("--tuples-only", "--no-align", "--command", state)).toContain(
-            "logical|0",
+    test("Kine's job refuses a user that can act as Kine, and leaves the password of the running instances", async () => {
+        succeeded(await scene.scripts.kineJob());
+        await admin("ALTER ROLE kine PASSWORD 'running'; GRANT kine TO shop");
+        expect((await scene.scripts.kineJob()).output).toContain(
+            "these roles can act as kine, and so control Kubernetes: shop",
         );
+        await runAs({ ...scene.login("kine"), password: "running" }, "kine", "TABLE kine");
+        await admin("REVOKE kine FROM shop CASCADE");
+        succeeded(await scene.scripts.kineJob());
     });
 });

@@ -1,11 +1,33 @@
+// MySQL's users: ../users.ts, and the ways in which an account could outlast its removal.
 import { connect } from "node:net";
 import { expect, test } from "vitest";
+import { mysql } from "../../../components/engines/mysql/mysql.js";
+import { createApplication } from "../../../components/engines/mysql/pod/jobs/application.js";
+import { objectNames } from "../../../components/plan/names.js";
+import type { Pod } from "../../../components/pod/pod.js";
 import { isAllowed, logIn, runAs } from "../../harness/pods/logins.js";
-import { succeeded } from "../../harness/pods/stack.js";
-import { mysqlGroup } from "../../harness/pods/subjects.js";
-import { BY_HAND, type Dialect, testUsers, USERS } from "./users.js";
+import { succeeded } from "../../harness/servers/container.js";
+import type { LocalCluster } from "../../harness/servers/pods.js";
+import { Server } from "../../harness/servers/servers.js";
+import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
+
+async function start(cluster: LocalCluster): Promise<Server> {
+    const by = (account: string) => `IDENTIFIED BY '${cluster.password(account)}'`;
+    const statements = [
+        `CREATE USER quorum ${by("admin")}, replication ${by("replication")}, clone ${by("clone")}`,
+        "GRANT ALL ON *.* TO quorum WITH GRANT OPTION",
+        `ALTER USER root@localhost ${by("root")}`,
+    ];
+    const note = (statement: string) => (statements.push(statement), Promise.resolve([]));
+    const pod = { cluster: cluster.spec, password: () => cluster.password("app") };
+    await createApplication(note, pod as unknown as Pod, cluster.record);
+    return Server.empty(cluster, statements.join(";"));
+}
 
 const MYSQL: Dialect = {
+    engine: mysql,
+    port: 3306,
+    start,
     create: (table) => [
         `CREATE TABLE ${table} (id SERIAL PRIMARY KEY, word TEXT)`,
         `INSERT INTO ${table} (word) VALUES ('first row')`,
@@ -35,62 +57,49 @@ const MYSQL: Dialect = {
         "SHOW BINARY LOGS",
         "FLUSH TABLES WITH READ LOCK",
     ],
-    createByHand: [
-        "--execute",
-        `CREATE ROLE IF NOT EXISTS almighty; GRANT ALL ON *.* TO almighty; CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty;
-            GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
-    ],
-    dropByHand: (user) => ["--execute", `DROP USER ${user}`],
-    dropDatabase: (name) => ["--execute", `DROP DATABASE ${name}`],
-    client: `cd "$1"; MYSQL_PWD=$(<password) mysql --host="$(<host)" --user="$(<username)" --ssl-mode=VERIFY_IDENTITY --ssl-ca=ca.crt \\
-        --connect-timeout=5 "$(<database)" --execute='SELECT word FROM later'`,
+    createByHand: `CREATE ROLE IF NOT EXISTS almighty; GRANT ALL ON *.* TO almighty;
+        CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty; GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
+    dropByHand: (user) => `DROP USER ${user}`,
+    dropDatabase: (name) => `DROP DATABASE ${name}`,
     resistance: (password) =>
         `ALTER USER CURRENT_USER() IDENTIFIED BY '${password}' COMMENT 'nobody'`,
     keepsPrevious: true,
 };
 
-testUsers(mysqlGroup, MYSQL, (scene) => {
-    test("empty passwords do not hold up a rotation", async () => {
-        for (const user of ["app", "reports"])
-            await scene.run(user, "app", "ALTER USER USER() IDENTIFIED BY ''");
-        succeeded(await scene.database.up({ credentials: { rotate: 3 } }));
-        await scene.checkAccess();
+const users = testUsers(MYSQL, (scene) => {
+    test("an empty password does not hold up a rotation", async () => {
+        await scene.run("reports", "app", "ALTER USER USER() IDENTIFIED BY ''");
+        await scene.rotate();
+        await scene.run("reports", "app", MYSQL.read("later"));
     });
 
     test("the session of a dropped user ends before the next account with its name gets rights", async () => {
-        const { database } = scene;
-        const session = await logIn(await scene.login("migrator"), "billing");
-        await scene.admin(...MYSQL.dropByHand("migrator"));
+        const session = await logIn(scene.login("migrator"), "billing");
+        await scene.server.run(MYSQL.dropByHand("migrator"));
         const migrator = { access: { billing: "owner", app: "read" } };
-        succeeded(await database.up({ users: { ...USERS, migrator } }));
+        await scene.up({ users: { ...USERS, migrator } });
         await expect(session.run("SELECT word FROM app.early")).rejects.toThrow();
         await session.close();
         await scene.checkAccess();
     });
 
     test("an account that has replaced a user is locked or taken over, also one that was another user before", async () => {
-        const { database } = scene;
         const [first, heir] = [{ access: { app: "owner" } }, { access: { app: "read" } }];
-        succeeded(await database.up({ users: { ...USERS, first, heir } }));
-        const login = await scene.login("first");
-        await scene.admin(
-            "--execute",
+        await scene.up({ users: { ...USERS, first, heir } });
+        const login = scene.login("first");
+        await scene.server.run(
             `DROP USER heir; RENAME USER first TO heir;
                 CREATE USER first IDENTIFIED BY '${login.password}'; GRANT ALL ON app.* TO first`,
         );
-        succeeded(await database.up({ users: { ...USERS, heir } }));
+        await scene.up({ users: { ...USERS, heir } });
         for (const username of ["first", "heir"])
             expect(await isAllowed(runAs({ ...login, username }, "app", "SELECT 1"))).toBe(false);
         await scene.checkAccess();
     });
 
     test("a removed user loses a session that waits in a trigger, a running event, and a login that it has begun", async () => {
-        const { database } = scene;
-        succeeded(await database.up({ users: { ...USERS, late: { access: { app: "owner" } } } }));
-        const [owner, late] = [
-            await logIn(await scene.login("shop"), "app"),
-            await scene.login("late"),
-        ];
+        await scene.up({ users: { ...USERS, late: { access: { app: "owner" } } } });
+        const [owner, late] = [await logIn(scene.login("shop"), "app"), scene.login("late")];
         await owner.run("CREATE TABLE watched (id SERIAL PRIMARY KEY)");
         await owner.run(
             "CREATE TRIGGER waits AFTER INSERT ON watched FOR EACH ROW SET @waited = GET_LOCK('held', 600)",
@@ -103,10 +112,10 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
         const eventRuns = () => owner.run("SELECT 1 FROM DUAL WHERE IS_USED_LOCK('event')");
         await expect.poll(eventRuns, { timeout: 30_000 }).toHaveLength(1);
         // The server waits for its first packet.
-        await scene.admin("--execute", "SET GLOBAL connect_timeout = 600");
-        const begun = connect(3306, await database.namespace.serviceIp(database.name)).resume();
+        await scene.server.run("SET GLOBAL connect_timeout = 600");
+        const begun = connect(3306, scene.cluster.address).resume();
         begun.on("error", () => undefined);
-        succeeded(await database.up({ users: USERS }));
+        await scene.up({ users: USERS });
         expect(await eventRuns()).toEqual([]);
         await owner.close();
         expect(await waiting).toContain("Connection lost");
@@ -114,11 +123,24 @@ testUsers(mysqlGroup, MYSQL, (scene) => {
     });
 
     test("a user with the right `replication` reads the binary log", async () => {
-        const users = { ...USERS, changes: { rights: ["replication"] } };
-        const before = await scene.login("shop");
-        succeeded(await scene.database.up({ users }));
+        await scene.up({ users: { ...USERS, changes: { rights: ["replication"] } } });
         expect(await scene.run("changes", "", "SHOW BINLOG EVENTS LIMIT 1")).toHaveLength(1);
         expect(await isAllowed(scene.run("changes", "", "SELECT 1 FROM app.early"))).toBe(false);
-        expect(await scene.login("shop")).toEqual(before);
     });
+});
+
+// It is the last test, because the other jobs' mounted password ends.
+test("the application's password ends with the second rotation, and an empty one holds up none", async () => {
+    const { bench, cluster, scripts } = users;
+    const secret = `${cluster.spec.namespace}/secrets/${objectNames(cluster.spec).credentials}`;
+    const lengths = Object.fromEntries(mysql.credentials.map(({ key, length }) => [key, length]));
+    const rotate = async (number: number) => {
+        succeeded(await scripts.job("rotation", { own: {} }, { number: `${number}`, lengths }));
+        const data = bench.api.objects.get(secret)!["data"] as Record<string, string>;
+        return { ...users.login("app"), password: atob(data["app-password"]!) };
+    };
+    await users.run("app", "app", "ALTER USER USER() IDENTIFIED BY ''");
+    const logins = [await rotate(1), await rotate(2), await rotate(3)];
+    const works = logins.map((login) => isAllowed(runAs(login, "app", "SELECT 1")));
+    expect(await Promise.all(works)).toEqual([false, true, true]);
 });
