@@ -1,4 +1,4 @@
-// Users in the whole program, on a fake engine: the order of the steps, the Secrets, and what is secret. test/pods/engines/users.ts has real pods.
+// Users in the whole program, on a fake engine: the order of the steps, the Secrets, and what is secret. test/pods/steps/users.ts has real pods.
 import { beforeAll, expect, test } from "vitest";
 import { at } from "../../components/specification/input.js";
 import {

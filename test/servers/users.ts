@@ -57,6 +57,7 @@ export const USERS = {
 };
 
 interface Config {
+    readonly settings?: object;
     readonly databases?: object | undefined;
     readonly users?: Users | undefined;
 }

@@ -21,7 +21,8 @@ async function start(cluster: LocalCluster): Promise<Server> {
     const note = (statement: string) => (statements.push(statement), Promise.resolve([]));
     const pod = { cluster: cluster.spec, password: () => cluster.password("app") };
     await createApplication(note, pod as unknown as Pod, cluster.record);
-    return Server.empty(cluster, statements.join(";"));
+    const options = ["--plugin-load-add=mysql_clone.so", "--log-bin-trust-function-creators"];
+    return Server.empty(cluster, statements.join(";"), ...options);
 }
 
 const MYSQL: Dialect = {
@@ -134,10 +135,12 @@ test("the application's password ends with the second rotation, and an empty one
     const { bench, cluster, scripts } = users;
     const secret = `${cluster.spec.namespace}/secrets/${objectNames(cluster.spec).credentials}`;
     const lengths = Object.fromEntries(mysql.credentials.map(({ key, length }) => [key, length]));
+    // A cluster's Secret also has the passwords that the servers know.
+    const dataOf = () => bench.api.objects.get(secret)!["data"] as Record<string, string>;
+    for (const key of Object.keys(lengths)) dataOf()[`servers.${key}`] = dataOf()[key]!;
     const rotate = async (number: number) => {
         succeeded(await scripts.job("rotation", { own: {} }, { number: `${number}`, lengths }));
-        const data = bench.api.objects.get(secret)!["data"] as Record<string, string>;
-        return { ...users.login("app"), password: atob(data["app-password"]!) };
+        return { ...users.login("app"), password: atob(dataOf()["app-password"]!) };
     };
     await users.run("app", "app", "ALTER USER USER() IDENTIFIED BY ''");
     const logins = [await rotate(1), await rotate(2), await rotate(3)];

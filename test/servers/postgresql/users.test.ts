@@ -1,7 +1,7 @@
 // PostgreSQL's users and extensions: ../users.ts, and the ways in which a user could block the jobs or use their rights. Logical slots need
 // Patroni, so test/pods/steps/pooler.ts has them.
 import { writeFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { usersVerbs } from "../../../components/engines/postgresql/pod/jobs/users/verbs.js";
@@ -24,6 +24,8 @@ function start(cluster: LocalCluster): Promise<Server> {
     const { pg_hba } = (parse(patroni) as { postgresql: { pg_hba: string[] } }).postgresql;
     writeFileSync(`${cluster.disk}/hba.conf`, ["local all all trust", ...pg_hba].join("\n"));
     const accounts = [
+        // A member creates these before it gets any settings, so its statistics do not have them.
+        "SET pg_stat_statements.track_utility = off",
         `ALTER ROLE postgres PASSWORD '${cluster.password("superuser")}'`,
         ...adminCreation(cluster.password("admin")),
         "SET ROLE quorum; SET createrole_self_grant = 'set, inherit'",
@@ -137,14 +139,17 @@ testUsers(POSTGRESQL, (scene) => {
     test("a prepared transaction that locks the roles is named with its remedy", async () => {
         const held = "BEGIN; ALTER ROLE reports PASSWORD 'kept'; PREPARE TRANSACTION 'held'";
         await scene.run("reports", "billing", held);
-        const { pod } = new PodScene().mount("credentials", { "superuser-password": "unused" });
+        onTestFinished(async () => void (await admin("ROLLBACK PREPARED 'held'")));
+        // The socket needs none of these files.
+        const { pod } = new PodScene()
+            .mount("credentials", { "superuser-password": "unused" })
+            .mount("certificates", { "ca.crt": "", "node.crt": "", "node.key": "" });
         const login = { host: scene.server.sockets, user: "postgres", database: "postgres" };
         const open = () => openSession({ to: "socket", ...login, seconds: 30 });
         const verbs = usersVerbs({ pod } as never, { ...networkOf(pod), open });
         await expect(verbs.lock("reports")).rejects.toThrow(
             "ROLLBACK PREPARED 'held' in database billing",
         );
-        await admin("ROLLBACK PREPARED 'held'");
     });
 
     test("an owner that has tables or types of its own cannot become a reader before they are handed over", async () => {
@@ -181,6 +186,7 @@ testUsers(POSTGRESQL, (scene) => {
     test("extensions are created without the owner's code, and their statistics have no password", async () => {
         await setTraps();
         await scene.up({
+            settings: { shared_preload_libraries: "pg_stat_statements" },
             databases: {
                 billing: { extensions: ["pg_stat_statements", "pg_trgm", "xml2"] },
                 our_archive: { extensions: ["cube"] },

@@ -1,5 +1,5 @@
 // The job for users and databases, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
-// step, and the next one has another plan. test/pods/engines/users.ts has the real servers.
+// step, and the next one has another plan. test/servers/users.ts has the real servers.
 import { expect, test } from "vitest";
 import { givePasswords, giveRights } from "../../../components/pod/jobs/users.js";
 import type { UsersVerbs } from "../../../components/pod/jobs/verbs.js";

@@ -1,4 +1,4 @@
-// The rules of `databases`, `users`, `logicalDecoding` and `access.namespaces`. test/pods/engines/users.ts tries the access on real servers.
+// The rules of `databases`, `users`, `logicalDecoding` and `access.namespaces`. test/servers/users.ts tries the access on real servers.
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { poolerConfiguration } from "../../../components/addons/pooler.js";

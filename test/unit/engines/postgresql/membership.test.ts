@@ -265,6 +265,15 @@ describe("settings", () => {
         ]);
     });
 
+    test("restart each server while the pooler holds back what that server would get", async () => {
+        const cluster = Object.assign(new Cluster(), { hasPooler: true });
+        const events = needRestarts(cluster);
+        await cluster.tune({ max_connections: "300" });
+        const [reads, both] = [["6433"], ["6433", "6432"]];
+        const around = (ports: string[], member: string) => [...ports, member, ...ports];
+        expect(events()).toEqual([...around(reads, B), ...around(reads, C), ...around(both, A)]);
+    });
+
     test("restart the followers a second time for fewer connections", async () => {
         const cluster = new Cluster({ ...FORMED, settings: "0123,max_connections" });
         const restarted = needRestarts(cluster, true);
