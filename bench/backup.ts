@@ -89,7 +89,7 @@ async function watchRecoveryPoint(run: EngineRun, database: Database): Promise<v
         recordSeconds(run, `recovery point ${kind}, worst`, Math.max(...ages));
     };
     const writers = new Writers(-1e9);
-    writers.start(await database.numberedConnector(), CLIENTS, 0);
+    writers.start(await database.connector(), CLIENTS, 0);
     await database.archived();
     await watch("under load").finally(() => writers.stop());
     await watch("when quiet");

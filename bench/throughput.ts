@@ -13,7 +13,7 @@ export async function throughput(
     firstId?: number,
 ) {
     const writers = new Writers(firstId);
-    writers.start(await database.numberedConnector(), CLIENTS, 0);
+    writers.start(await database.connector(), CLIENTS, 0);
     await sleep(seconds * 1000, undefined, { signal }).finally(() => writers.stop());
     const { writes, failed } = writers;
     if (failed.length > 0)

@@ -26,7 +26,7 @@ export const upgrade: Section = {
             atEnd(() => database.lose());
             atEnd(() => writers.stop());
             const bare = await timeBare(database);
-            writers.start(await database.numberedConnector(), 1, 20);
+            writers.start(await database.connector(), 1, 20);
             const began = Date.now();
             succeeded(await database.up({ version: "18" }));
             const ours = await longestGap(writers, began);

@@ -1,20 +1,12 @@
-// What the tests of backups share: stacks with the add-on, their SQL, and the archive's status.
+// A cluster beside a journey's, or in a benchmark: its stack, its SQL, its archive, and clients that write numbered rows.
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
-import { MongoClient } from "mongodb";
 import pg from "pg";
 import { readStatus, type Status } from "../../../components/pod/backup/status.js";
-import {
-    bucketDirectory,
-    DNS_ADDRESS,
-    kubeconfigPath,
-    kubectl,
-    SANDBOX_STORE,
-} from "../../../sandbox/index.js";
+import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../../sandbox/index.js";
 import { quorum } from "./command.js";
 import type { Subject } from "./subject.js";
 import { ADMIN_CLIENT, eventually, Namespace } from "./kubernetes.js";
-import { lookupAt } from "./mongodb-client.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";
 import { mongodb } from "./subjects.js";
@@ -28,62 +20,14 @@ export interface Sql {
     readonly close: () => void;
 }
 
-/** An open connection to the table `numbered`, or to MongoDB's collection of that name. */
-export interface Numbered {
-    readonly create: () => Promise<unknown>;
-    readonly insert: (id: number) => Promise<unknown>;
-    readonly deleteAll: () => Promise<unknown>;
-    /** Sorted. */
-    readonly ids: () => Promise<number[]>;
-    readonly close: () => void;
-}
-
-export async function connectNumbered(
-    engine: string,
-    host: string,
-    password: string,
-): Promise<Numbered> {
-    if (engine !== "mongodb") return numberedIn(await connect(engine, host, password));
-    const client = await new MongoClient(`mongodb://app:${password}@${host}/app`, {
-        ...{ tls: true, tlsInsecure: true, lookup: lookupAt(DNS_ADDRESS) },
-        ...{ serverSelectionTimeoutMS: TIMEOUT, retryWrites: false },
-    }).connect();
-    const numbered = client.db().collection<{ _id: number; pad: string }>("numbered");
-    return {
-        create: () => client.db().createCollection("numbered"),
-        insert: (_id) => numbered.insertOne({ _id, pad: "x".repeat(200) }),
-        deleteAll: () => numbered.deleteMany({}),
-        ids: () =>
-            numbered
-                .find({}, { sort: { _id: 1 } })
-                .map(({ _id }) => _id)
-                .toArray(),
-        close: () => void client.close(),
-    };
-}
-
-const numberedIn = ({ ask, close }: Sql): Numbered => ({
-    create: () => ask(NUMBERED),
-    insert: (id) => ask(`INSERT INTO numbered VALUES (${id}, repeat('x', 200))`),
-    deleteAll: () => ask("DELETE FROM numbered"),
-    ids: async () => (await ask("SELECT id FROM numbered ORDER BY id")).map(Number),
-    close,
-});
-
 /** Time limit of a connection, and of a statement of the clients that write, in milliseconds. */
 const TIMEOUT = 5000;
 
-export async function connect(
-    engine: string,
-    host: string,
-    password: string,
-    user = "app",
-): Promise<Sql> {
+async function connect(engine: string, host: string, password: string): Promise<Sql> {
     const texts = (rows: unknown) =>
         Array.isArray(rows) ? (rows as unknown[][]).map((row) => row.map(String)) : [];
     if (engine === "mysql") {
         const connection = await openConnection(host, password, {
-            user,
             rowsAsArray: true,
             supportBigNumbers: true,
             connectTimeout: TIMEOUT,
@@ -97,7 +41,7 @@ export async function connect(
     const ssl = { rejectUnauthorized: false };
     const client = new pg.Client({
         host,
-        user,
+        user: "app",
         password,
         database: "app",
         ssl,
@@ -187,17 +131,6 @@ export class Database {
         return () => connect(this.subject.engine, host, password);
     }
 
-    /** The same for {@link Writers}, with any engine. */
-    public async numberedConnector(): Promise<() => Promise<Numbered>> {
-        const [host, password] = [await this.namespace.serviceIp(this.name), await this.password()];
-        return () => connectNumbered(this.subject.engine, host, password);
-    }
-
-    public async withNumbered<T>(work: (numbered: Numbered) => Promise<T>): Promise<T> {
-        const numbered = await (await this.numberedConnector())();
-        return work(numbered).finally(numbered.close);
-    }
-
     public async ask(...statements: readonly string[]): Promise<string[][]> {
         const sql = await (await this.connector())();
         try {
@@ -230,8 +163,8 @@ export class Database {
     }
 
     /** The numbers of all rows that {@link Writers} have written, sorted. */
-    public rows(): Promise<number[]> {
-        return this.withNumbered(({ ids }) => ids());
+    public async rows(): Promise<number[]> {
+        return (await this.ask("SELECT id FROM numbered ORDER BY id")).map(Number);
     }
 
     public async status(): Promise<Status> {
@@ -291,7 +224,7 @@ export class Writers {
 
     public constructor(private next = 1) {}
 
-    public start(connector: () => Promise<Numbered>, clients = 3, pause = 40): void {
+    public start(connector: () => Promise<Sql>, clients = 3, pause = 40): void {
         this.isStopped = false;
         this.running = Promise.all(
             Array.from({ length: clients }, () => this.write(connector, pause)),
@@ -319,15 +252,16 @@ export class Writers {
         };
     }
 
-    private async write(connector: () => Promise<Numbered>, pause: number): Promise<void> {
-        let sql: Numbered | undefined;
+    private async write(connector: () => Promise<Sql>, pause: number): Promise<void> {
+        let sql: Sql | undefined;
         while (!this.isStopped) {
             const write: Write = { id: this.next++, sent: Date.now() };
             this.writes.push(write);
             try {
                 sql ??= await connector();
                 const late = sleep(TIMEOUT).then(() => Promise.reject(new Error("no answer")));
-                await Promise.race([sql.insert(write.id), late]);
+                const insert = `INSERT INTO numbered VALUES (${write.id}, repeat('x', 200))`;
+                await Promise.race([sql.ask(insert), late]);
                 write.acknowledged = Date.now();
             } catch (error) {
                 write.error = `${new Date(write.sent).toISOString()} ${String(error)}`;

@@ -186,7 +186,9 @@ export const restored: Step = {
             expect(await copy.asSuperuser(`${copy.name}-a-0`, ask)).toBe(answer);
             await copy.archived();
             await eventually("the scratch disk to be deleted", 120, async () =>
-                (await copy.namespace.names("persistentvolumeclaims")).every((name) => !name.includes("-base-")),
+                (await copy.namespace.names("persistentvolumeclaims")).every(
+                    (name) => !name.includes("-base-"),
+                ),
             );
             // A member must not keep the limits of the private server that has restored its data.
             expect(await status(copy.namespace)).not.toMatch(/^Needs a person +yes/m);

@@ -130,7 +130,10 @@ export const confinedUsers: Step = {
             const home = await newNamespace(`${name}-reporters`);
             const away = await newNamespace(`${name}-strangers`);
             const reports = { ...users.reports, namespaces: [home.name] };
-            const { output } = await journey.up({ users: { ...users, reports }, access: { namespaces: [] } });
+            const { output } = await journey.up({
+                users: { ...users, reports },
+                access: { namespaces: [] },
+            });
             expect(output).toContain(`only pods of namespace ${name}, ${home.name} may connect`);
             const secret = await namespace.get<object>("secret", `${name}-user-reports`);
             const metadata = { name: `${name}-user-reports`, namespace: away.name };

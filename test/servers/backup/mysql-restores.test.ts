@@ -17,7 +17,10 @@ afterAll(() => bench.close());
 // A GTID with a tag has another format in the log, also for its time.
 test("a time between two transactions with a tag has the first one", async () => {
     const insert = (id: number) =>
-        archived.member.run(`SET gtid_next='AUTOMATIC:by_hand'; INSERT INTO numbered VALUES (${id})`, "app");
+        archived.member.run(
+            `SET gtid_next='AUTOMATIC:by_hand'; INSERT INTO numbered VALUES (${id})`,
+            "app",
+        );
     await insert(1);
     const time = await instant();
     await insert(2);
@@ -35,7 +38,9 @@ test("a time outside of the archive is refused, with the recovery window", async
 });
 
 test("a verification fails by the user's query", async () => {
-    const { exitCode, output } = await archived.run("verify", { query: "SELECT COUNT(*) FROM numbered WHERE id < 0" });
+    const { exitCode, output } = await archived.run("verify", {
+        query: "SELECT COUNT(*) FROM numbered WHERE id < 0",
+    });
     expect(output).toContain("quorum:backup.verify.query answers 0");
     expect(exitCode).not.toBe(0);
 });
