@@ -1,4 +1,4 @@
-// Calls back into the running program: its resource hooks, error hooks and transforms.
+// Calls back into the running program: its resource hooks and transforms.
 
 import callbackProto from "@pulumi/pulumi/proto/callback_pb.js";
 import callbackService from "@pulumi/pulumi/proto/callback_grpc_pb.js";
@@ -8,10 +8,7 @@ import structProto from "google-protobuf/google/protobuf/struct_pb.js";
 import type { Callback } from "@pulumi/pulumi/proto/callback_pb.js";
 import type { CallbacksClient } from "@pulumi/pulumi/proto/callback_grpc_pb.js";
 import type {
-    ErrorHookRequest,
-    RegisterErrorHookRequest,
     RegisterResourceHookRequest,
-    ResourceHookRequest,
     TransformRequest,
     TransformResponse,
 } from "@pulumi/pulumi/proto/resource_pb.js";
@@ -22,7 +19,6 @@ import { encodeProperties, type PropertyMap } from "./values.js";
 interface Hook {
     callback: Callback;
     onDryRun: boolean;
-    ignoreErrors: boolean;
 }
 
 /** The arguments of a hook. A value is undefined if it does not exist at that moment. */
@@ -33,46 +29,20 @@ export interface HookArguments {
     oldOutputs?: PropertyMap | undefined;
 }
 
-/** Fills in what requests to both kinds of hooks have. */
-function about<Request extends ErrorHookRequest | ResourceHookRequest>(
-    request: Request,
-    registration: Registration,
-    { newInputs, oldInputs, oldOutputs }: HookArguments,
-): Request {
-    request.setUrn(registration.urn);
-    request.setId(registration.id);
-    request.setName(registration.name);
-    request.setType(registration.type);
-    request.setNewInputs(structOf(newInputs));
-    request.setOldInputs(structOf(oldInputs));
-    request.setOldOutputs(structOf(oldOutputs));
-    return request;
-}
-
 export class Callbacks {
     private readonly clients = new Map<string, CallbacksClient>();
     private readonly hooks = new Map<string, Hook>();
-    private readonly errorHooks = new Map<string, Callback>();
 
     /** Throws if the name is taken. */
     registerHook(request: RegisterResourceHookRequest): void {
-        this.refuseTaken(request.getName());
-        this.hooks.set(request.getName(), {
-            callback: request.getCallback()!,
-            onDryRun: request.getOnDryRun(),
-            ignoreErrors: request.getIgnoreErrors(),
-        });
-    }
-
-    registerErrorHook(request: RegisterErrorHookRequest): void {
-        this.refuseTaken(request.getName());
-        this.errorHooks.set(request.getName(), request.getCallback()!);
-    }
-
-    private refuseTaken(name: string): void {
-        if (this.hooks.has(name) || this.errorHooks.has(name)) {
+        const name = request.getName();
+        if (this.hooks.has(name)) {
             throw new Error(`resource hook already registered for name "${name}"`);
         }
+        this.hooks.set(name, {
+            callback: request.getCallback()!,
+            onDryRun: request.getOnDryRun(),
+        });
     }
 
     hook(name: string): Hook | undefined {
@@ -85,34 +55,19 @@ export class Callbacks {
         registration: Registration,
         args: HookArguments,
     ): Promise<string | undefined> {
-        const request = about(new resourceProto.ResourceHookRequest(), registration, args);
+        const request = new resourceProto.ResourceHookRequest();
+        request.setUrn(registration.urn);
+        request.setId(registration.id);
+        request.setName(registration.name);
+        request.setType(registration.type);
+        request.setNewInputs(structOf(args.newInputs));
+        request.setOldInputs(structOf(args.oldInputs));
+        request.setOldOutputs(structOf(args.oldOutputs));
         request.setNewOutputs(structOf(args.newOutputs));
         const answer = resourceProto.ResourceHookResponse.deserializeBinary(
             await this.call(hook.callback, request.serializeBinary()),
         );
         return answer.getError() === "" ? undefined : answer.getError();
-    }
-
-    /** Calls an error hook. Returns true if the failed operation should be tried again. */
-    async callErrorHook(
-        name: string,
-        registration: Registration,
-        failed: { operation: string; errors: string[] } & HookArguments,
-    ): Promise<boolean> {
-        const callback = this.errorHooks.get(name);
-        if (callback === undefined) {
-            throw new Error(`error hook "${name}" was not registered`);
-        }
-        const request = about(new resourceProto.ErrorHookRequest(), registration, failed);
-        request.setFailedOperation(failed.operation);
-        request.setErrorsList(failed.errors);
-        const answer = resourceProto.ErrorHookResponse.deserializeBinary(
-            await this.call(callback, request.serializeBinary()),
-        );
-        if (answer.getError() !== "") {
-            throw new Error(`error hook "${name}" failed: ${answer.getError()}`);
-        }
-        return answer.getRetry();
     }
 
     async transform(callback: Callback, request: TransformRequest): Promise<TransformResponse> {

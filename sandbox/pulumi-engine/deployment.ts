@@ -16,20 +16,16 @@ import { Planner, type Decision, type Deletion } from "./planner.js";
 import { textAt, valueAt } from "./property-path.js";
 import { answerOf, type ComputedOutputs } from "./provider-outputs.js";
 import type {
-    HookCall,
     HookMoment,
     InvokeCall,
     Message,
     Registration,
     Step,
 } from "./registration.js";
-import { aliasSpecOf, registrationOf, registrationOfRead } from "./requests.js";
+import { registrationOf, registrationOfRead } from "./requests.js";
 import { applyTransforms } from "./transforms.js";
-import { createUrn, ROOT_STACK_TYPE, urnOfAlias, type StackIdentity } from "./urn.js";
+import { createUrn, ROOT_STACK_TYPE, type StackIdentity } from "./urn.js";
 import type { PropertyMap } from "./values.js";
-
-/** How often an error hook may ask for another try (the engine's own bound). */
-const MAX_RETRIES = 100;
 
 export type InvokeAnswers = Readonly<Record<string, (args: PropertyMap) => PropertyMap>>;
 
@@ -59,7 +55,6 @@ export class Deployment {
     readonly resources: Registration[] = [];
     readonly messages: Message[] = [];
     readonly invokes: InvokeCall[] = [];
-    readonly hookCalls: HookCall[] = [];
     readonly steps: Step[] = [];
     readonly callbacks = new Callbacks();
     stackOutputs: PropertyMap = {};
@@ -80,11 +75,10 @@ export class Deployment {
     private readonly objects = new Map<string, string>();
     /** The answers of `google`, by URN. */
     private readonly answers = new Map<string, GcpAnswer>();
-    private readonly stackTransforms: Callback[] = [];
     private readonly transforms = new Map<string, Callback[]>();
 
     constructor(private readonly options: DeploymentOptions) {
-        this.planner = new Planner(options.at, options.state, options.config);
+        this.planner = new Planner(options.state, options.config);
         for (const registration of options.state.values()) {
             this.noteObject(registration);
         }
@@ -99,10 +93,6 @@ export class Deployment {
         return new Map([...this.done, ...left.filter(([urn]) => !this.done.has(urn))]);
     }
 
-    addStackTransform(callback: Callback): void {
-        this.stackTransforms.push(callback);
-    }
-
     async register(request: RegisterResourceRequest): Promise<Registration> {
         this.refuseWhenDown();
         this.inheritFromParent(request);
@@ -114,13 +104,6 @@ export class Deployment {
             request.getName(),
         );
         const registration = registrationOf(urn, request);
-        registration.aliases = request
-            .getAliasesList()
-            .map((alias) =>
-                urnOfAlias(aliasSpecOf(alias), { at: this.options.at, ...registration }, (parent) =>
-                    this.planner.formerUrn(parent),
-                ),
-            );
         this.transforms.set(urn, request.getTransformsList());
         this.enter(registration);
         this.refuseDefaultProvider(registration);
@@ -189,7 +172,6 @@ export class Deployment {
             transforms.push(...(this.transforms.get(parent) ?? []));
             parent = this.byUrn.get(parent)?.parent ?? "";
         }
-        transforms.push(...this.stackTransforms);
         await applyTransforms(request, transforms, this.callbacks);
         this.refuseWhenDown();
     }
@@ -288,7 +270,7 @@ export class Deployment {
             this.fail(registration.urn, refusal);
         }
         if (registration.custom && !this.options.preview) {
-            await this.askProvider(registration, decision, before);
+            await this.askProvider(registration, decision);
         }
         this.settle(registration, decision);
         if (registration.custom) {
@@ -296,34 +278,20 @@ export class Deployment {
         }
     }
 
-    /** Fails the step if the test, the cluster or Google refuses it. Error hooks may ask for another try. */
-    private async askProvider(
-        registration: Registration,
-        decision: Decision,
-        args: HookArguments,
-    ): Promise<void> {
-        const errors: string[] = [];
-        const operation = decision.operation === "update" ? "update" : "create";
-        for (;;) {
-            const error =
-                (operation === "create" ? this.nameConflict(registration) : undefined) ??
-                this.options.failOn(registration.urn) ??
-                (await this.askGoogle(registration, (google) =>
-                    google
-                        .put(registration, operation === "update" ? decision.old : undefined)
-                        .then((answer) => void this.answers.set(registration.urn, answer)),
-                ));
-            if (error === undefined) {
-                return;
-            }
-            errors.unshift(error);
-            if (
-                errors.length > MAX_RETRIES ||
-                !(await this.isRetried(registration, operation, errors, args))
-            ) {
-                this.keepPartly(registration, decision, error);
-                this.fail(registration.urn, error);
-            }
+    /** Fails the step if the test, the cluster or Google refuses it. */
+    private async askProvider(registration: Registration, decision: Decision): Promise<void> {
+        const isUpdate = decision.operation === "update";
+        const error =
+            (isUpdate ? undefined : this.nameConflict(registration)) ??
+            this.options.failOn(registration.urn) ??
+            (await this.askGoogle(registration, (google) =>
+                google
+                    .put(registration, isUpdate ? decision.old : undefined)
+                    .then((answer) => void this.answers.set(registration.urn, answer)),
+            ));
+        if (error !== undefined) {
+            this.keepPartly(registration, decision, error);
+            this.fail(registration.urn, error);
         }
     }
 
@@ -339,30 +307,6 @@ export class Deployment {
                   () => undefined,
                   (error: unknown) => (error as Error).message,
               );
-    }
-
-    private async isRetried(
-        registration: Registration,
-        operation: string,
-        errors: string[],
-        args: HookArguments,
-    ): Promise<boolean> {
-        let retry = false;
-        for (const hook of registration.hooks.onError ?? []) {
-            const again = await this.callbacks.callErrorHook(hook, registration, {
-                operation,
-                errors,
-                ...args,
-            });
-            this.hookCalls.push({
-                hook,
-                moment: "onError",
-                urn: registration.urn,
-                error: undefined,
-            });
-            retry ||= again;
-        }
-        return retry;
     }
 
     /**
@@ -501,7 +445,7 @@ export class Deployment {
 
     /** Runs the hooks of one moment. Stops at the first failure, and returns the engine's message for it. */
     private async runHooks(
-        moment: Exclude<HookMoment, "onError">,
+        moment: HookMoment,
         registration: Registration,
         args: HookArguments,
     ): Promise<string | undefined> {
@@ -515,11 +459,7 @@ export class Deployment {
                 continue;
             }
             const error = await this.callbacks.callHook(hook, registration, args);
-            this.hookCalls.push({ hook: name, moment, urn: registration.urn, error });
-            if (error !== undefined && hook.ignoreErrors) {
-                const text = `${when} hook "${name}" failed: ${error}`;
-                this.messages.push({ severity: "warning", text, urn: registration.urn });
-            } else if (error !== undefined) {
+            if (error !== undefined) {
                 return `${when} hook "${name}" failed: ${error}`;
             }
         }

@@ -65,7 +65,6 @@ export async function registerHere(
         resources: deployment.resources,
         outputs: {},
         invokes: deployment.invokes,
-        hookCalls: [],
         steps: deployment.steps,
         state: deployment.stateAfter(),
         duration: 0,

@@ -5,9 +5,9 @@
 //     const next = await runProgram({ config: { engine: "mysql", members: "5" }, previous: first });
 //
 // It does not prove that the program's own TypeScript loader works (test/harness/pods does), that a provider or an API server accepts the
-// objects, or that anything becomes ready. It does not support refresh, targets, destroy, remote components and transforms of invokes. If a
-// run fails before it has deleted a replaced object, that object is forgotten. In a preview, the CLI shows a hook's refusal after the words
-// "Preview failed: ", which are left out here.
+// objects, or that anything becomes ready. It does not support refresh, targets, destroy, remote components, error hooks, and transforms of
+// the stack or of invokes. It ignores aliases, so a renamed resource is created again. If a run fails before it has deleted a replaced object,
+// that object is forgotten. In a preview, the CLI shows a hook's refusal after the words "Preview failed: ", which are left out here.
 
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -122,7 +122,6 @@ async function runNow(options: RunOptions): Promise<RunResult> {
         resources: deployment.resources,
         outputs: stackOutputs(deployment.stackOutputs),
         invokes: deployment.invokes,
-        hookCalls: deployment.hookCalls,
         steps: deployment.steps,
         state: deployment.stateAfter(),
         duration: Date.now() - started,

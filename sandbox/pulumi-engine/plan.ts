@@ -34,7 +34,7 @@ export function planBetween(previous: RunResult | undefined, next: RunResult): P
         );
     }
     const state = previous?.state ?? new Map<string, Registration>();
-    const planner = new Planner({ stack: next.stack, project: next.project }, state, next.config);
+    const planner = new Planner(state, next.config);
     // The planner completes what it decides on; the run's own registrations stay as they are.
     const steps = next.resources.map((registration) => {
         const copy = { ...registration };

@@ -5,11 +5,10 @@
 import { createHash } from "node:crypto";
 import { changesOf, isAnotherCluster, namespaceOf, type Change } from "./differences.js";
 import { kindOf } from "./force-new.js";
-import { urnName, urnType } from "../pulumi/urn.js";
+import { urnName } from "../pulumi/urn.js";
 import { gcpDeletesFirst, gcpNamed } from "./gcp/types.js";
 import { resetAt, valueAt } from "./property-path.js";
 import type { Operation, Registration } from "./registration.js";
-import { urnBelowFormerParent, type StackIdentity } from "./urn.js";
 import { isMap, sameValue, UNKNOWN, withoutSecrets } from "./values.js";
 import type { PropertyMap, Value } from "./values.js";
 
@@ -57,26 +56,16 @@ function urnOfProvider(reference: string): string {
 
 export class Planner {
     private readonly registered = new Map<string, Registration>();
-    /** URNs of the previous state that a registration continues, so that they are not deleted. */
-    private readonly continued = new Set<string>();
-    /** The former URNs of resources that were found by an alias. */
-    private readonly formerUrns = new Map<string, string>();
     private readonly replaced = new Map<string, Registration>();
     /** URNs of old resources that are already deleted because of a replacement. */
     private readonly takenDown = new Set<string>();
     private readonly pendingDeletes: Registration[] = [];
 
     constructor(
-        private readonly at: StackIdentity,
         private readonly state: ReadonlyMap<string, Registration>,
         /** The stack configuration: `kubernetes:*` keys configure the default Kubernetes provider. */
         private readonly config: Readonly<Record<string, string>> = {},
     ) {}
-
-    /** The former URN of a resource of this run; undefined if its URN is the same. */
-    formerUrn(urn: string): string | undefined {
-        return this.formerUrns.get(urn);
-    }
 
     /** The inputs of the provider with this reference; those of the default provider for "". */
     providerInputs(reference: string, packageName: string): PropertyMap {
@@ -98,7 +87,7 @@ export class Planner {
     /** Decides on a registration, and sets its checked inputs and its generation. */
     decide(registration: Registration): Decision {
         this.registered.set(registration.urn, registration);
-        const old = this.findOld(registration);
+        const old = this.state.get(registration.urn);
         const decision = this.decisionOn(registration, old);
         if (decision.operation === "replace" && old !== undefined) {
             registration.generation = old.generation + 1;
@@ -113,32 +102,6 @@ export class Planner {
             registration.checkedInputs = registration.inputs;
         }
         return decision;
-    }
-
-    private findOld(registration: Registration): Registration | undefined {
-        const { urn, aliases, parent } = registration;
-        const candidates = [urn, ...aliases];
-        const formerParent = this.formerUrns.get(parent);
-        if (formerParent !== undefined) {
-            const former = [urn, ...aliases].map((known) =>
-                urnBelowFormerParent(
-                    this.at,
-                    { type: urnType(known), name: urnName(known) },
-                    urnName(parent),
-                    formerParent,
-                ),
-            );
-            candidates.push(...former);
-        }
-        const found = candidates.find((candidate) => this.state.has(candidate));
-        if (found === undefined) {
-            return undefined;
-        }
-        this.continued.add(found);
-        if (found !== urn) {
-            this.formerUrns.set(urn, found);
-        }
-        return this.state.get(found);
     }
 
     private decisionOn(registration: Registration, old: Registration | undefined): Decision {
@@ -209,9 +172,6 @@ export class Planner {
             return "";
         }
         const former = urnOfProvider(old.provider);
-        if (former !== "" && this.formerUrns.get(urnOfProvider(registration.provider)) === former) {
-            return "";
-        }
         const before = this.providerInputsBefore(former, packageName);
         const now = this.providerInputs(registration.provider, packageName);
         return isAnotherCluster(before, now) ? "its provider connects to another cluster" : "";
@@ -300,7 +260,7 @@ export class Planner {
         const down = new Set([root.urn]);
         const dependents: Registration[] = [];
         for (const resource of this.state.values()) {
-            const settled = this.continued.has(resource.urn) || this.takenDown.has(resource.urn);
+            const settled = this.registered.has(resource.urn) || this.takenDown.has(resource.urn);
             if (!settled && resource.managed && this.goesDownWith(resource, down)) {
                 down.add(resource.urn);
                 dependents.push(resource);
@@ -329,7 +289,7 @@ export class Planner {
     /** The deletions at the end of the run, in their order. */
     deletions(): Deletion[] {
         const gone = [...this.state.values()].filter(
-            (old) => !this.continued.has(old.urn) && !this.takenDown.has(old.urn) && old.managed,
+            (old) => !this.registered.has(old.urn) && !this.takenDown.has(old.urn) && old.managed,
         );
         const steps = new Map<string, Deletion>();
         for (const registration of gone) {

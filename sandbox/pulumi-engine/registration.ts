@@ -9,8 +9,7 @@ export type HookMoment =
     | "beforeUpdate"
     | "afterUpdate"
     | "beforeDelete"
-    | "afterDelete"
-    | "onError";
+    | "afterDelete";
 
 export interface CustomTimeouts {
     create?: string;
@@ -38,8 +37,6 @@ export interface Registration {
     propertyDependencies: Record<string, string[]>;
     /** The resource's own value, or the parent's. */
     protect: boolean;
-    /** The URNs under which the resource may have been known before, resolved. */
-    aliases: string[];
     ignoreChanges: string[];
     customTimeouts: CustomTimeouts;
     /** Undefined: the provider decides. */
@@ -87,14 +84,6 @@ export interface InvokeCall {
     result: PropertyMap;
 }
 
-/** One call of a hook. `error` is the message of its error. */
-export interface HookCall {
-    hook: string;
-    moment: HookMoment;
-    urn: string;
-    error: string | undefined;
-}
-
 /** The engine's operation on a resource. */
 export type Operation = "create" | "update" | "replace" | "delete" | "same" | "read";
 
@@ -139,7 +128,6 @@ export interface RunResult {
     resources: Registration[];
     outputs: Record<string, StackOutput>;
     invokes: InvokeCall[];
-    hookCalls: HookCall[];
     /** In the order in which they were taken (previews: planned). */
     steps: Step[];
     /**

@@ -1,13 +1,11 @@
 // Conversion of the engine protocol's requests into registrations.
 
-import type { Alias } from "@pulumi/pulumi/proto/alias_pb.js";
 import type {
     ReadResourceRequest,
     RegisterResourceRequest,
 } from "@pulumi/pulumi/proto/resource_pb.js";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb.js";
 import type { CustomTimeouts, HookMoment, Registration } from "./registration.js";
-import type { AliasSpec } from "./urn.js";
 import { decodeProperties, decodeValue, type PropertyMap } from "./values.js";
 
 export function propertiesOf(struct: Struct | undefined): PropertyMap {
@@ -27,7 +25,6 @@ export function blankRegistration(urn: string, type: string, name: string): Regi
         dependencies: [],
         propertyDependencies: {},
         protect: false,
-        aliases: [],
         ignoreChanges: [],
         customTimeouts: {},
         deleteBeforeReplace: undefined,
@@ -126,22 +123,6 @@ function hooksOf(request: RegisterResourceRequest): Registration["hooks"] {
         ["afterUpdate", bound.getAfterUpdateList()],
         ["beforeDelete", bound.getBeforeDeleteList()],
         ["afterDelete", bound.getAfterDeleteList()],
-        ["onError", bound.getOnErrorList()],
     ];
     return Object.fromEntries(moments.filter(([, names]) => names.length > 0));
-}
-
-export function aliasSpecOf(alias: Alias): AliasSpec {
-    if (alias.hasUrn()) {
-        return { urn: alias.getUrn() };
-    }
-    const spec = alias.getSpec()!;
-    return {
-        name: spec.getName(),
-        type: spec.getType(),
-        stack: spec.getStack(),
-        project: spec.getProject(),
-        parent: spec.hasParenturn() ? spec.getParenturn() : "",
-        noParent: spec.hasNoparent() && spec.getNoparent(),
-    };
 }

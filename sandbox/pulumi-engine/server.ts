@@ -26,7 +26,6 @@ const FEATURES = new Set([
     "transforms",
     "parameterization",
     "resourceHooks",
-    "errorHooks",
 ]);
 
 export interface EngineServer {
@@ -72,9 +71,7 @@ type MonitorCalls = Pick<
     | "registerResourceOutputs"
     | "readResource"
     | "invoke"
-    | "registerStackTransform"
     | "registerResourceHook"
-    | "registerErrorHook"
     | "registerPackage"
     | "signalAndWaitForShutdown"
 >;
@@ -113,16 +110,8 @@ export function monitorOf(deployment: Deployment): MonitorCalls {
             response.setReturn(structOf(result));
             return response;
         }),
-        registerStackTransform: answering((callback) => {
-            deployment.addStackTransform(callback);
-            return empty();
-        }),
         registerResourceHook: answering((request) => {
             deployment.callbacks.registerHook(request);
-            return empty();
-        }),
-        registerErrorHook: answering((request) => {
-            deployment.callbacks.registerErrorHook(request);
             return empty();
         }),
         registerPackage: answering((request) => {

@@ -1,5 +1,5 @@
 // Applies the transforms of a resource to its registration, before the engine decides on it: first the resource's own, then those of its
-// parents, then those of the stack.
+// parents.
 
 import resourceProto from "@pulumi/pulumi/proto/resource_pb.js";
 import type { Callback } from "@pulumi/pulumi/proto/callback_pb.js";

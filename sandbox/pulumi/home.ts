@@ -78,11 +78,6 @@ export function describePlugins({ standIns, kubernetesProvider }: Plugins): stri
     ];
 }
 
-/** True if stand-ins are used even where Pulumi's own plugins are available. For tests of the stand-ins. */
-function standInsAreForced(): boolean {
-    return process.env["QUORUM_STANDINS"] === "1";
-}
-
 /** The CLI looks for a plugin in the folder of the version that the SDK package asks for. */
 function pluginFolder(home: string, plugin: Plugin): string {
     return join(home, "plugins", `${plugin.name}-v${versionBeside(plugin)}`);
@@ -148,7 +143,7 @@ async function provideKubernetes(
 
 /** Returns true if the stand-in is used. */
 async function provideRandom(pulumi: string, home: string): Promise<boolean> {
-    if (!standInsAreForced() && (await provideOfficial(pulumi, home, RANDOM)) !== undefined) {
+    if ((await provideOfficial(pulumi, home, RANDOM)) !== undefined) {
         return false;
     }
     const executable = join(pluginFolder(home, RANDOM), RANDOM.executable);
@@ -157,15 +152,15 @@ async function provideRandom(pulumi: string, home: string): Promise<boolean> {
 }
 
 async function provideLanguageHost(pulumi: string, home: string): Promise<boolean> {
-    // The CLI prefers these to its plugins, also to a forced stand-in.
+    // The CLI prefers these to its plugins.
     const hasOwn =
         isExecutable(join(dirname(pulumi), LANGUAGE_HOST.executable)) ||
         findOnPath(LANGUAGE_HOST.executable) !== undefined;
-    if (hasOwn && !standInsAreForced()) return false;
+    if (hasOwn) return false;
     // In plugins/ and not on PATH: in every run, the CLI prints a warning about plugins on PATH.
     const executable = join(pluginFolder(home, LANGUAGE_HOST), LANGUAGE_HOST.executable);
     await installStandIn(LANGUAGE_HOST, executable, join(home, "stand-ins"));
-    return !hasOwn;
+    return true;
 }
 
 /**
@@ -206,7 +201,6 @@ async function provideAll(
     const key = () =>
         JSON.stringify([
             sourceHash(),
-            standInsAreForced(),
             pulumi,
             process.execPath,
             isBuilt("pulumi-kubernetes"),
@@ -293,7 +287,7 @@ export async function preparePlugins(
     const pulumi = await findPulumi();
     const { cloud, report = () => undefined } = options;
     // A separate home: in a shared one, other runs would use the stand-in as Google's provider.
-    const suffix = `${standInsAreForced() ? "-stand-ins" : ""}${cloud === undefined ? "" : "-cloud"}`;
+    const suffix = cloud === undefined ? "" : "-cloud";
     const home = options.home ?? cacheDirectory(`${HOME_PREFIX}${sourceHash()}${suffix}`);
     mkdirSync(home, { recursive: true });
     const plugins = await withLock(join(home, "prepare.lock"), () =>

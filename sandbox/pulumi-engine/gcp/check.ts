@@ -14,7 +14,6 @@ import {
     argumentsOf,
     functionArgumentsOf,
     nestedObject,
-    stateOf,
     type Declaration,
     type Property,
     type Shape,
@@ -41,11 +40,6 @@ export function gcpProblems({ resources, invokes }: Sent): string[] {
                 sentences(token, objectProblems([], args, functionArgumentsOf(token))),
             ),
     ];
-}
-
-/** Checks the answers of a provider's stand-in: the package must declare every output. */
-export function gcpOutputProblems({ type, name, outputs }: Registration): string[] {
-    return sentences(`${type} ${name}`, objectProblems([], outputs, stateOf(type)));
 }
 
 function isOfGcp({ type, custom, managed }: Registration): boolean {
@@ -79,7 +73,7 @@ function objectProblems(path: PropertyPath, given: PropertyMap, declared: Declar
         const property = declared.get(key);
         const at = [...path, key];
         return property === undefined
-            ? [noInput(at, key, [...declared.keys()])]
+            ? [`${formatPath(at)} is no input`]
             : propertyProblems(at, value, property);
     });
     return [...absent, ...wrong];
@@ -149,27 +143,4 @@ function expected(shape: Shape): string {
 
 function isAbsent(value: Value | undefined): boolean {
     return value === undefined || value === null;
-}
-
-function noInput(path: PropertyPath, key: string, known: readonly string[]): string {
-    const [nearest] = known
-        .map((name) => ({ name, distance: distanceBetween(key.toLowerCase(), name.toLowerCase()) }))
-        .filter(({ name, distance }) => distance <= Math.max(2, name.length / 4))
-        .sort((a, b) => a.distance - b.distance);
-    const hint = nearest === undefined ? "" : `; did you mean ${nearest.name}`;
-    return `${formatPath(path)} is no input${hint}`;
-}
-
-/** The number of letters to add, remove or change to turn one word into the other (Levenshtein). */
-function distanceBetween(one: string, other: string): number {
-    let row = Array.from({ length: other.length + 1 }, (_, index) => index);
-    for (const [i, letter] of Array.from(one).entries()) {
-        const next = [i + 1];
-        for (let j = 0; j < other.length; j++) {
-            const change = row[j]! + (letter === other[j] ? 0 : 1);
-            next.push(Math.min(change, row[j + 1]! + 1, next[j]! + 1));
-        }
-        row = next;
-    }
-    return row[other.length]!;
 }

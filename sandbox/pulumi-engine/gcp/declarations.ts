@@ -31,11 +31,6 @@ export function argumentsOf(type: string): Declaration {
     return declarationFor(type, "Args");
 }
 
-/** The inputs and outputs of a resource: the interface `DiskState`. */
-export function stateOf(type: string): Declaration {
-    return declarationFor(type, "State");
-}
-
 /** The inputs of a function: `GetSecretVersionArgs` of `gcp:secretmanager/getSecretVersion:getSecretVersion`. */
 export function functionArgumentsOf(token: string): Declaration {
     return declarationFor(token, "Args");

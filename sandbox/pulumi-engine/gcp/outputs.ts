@@ -1,6 +1,6 @@
 // The fake engine's answers for Google's provider: ids in Terraform's format, and the outputs that Google computes, as far as programs use
-// them. The values are invented, but deterministic. Their names and types are those of the package (gcp-types.test.ts). In a preview, the
-// computed outputs of a new resource are unknown.
+// them. The values are invented, but deterministic. Their names and types are those of the package. In a preview, the computed
+// outputs of a new resource are unknown.
 
 import { gcpTypeOf, idFormOf } from "./types.js";
 import { hashOf } from "../planner.js";
@@ -171,7 +171,6 @@ const COMPUTED: Readonly<Record<string, (facts: Facts) => PropertyMap>> = {
         creationTimestamp: CREATED,
     }),
     "gcp:compute/router:Router": () => ({ creationTimestamp: CREATED }),
-    "gcp:compute/firewall:Firewall": () => ({ direction: "INGRESS", creationTimestamp: CREATED }),
     "gcp:compute/address:Address": (facts) => ({
         address:
             facts.inputs["addressType"] === "INTERNAL"

@@ -71,7 +71,6 @@ export const FORCE_NEW: Readonly<Record<string, readonly string[]>> = {
     "gcp:compute/routerNat:RouterNat": list(
         "endpointTypes initialNatIps name project region router type",
     ),
-    "gcp:compute/firewall:Firewall": list("direction name params project"),
     "gcp:compute/address:Address": list(`
         address addressType description ipCollection ipVersion ipv6EndpointType name network networkTier
         prefixLength project purpose region subnetwork`),
@@ -82,14 +81,6 @@ export const FORCE_NEW: Readonly<Record<string, readonly string[]>> = {
             sourceStorageObject storagePool zone`),
     ],
     "gcp:compute/regionDisk:RegionDisk": [...list(DISK), "region", "replicaZones"],
-    "gcp:compute/resourcePolicy:ResourcePolicy": list(`
-        diskConsistencyGroupPolicy.enabled groupPlacementPolicy.gpuTopology
-        groupPlacementPolicy.tpuTopology project region workloadPolicy`),
-    "gcp:compute/diskResourcePolicyAttachment:DiskResourcePolicyAttachment":
-        list("disk name project zone"),
-    "gcp:compute/regionDiskResourcePolicyAttachment:RegionDiskResourcePolicyAttachment": list(
-        "disk name project region",
-    ),
     "gcp:serviceaccount/account:Account": list("accountId project"),
     "gcp:projects/iAMMember:IAMMember": list("condition member project role"),
     "gcp:dns/managedZone:ManagedZone": list(
@@ -170,13 +161,9 @@ export const REQUIRED: Readonly<Record<string, readonly string[]>> = {
     "gcp:compute/subnetwork:Subnetwork": ["network"],
     "gcp:compute/router:Router": [],
     "gcp:compute/routerNat:RouterNat": ["router", "sourceSubnetworkIpRangesToNat"],
-    "gcp:compute/firewall:Firewall": ["network"],
     "gcp:compute/address:Address": [],
     "gcp:compute/disk:Disk": [],
     "gcp:compute/regionDisk:RegionDisk": ["replicaZones"],
-    "gcp:compute/resourcePolicy:ResourcePolicy": [],
-    "gcp:compute/diskResourcePolicyAttachment:DiskResourcePolicyAttachment": ["disk"],
-    "gcp:compute/regionDiskResourcePolicyAttachment:RegionDiskResourcePolicyAttachment": ["disk"],
     "gcp:serviceaccount/account:Account": [],
     "gcp:projects/iAMMember:IAMMember": ["member", "project", "role"],
     "gcp:dns/managedZone:ManagedZone": ["dnsName"],

@@ -38,7 +38,6 @@ export const KEPT_WHEN_UNSET: Readonly<Record<string, readonly string[]>> = {
     "gcp:compute/routerNat:RouterNat": list(`
         autoNetworkTier drainNatIps enableDynamicPortAllocation enableEndpointIndependentMapping
         endpointTypes minPortsPerVm natIps project region`),
-    "gcp:compute/firewall:Firewall": list("destinationRanges direction enableLogging project"),
     "gcp:compute/address:Address": list(
         "address networkTier prefixLength project purpose region subnetwork",
     ),
@@ -48,10 +47,6 @@ export const KEPT_WHEN_UNSET: Readonly<Record<string, readonly string[]>> = {
     "gcp:compute/regionDisk:RegionDisk": list(`
         accessMode guestOsFeatures licenses physicalBlockSizeBytes project provisionedIops
         provisionedThroughput region size`),
-    "gcp:compute/resourcePolicy:ResourcePolicy": list("project region"),
-    "gcp:compute/diskResourcePolicyAttachment:DiskResourcePolicyAttachment": list("project zone"),
-    "gcp:compute/regionDiskResourcePolicyAttachment:RegionDiskResourcePolicyAttachment":
-        list("project region"),
     "gcp:serviceaccount/account:Account": list("project"),
     "gcp:projects/iAMMember:IAMMember": [],
     "gcp:dns/managedZone:ManagedZone": list("cloudLoggingConfig dnssecConfig project"),
@@ -87,7 +82,6 @@ export const DEFAULTS: Readonly<Record<string, TreeObject>> = {
         type: "PUBLIC",
         udpIdleTimeoutSec: 30,
     },
-    "gcp:compute/firewall:Firewall": { priority: 1000 },
     "gcp:compute/address:Address": { addressType: "EXTERNAL" },
     "gcp:compute/disk:Disk": {
         createSnapshotBeforeDestroy: false,
@@ -145,7 +139,6 @@ const REFERENCES: Readonly<Record<string, readonly string[]>> = {
     "gcp:compute/subnetwork:Subnetwork": ["network"],
     "gcp:compute/router:Router": ["network"],
     "gcp:compute/routerNat:RouterNat": ["router"],
-    "gcp:compute/firewall:Firewall": ["network"],
     "gcp:compute/address:Address": ["network", "subnetwork"],
     "gcp:compute/disk:Disk": ["type", "zone"],
     "gcp:compute/regionDisk:RegionDisk": ["region", "type"],

@@ -1,4 +1,4 @@
-// Random text for RandomPassword and RandomString. node:crypto selects every character without bias. The required characters come first,
+// Random text for RandomPassword. node:crypto selects every character without bias. The required characters come first,
 // and then all characters are shuffled.
 
 import { randomInt } from "node:crypto";
@@ -51,7 +51,7 @@ function classesOf(inputs: TreeObject): CharacterClass[] {
     ];
 }
 
-export function shuffled<T>(items: readonly T[]): T[] {
+function shuffled<T>(items: readonly T[]): T[] {
     const result = [...items];
     for (let last = result.length - 1; last > 0; last--) {
         const other = randomInt(last + 1);

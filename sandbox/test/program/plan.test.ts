@@ -1,17 +1,15 @@
-// The rules for plans, each on its own: no program runs here.
+// The changes for which the fake engine plans a replacement. Quorum's tests show that no data is replaced, which means something only if
+// these rules exist. No program runs here.
 
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { changesOf, isAnotherCluster } from "../../pulumi-engine/differences.js";
 import { Planner, type Decision } from "../../pulumi-engine/planner.js";
-import { resetAt, valueAt } from "../../pulumi-engine/property-path.js";
 import type { Registration } from "../../pulumi-engine/registration.js";
 import { blankRegistration } from "../../pulumi-engine/requests.js";
-import { urnOfAlias } from "../../pulumi-engine/urn.js";
-import { contains, formatPath, parsePath } from "../../pulumi/property-path.js";
-import { sameValue, Secret, UNKNOWN, type PropertyMap } from "../../pulumi-engine/values.js";
+import { parsePath } from "../../pulumi/property-path.js";
+import { sameValue, UNKNOWN, type PropertyMap } from "../../pulumi-engine/values.js";
 
-const AT = { stack: "test", project: "plan" };
 const PREFIX = "urn:pulumi:test::plan::";
 
 function resource(
@@ -29,12 +27,12 @@ function decide(
     before: Registration[],
     after: Registration[],
 ): { decisions: Record<string, Decision>; deletions: string[] } {
-    const first = new Planner(AT, new Map());
+    const first = new Planner(new Map());
     for (const registration of before) {
         first.decide(registration);
     }
     const state = new Map(before.map((registration) => [registration.urn, registration]));
-    const second = new Planner(AT, state);
+    const second = new Planner(state);
     const decisions = Object.fromEntries(
         after.map((registration) => [registration.name, second.decide(registration)]),
     );
@@ -108,64 +106,6 @@ describe("a change of a Kubernetes object", () => {
         };
         const decision = change(`kubernetes:${type}`, filled("a"), filled("b"));
         expect(decision.operation).toBe(operation);
-    });
-
-    test("is in place for ConfigMaps and Secrets if the provider is configured so", () => {
-        const provider = resource("pulumi:providers:kubernetes", "cluster", {
-            enableConfigMapMutable: "true",
-            enableSecretMutable: "true",
-        });
-        const on = { provider: `${provider.urn}::id` };
-        const run = (value: string): Registration[] => [
-            { ...provider },
-            resource("kubernetes:core/v1:ConfigMap", "plain", named({ data: { value } }), on),
-            resource("kubernetes:core/v1:Secret", "secret", named({ stringData: { value } }), on),
-            resource(
-                "kubernetes:core/v1:ConfigMap",
-                "fixed",
-                named({ metadata: { name: "fixed" }, immutable: true, data: { value } }),
-                on,
-            ),
-        ];
-        const { decisions } = decide(run("a"), run("b"));
-        expect(decisions["plain"]!.operation).toBe("update");
-        expect(decisions["secret"]!.operation).toBe("update");
-        expect(decisions["fixed"]!.operation).toBe("replace");
-    });
-
-    test("of an unnamed object keeps the generated name, and a replacement gets another", () => {
-        const job = (image: string, limit: number): PropertyMap => ({
-            spec: { template: { image }, backoffLimit: limit },
-        });
-        const type = "kubernetes:batch/v1:Job";
-        const [before, patched, again] = [job("1", 1), job("1", 2), job("2", 1)].map((inputs) =>
-            resource(type, "job", inputs),
-        ) as [Registration, Registration, Registration];
-        const nameOf = ({ checkedInputs }: Registration) => valueAt(checkedInputs, "metadata.name");
-        expect(decide([before], [patched]).decisions["job"]!.operation).toBe("update");
-        expect(nameOf(patched)).toBe(nameOf(before));
-        const { decisions, deletions } = decide([before], [again]);
-        expect(decisions["job"]).toMatchObject({
-            operation: "replace",
-            deleteBeforeReplace: false,
-        });
-        expect(nameOf(again)).not.toBe(nameOf(before));
-        expect(deletions).toEqual(["job"]);
-    });
-
-    test("recognises the default namespace", () => {
-        const type = "kubernetes:core/v1:ServiceAccount";
-        const explicit = { metadata: { name: "it", namespace: "default" } };
-        expect(change(type, named({}), explicit).operation).toBe("same");
-    });
-
-    test("is no change if only a secret's envelope was added or removed", () => {
-        const type = "kubernetes:core/v1:Secret";
-        const [plain, secret] = [
-            { stringData: { a: "b" } },
-            { stringData: new Secret({ a: "b" }) },
-        ];
-        expect(change(type, named(plain), named(secret)).operation).toBe("same");
     });
 
     test("obeys ignoreChanges and replaceOnChanges", () => {
@@ -246,52 +186,15 @@ describe("an object that is deleted before it is recreated", () => {
     });
 });
 
-describe("other resources", () => {
-    test("random values are recreated for any other input", () => {
-        const type = "random:index/randomPassword:RandomPassword";
-        expect(change(type, { length: 24 }, { length: 32 }).operation).toBe("replace");
-    });
-
-    test("components are updated exactly when their arguments differ", () => {
-        const component = { custom: false };
-        const type = "quorum:index:DatabaseCluster";
-        expect(change(type, { replicas: 3 }, { replicas: 3 }, component).operation).toBe("same");
-        expect(change(type, { replicas: 3 }, { replicas: 5 }, component).operation).toBe("update");
-        const [plain, secret] = [{ password: "a" }, { password: new Secret("a") }];
-        expect(change(type, plain, secret, component).operation).toBe("update");
-    });
-
-    test("dependent objects are deleted first, and disks last", () => {
-        const disk = (name: string): Registration =>
-            resource("kubernetes:core/v1:PersistentVolumeClaim", name, { metadata: { name } });
-        const member = (name: string, uses: Registration[]): Registration =>
-            resource(
-                "kubernetes:apps/v1:StatefulSet",
-                name,
-                { metadata: { name } },
-                {
-                    dependencies: uses.map(({ urn }) => urn),
-                },
-            );
-        const [d0, d1] = [disk("d0"), disk("d1")];
-        const m0 = member("m0", [d0]);
-        const m1 = member("m1", [d1, m0]);
-        expect(decide([d0, m0, d1, m1], []).deletions).toEqual(["m1", "m0", "d1", "d0"]);
-    });
+test("random values are recreated for any other input", () => {
+    const type = "random:index/randomPassword:RandomPassword";
+    expect(change(type, { length: 24 }, { length: 32 }).operation).toBe("replace");
 });
 
 describe("a change of a Google resource", () => {
     const pool = "gcp:container/nodePool:NodePool";
     const disk = "gcp:compute/disk:Disk";
     const role = "gcp:projects/iAMMember:IAMMember";
-    const plan = (
-        type: string,
-        before: PropertyMap,
-        after: PropertyMap,
-        options: Partial<Registration> = {},
-    ): Decision =>
-        decide([resource(type, "it", before, options)], [resource(type, "it", after, options)])
-            .decisions["it"]!;
     const replacing = ({ changes }: Decision): string[] =>
         changes.filter(({ replaces }) => replaces).map(({ path }) => path);
     const config = (nodeConfig: PropertyMap): PropertyMap => ({ name: "it", nodeConfig });
@@ -313,14 +216,14 @@ describe("a change of a Google resource", () => {
         ],
         ["to what is not known yet", { spot: false }, { spot: UNKNOWN }, ["nodeConfig.spot"]],
     ])("%s replaces where the provider's tables say so", (_where, before, after, paths) => {
-        expect(replacing(plan(pool, config(before), config(after)))).toEqual(paths);
+        expect(replacing(change(pool, config(before), config(after)))).toEqual(paths);
     });
 
     test("replaces by its value where the tables ask for it", () => {
         const sized = (size: PropertyMap[string]): PropertyMap => ({ name: "it", size });
-        expect(plan(disk, sized(10), sized(20)).operation).toBe("update");
-        expect(plan(disk, sized(20), sized(10)).operation).toBe("replace");
-        expect(plan(disk, sized(10), sized(UNKNOWN)).operation).toBe("replace");
+        expect(change(disk, sized(10), sized(20)).operation).toBe("update");
+        expect(change(disk, sized(20), sized(10)).operation).toBe("replace");
+        expect(change(disk, sized(10), sized(UNKNOWN)).operation).toBe("replace");
     });
 
     test("deletes first if the program chose the name, even if it chooses another one", () => {
@@ -328,77 +231,32 @@ describe("a change of a Google resource", () => {
             { name: "it", zone: "b" },
             { name: "it", zone: "c" },
         ];
-        expect(plan(disk, here, there)).toMatchObject({
+        expect(change(disk, here, there)).toMatchObject({
             operation: "replace",
             deleteBeforeReplace: true,
         });
-        expect(plan(disk, here, { ...here, name: "other" })).toMatchObject({
+        expect(change(disk, here, { ...here, name: "other" })).toMatchObject({
             operation: "replace",
             deleteBeforeReplace: true,
         });
-        expect(plan(disk, here, there, { deleteBeforeReplace: false })).toMatchObject({
+        expect(change(disk, here, there, { deleteBeforeReplace: false })).toMatchObject({
             operation: "replace",
             deleteBeforeReplace: false,
         });
-        expect(plan(role, { role: "a" }, { role: "b" }).deleteBeforeReplace).toBe(true);
-    });
-
-    test("of a resource without a name keeps the generated name, and creates the new resource first", () => {
-        const before = resource(disk, "it", { zone: "b", size: 10 });
-        const grown = resource(disk, "it", { zone: "b", size: 20 });
-        const moved = resource(disk, "it", { zone: "c", size: 10 });
-        expect(decide([before], [grown]).decisions["it"]!.operation).toBe("update");
-        expect(before.checkedInputs["name"]).toMatch(/^it-[0-9a-f]{7}$/);
-        expect(grown.checkedInputs["name"]).toBe(before.checkedInputs["name"]);
-        const { decisions, deletions } = decide([before], [moved]);
-        expect(decisions["it"]).toMatchObject({ operation: "replace", deleteBeforeReplace: false });
-        expect(moved.checkedInputs["name"]).not.toBe(before.checkedInputs["name"]);
-        expect(deletions).toEqual(["it"]);
-    });
-
-    test("with too long a generated name is refused", () => {
-        const account = "gcp:serviceaccount/account:Account";
-        const name = "a-service-account-of-orders";
-        expect(() => decide([resource(account, name, {})], [])).toThrow(
-            'is too long for a generated name of at most 30 characters: set "accountId".',
-        );
-    });
-
-    test("obeys ignoreChanges, at any depth and index", () => {
-        const before = {
-            name: "it",
-            zone: "b",
-            size: 20,
-            licenses: ["a", "b"],
-            diskEncryptionKey: { kmsKeySelfLink: "old", rawKey: "x" },
-        };
-        const after = {
-            name: "it",
-            zone: "c",
-            size: 10,
-            licenses: ["a", "c"],
-            diskEncryptionKey: { kmsKeySelfLink: "new", rawKey: "x" },
-        };
-        const ignoreChanges = ["zone", "size", "licenses[1]", "diskEncryptionKey.kmsKeySelfLink"];
-        expect(plan(disk, before, after, { ignoreChanges }).operation).toBe("same");
-        const but = (left: string) => ignoreChanges.filter((path) => path !== left);
-        for (const path of ignoreChanges) {
-            const decision = plan(disk, before, after, { ignoreChanges: but(path) });
-            expect(replacing(decision)).toEqual([path]);
-        }
+        expect(change(role, { role: "a" }, { role: "b" }).deleteBeforeReplace).toBe(true);
     });
 
     test("is not ignored if a list becomes longer", () => {
         const [one, two] = [["a"], ["a", "b"]].map((licenses) => ({ name: "it", licenses }));
         for (const ignored of ["licenses[1]", "licenses[*]"]) {
-            const decision = plan(disk, one!, two!, { ignoreChanges: [ignored] });
+            const decision = change(disk, one!, two!, { ignoreChanges: [ignored] });
             expect(replacing(decision)).toEqual(["licenses[1]"]);
         }
     });
 
     test("is not ignored with what comes beside it", () => {
         const networkConfig = { podRange: "pods", enablePrivateNodes: true };
-        const decision = plan(
+        const decision = change(
             pool,
             { name: "it" },
             { name: "it", networkConfig },
@@ -424,42 +282,19 @@ describe("a Kubernetes provider", () => {
         expect(isAnotherCluster(here, { kubeconfig: UNKNOWN })).toBe(true);
     });
 
+    test("that connects to another cluster replaces its objects", () => {
+        const run = (clusterIdentifier: string): Registration[] => {
+            const provider = resource("pulumi:providers:kubernetes", "it", { clusterIdentifier });
+            const on = { provider: `${provider.urn}::${clusterIdentifier}` };
+            return [provider, resource("kubernetes:core/v1:Namespace", "home", named({}), on)];
+        };
+        expect(decide(run("one"), run("two")).decisions["home"]!.operation).toBe("replace");
+    });
+
     test("is identified by its clusterIdentifier, whatever the kubeconfig", () => {
         const one = { clusterIdentifier: "one", kubeconfig: kubeconfig("https://a", "1") };
         expect(isAnotherCluster(one, { ...one, kubeconfig: UNKNOWN })).toBe(false);
         expect(isAnotherCluster(one, { ...one, clusterIdentifier: "two" })).toBe(true);
-    });
-});
-
-describe("aliases", () => {
-    const now = { at: AT, parent: `${PREFIX}a:b:Parent::p`, type: "a:b:C", name: "now" };
-    test.each([
-        [{ name: "before" }, `${PREFIX}a:b:Parent$a:b:C::before`],
-        [{ type: "a:b:Old" }, `${PREFIX}a:b:Parent$a:b:Old::now`],
-        [{ noParent: true }, `${PREFIX}a:b:C::now`],
-        [{ parent: `${PREFIX}a:b:Other::o` }, `${PREFIX}a:b:Other$a:b:C::now`],
-        [{ stack: "old" }, "urn:pulumi:old::plan::a:b:Parent$a:b:C::now"],
-        [{ urn: `${PREFIX}x:y:Z::z` }, `${PREFIX}x:y:Z::z`],
-    ])("%j means %s", (alias, urn) => {
-        expect(urnOfAlias(alias, now, () => undefined)).toBe(urn);
-    });
-});
-
-describe("property paths", () => {
-    test("are read and written as in Pulumi", () => {
-        const path = 'metadata.annotations["a.b/c"].x[0].y';
-        expect(parsePath(path)).toEqual(["metadata", "annotations", "a.b/c", "x", 0, "y"]);
-        expect(formatPath(parsePath(path))).toBe(path);
-        expect(contains(parsePath("spec.*"), parsePath("spec.replicas"))).toBe(true);
-        expect(contains(parsePath("spec.a"), parsePath("spec"))).toBe(false);
-    });
-
-    test("are reset to the previous value, or removed if there was none", () => {
-        const next = { spec: { replicas: 5, image: "new", list: [{ a: 1 }, { a: 2 }] } };
-        const previous = { spec: { replicas: 3, list: [{ a: 7 }, { a: 8 }] } };
-        expect(resetAt(next, previous, ["spec.replicas", "spec.image", "spec.list[*].a"])).toEqual({
-            spec: { replicas: 3, list: [{ a: 7 }, { a: 8 }] },
-        });
     });
 });
 

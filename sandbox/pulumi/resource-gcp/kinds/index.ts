@@ -13,14 +13,12 @@ import { DNS } from "./dns.js";
 import { NETWORKS } from "./networks.js";
 import { NODE_POOLS } from "./node-pools.js";
 import { SECRETS } from "./secrets.js";
-import { SNAPSHOTS } from "./snapshots.js";
 
 const KINDS = new Map(
     [
         ...NETWORKS,
         ...ADDRESSES,
         ...DISKS,
-        ...SNAPSHOTS,
         ...CLUSTERS,
         ...NODE_POOLS,
         ...ACCOUNTS,

@@ -1,10 +1,9 @@
-// Networks, subnetworks, routers, NATs and firewall rules.
+// Networks, subnetworks, routers and NATs.
 
 import { EVERY_CLUSTER } from "../../../cloud/paths.js";
 import type { TreeObject } from "../../property-tree.js";
 import { fill } from "../identity.js";
 import {
-    LONGEST_NAME,
     type Deletion,
     type Google,
     type Kind,
@@ -47,7 +46,6 @@ function withNetwork(inputs: TreeObject, google: Google): TreeObject {
 const USERS_OF_NETWORKS = [
     "projects/*/regions/*/subnetworks/*",
     "projects/*/regions/*/routers/*",
-    "projects/*/global/firewalls/*",
     "projects/*/regions/*/forwardingRules/*",
     EVERY_CLUSTER,
 ];
@@ -224,33 +222,4 @@ const routerNat: Kind = {
     },
 };
 
-/** The rules of resourceComputeFirewallSourceFieldsCustomizeDiff, and ExactlyOneOf for allow and deny. */
-function firewallProblems(inputs: TreeObject): Problem[] {
-    const has = (name: string) => inputs[name] !== undefined;
-    const problems: Problem[] = [...computeName(inputs)];
-    if (has("allows") === has("denies")) {
-        problems.push({ property: "allows", reason: `Give "allows" or "denies", and not both.` });
-    }
-    const isIngress = inputs["direction"] === undefined || inputs["direction"] === "INGRESS";
-    if (isIngress && !["sourceRanges", "sourceTags", "sourceServiceAccounts"].some(has)) {
-        problems.push({
-            property: "sourceRanges",
-            reason: "one of sourceTags, sourceRanges, or sourceServiceAccounts must be defined",
-        });
-    }
-    return problems;
-}
-
-const firewall: Kind = {
-    type: "gcp:compute/firewall:Firewall",
-    title: "Firewall",
-    madeAt: "creationTimestamp",
-    id: "projects/{project}/global/firewalls/{name}",
-    naming: { property: "name", longest: LONGEST_NAME },
-    minutes: MINUTES,
-    problems: firewallProblems,
-    create: (inputs, google) => ({ direction: "INGRESS", ...withNetwork(inputs, google) }),
-    outputs: selfLink,
-};
-
-export const NETWORKS: readonly Kind[] = [network, subnetwork, router, routerNat, firewall];
+export const NETWORKS: readonly Kind[] = [network, subnetwork, router, routerNat];
