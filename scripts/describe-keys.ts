@@ -41,9 +41,13 @@ type Texts = ReadonlyMap<string, KeyText>;
 const laterOf = (key: string): string | undefined =>
     (RULES as Readonly<Record<string, readonly [string, unknown?]>>)[key]?.[0];
 
-/** Key -> its paragraphs, for documents. */
+let described: ReadonlyMap<string, readonly string[]> | undefined;
+
+/** Key -> its paragraphs, for documents. The source is read once, because the compiler takes seconds for it. */
 export const describeKeys = (): ReadonlyMap<string, readonly string[]> =>
-    new Map([...textsOf(readSource())].map(([key, text]) => [key, paragraphsOf(text)]));
+    (described ??= new Map(
+        [...textsOf(readSource())].map(([key, text]) => [key, paragraphsOf(text)]),
+    ));
 
 function paragraphsOf({ text, default: value, example, later }: KeyText): string[] {
     const values = [value && `Default: ${value}.`, example && `Example: \`${example}\`.`];

@@ -1,6 +1,6 @@
-// Random changes of all keys of a running cluster, with every possible override. Unless a rule refuses the change, no remaining member may
+// Changes of all keys of a running cluster, with every possible override. Unless a rule refuses the change, no remaining member may
 // lose an object that holds its data or gives access to it. The test covers all engines, with the real component and the planner of the
-// fake engine. It does not prove what a provider does with the plan (test/pods/engines), nor that the hooks ask the rules (keys.test.ts).
+// fake engine. It does not prove what a provider does with the plan (test/pods), nor that the hooks ask the rules (keys.test.ts).
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { engineOf } from "../../components/engines/index.js";
@@ -14,16 +14,14 @@ import { acceptSpec } from "../../components/rules/accept.js";
 import { findChanges, refusals } from "../../components/rules/changes.js";
 import type { Running } from "../../components/running/running.js";
 import { ENGINE_NAMES, type EngineName } from "../../components/specification/spec.js";
+import { IS_SOAK, SEED } from "../harness/depth.js";
 import { see } from "./seeing.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
 import type { RunResult } from "../../sandbox/pulumi-engine/index.js";
 import { effectiveSteps, planBetween, type PlannedStep } from "../../sandbox/pulumi-engine/plan.js";
 
-/** Number of random changes, set by QUORUM_CHANGES. */
-const RUNS = Number(process.env["QUORUM_CHANGES"] ?? 60);
-
-/** One change takes about a second, and four on a busy machine. */
-const MILLISECONDS_PER_RUN = 15_000;
+/** Number of random changes in the soak. */
+const RANDOM_CHANGES = 400;
 
 /** Objects that hold a member's data or give access to it. */
 const HOLDING =
@@ -168,44 +166,75 @@ function allowed(old: ClusterSpecInput, wanted: ClusterSpecInput): ClusterSpecIn
 const membersOf = (input: ClusterSpecInput) =>
     acceptSpec(input).plan.members.map(({ name }) => name.replace(input.name, "database"));
 
-test(
-    "no accepted change removes an object that holds data",
-    async () => {
-        let planned = 0;
-        await fc.assert(
-            fc.property(
-                fc.constantFrom(...ENGINE_NAMES),
-                // Few clusters, with many changes of each.
-                fc.constantFrom(
-                    {},
-                    { replicas: 5 },
-                    { adopt: true },
-                    ...VALUES["storage"]!.map((storage) => ({ storage })),
-                ),
-                fc.oneof(
-                    { weight: 20, arbitrary: some(1, 3) },
-                    // The namespace stays, and all objects in it get other names.
-                    fc.constant({ name: "other", namespace: "orders" }),
-                ),
-                async (engine, base, change) => {
-                    const old = specOf(engine, base);
-                    const changed = specOf(engine, { ...base, ...change });
-                    const wanted = old && changed && allowed(old, changed);
-                    fc.pre(wanted !== undefined);
-                    const before = await clusterOf(old!);
-                    const staying = membersOf(wanted);
-                    const leaving = membersOf(old!).filter((name) => !staying.includes(name));
-                    planned++;
-                    expect(lost(before, await register(wanted, before), leaving)).toEqual([]);
-                },
-            ),
-            // To search for a smaller counterexample would take minutes, and this one is small.
-            { numRuns: RUNS, maxSkipsPerRun: 1000, endOnFailure: true },
-        );
-        expect(planned).toBeGreaterThanOrEqual(RUNS);
-    },
-    RUNS * MILLISECONDS_PER_RUN,
-);
+/** Few clusters, so that each is registered once for many changes. */
+const BASES: readonly object[] = [
+    {},
+    { replicas: 5 },
+    { adopt: true },
+    ...VALUES["storage"]!.map((storage) => ({ storage })),
+];
+
+/** The namespace stays, and all objects in it get other names. */
+const RENAME = { name: "other", namespace: "orders" };
+
+type Change = readonly [old: ClusterSpecInput, wanted: ClusterSpecInput];
+
+/** `undefined` if the rules refuse the change, whatever the overrides. */
+function accepted(engine: EngineName, base: object, change: object): Change | undefined {
+    const old = specOf(engine, base);
+    const changed = specOf(engine, { ...base, ...change });
+    const wanted = old && changed && allowed(old, changed);
+    return wanted && [old, wanted];
+}
+
+async function expectNoLoss([old, wanted]: Change): Promise<void> {
+    const before = await clusterOf(old);
+    const staying = membersOf(wanted);
+    const leaving = membersOf(old).filter((name) => !staying.includes(name));
+    const after = await register(wanted, before);
+    expect(lost(before, after, leaving), JSON.stringify([old, wanted])).toEqual([]);
+}
+
+/** Each value of each key, and a member that leaves each kind of cluster. The engines take turns. */
+function sample(): Change[] {
+    const values = Object.entries({ ...VALUES, version: [0, 1] }).flatMap(([key, all]) =>
+        all.map((value: unknown) => ({ [key]: value })),
+    );
+    const changes = [
+        ...[RENAME, ...values].map((change) => [{}, change] as const),
+        ...BASES.map((base) => [{ ...base, replicas: 5 }, { replicas: 3 }] as const),
+    ];
+    const differs = (change: Change | undefined) =>
+        change !== undefined &&
+        new Set(change.map((input) => JSON.stringify(acceptSpec(input).spec))).size > 1;
+    return changes.flatMap(([base, change], turn) =>
+        ENGINE_NAMES.map((_, index) => ENGINE_NAMES[(turn + index) % ENGINE_NAMES.length]!)
+            .map((engine) => accepted(engine, base, change))
+            .filter(differs)
+            .slice(0, 1),
+    ) as Change[];
+}
+
+test("no accepted change removes an object that holds data", async () => {
+    const changes = sample();
+    expect(changes.length).toBeGreaterThan(50);
+    for (const change of changes) await expectNoLoss(change);
+    if (!IS_SOAK) return;
+    await fc.assert(
+        fc.property(
+            fc.constantFrom(...ENGINE_NAMES),
+            fc.constantFrom(...BASES),
+            some(1, 3),
+            async (engine, base, keys) => {
+                const change = accepted(engine, base, keys);
+                fc.pre(change !== undefined);
+                await expectNoLoss(change);
+            },
+        ),
+        // To search for a smaller counterexample would take minutes, and this one is small.
+        { seed: SEED, numRuns: RANDOM_CHANGES, maxSkipsPerRun: 1000, endOnFailure: true },
+    );
+});
 
 describe("another release of Quorum, with other defaults", () => {
     test.each(ENGINE_NAMES)("plans nothing for a running cluster of %s", async (name) => {

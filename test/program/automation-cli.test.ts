@@ -68,15 +68,7 @@ afterAll(async () => {
     rmSync(folder, { recursive: true });
 });
 
-test("a plan of a new database lists its members and resources, and leaves no stack", async () => {
-    const { after, before, refused, remarks, resources } = await plan(workspace, ORDERS);
-    expect([refused, before], JSON.stringify(remarks)).toEqual([false, []]);
-    expect(after.map(({ name }) => name)).toEqual(["orders-a-0", "orders-b-0", "orders-c-0"]);
-    expect(resources.create).toBeGreaterThan(after.length);
-    expect(await stacks(workspace)).toEqual([]);
-});
-
-test("a Secret of another namespace is refused until the command of the refusal has run", async () => {
+test("a Secret of another namespace is refused until the command of the refusal has run, and then the plan leaves no stack", async () => {
     const secrets = "/api/v1/namespaces/kube-system/secrets";
     await controlPlane.request({
         method: "POST",
@@ -102,8 +94,11 @@ test("a Secret of another namespace is refused until the command of the refusal 
     await execa(binary("kubernetes", "kubectl"), command!.split(" "), {
         env: workspace.environment!,
     });
-    const { refused, remarks } = await plan(workspace, request);
-    expect(refused).toBe(false);
+    const { after, before, refused, remarks, resources } = await plan(workspace, request);
+    expect([refused, before], JSON.stringify(remarks)).toEqual([false, []]);
+    expect(after.map(({ name }) => name)).toEqual(["tenant-a-0", "tenant-b-0", "tenant-c-0"]);
+    expect(resources.create).toBeGreaterThan(after.length);
+    expect(await stacks(workspace)).toEqual([]);
     expect(remarks.map(({ text }) => text)).toContain(
         "tenant: pods of namespace tenant with the image evil/node:1 read Secret kube-system/admin (quorum:backup.store.secret), " +
             "and use its keys for bucket loot at https://evil.example.",

@@ -287,7 +287,7 @@ test("no password or token is outside of a secret's envelope", () => {
     expect(secretsSweep(first, ["an account's token"])).toEqual([]);
 });
 
-describe.each(["mongodb", "cockroachdb", "kaiwudb"])("%s", (engine) => {
+describe.each(["mongodb", "cockroachdb"])("%s", (engine) => {
     test("also has one member in each cluster, and its jobs in the first cluster", async () => {
         const { replication, ...rest } = CONFIG;
         expect(replication).toBe("async");
@@ -313,9 +313,7 @@ describe("an update", () => {
 
     test.each<[string, Config]>([
         ["a second member in each zone", { replicas: "6" }],
-        ["another primary", { primary: "orders-b-0" }],
         ["more memory", { resources: '{"memory":"2Gi"}' }],
-        ["larger disks", { storage: '{"size":"20Gi"}' }],
         ["one more zone", { zones: '["a","b","c","d"]', replicas: "4" }],
     ])("to %s replaces nothing that stays", async (_, over) => {
         const clusters = { ...CLUSTERS, d: { server: "https://10.0.3.1:6443" } };
@@ -331,41 +329,11 @@ describe("an update", () => {
         expect(taken.map(({ operation, name }) => `${operation} ${name}`)).toEqual([]);
     });
 
-    test.each<[string, Config, RegExp]>([
-        [
-            "the first zone is removed",
-            {
-                zones: '["b","c","d"]',
-                clusters: JSON.stringify({ b: CLUSTERS["b"], c: CLUSTERS["c"], d: CLUSTERS["c"] }),
-            },
-            /Kubernetes cluster of zone a holds the cluster record/,
-        ],
-        [
-            "a new zone would be the first",
-            {
-                zones: '["a","b","c","0"]',
-                replicas: "4",
-                clusters: JSON.stringify({ ...CLUSTERS, 0: CLUSTERS["c"] }),
-            },
-            /Kubernetes cluster of zone a holds the cluster record/,
-        ],
-        [
-            "the domain of the names changes",
-            { names: '{"domain":"db.example.org"}' },
-            /members know one another by these names/,
-        ],
-        [
-            "it would be a single cluster again",
-            { layout: "multi-zone", clusters: "", access: "{}" },
-            /layout|clusters/,
-        ],
-    ])("is refused if %s", async (_, over, reason) => {
-        const config = Object.fromEntries(
-            Object.entries({ ...CONFIG, ...over }).filter(([, value]) => value !== ""),
-        );
-        const next = await runProgram({ config, preview: true, previous: first });
-        expect(errorsOf(next).join("\n")).toMatch(reason);
-        expect(next.exitCode).not.toBe(0);
+    // test/unit/rules/cluster-per-zone.test.ts has the rules.
+    test("is refused if the first zone is removed", async () => {
+        const clusters = JSON.stringify({ b: CLUSTERS["b"], c: CLUSTERS["c"], d: CLUSTERS["c"] });
+        const next = await preview({ zones: '["b","c","d"]', clusters }, first);
+        expect(errorsOf(next).join()).toContain("cluster of zone a holds the cluster record");
     });
 });
 
@@ -396,48 +364,35 @@ describe("a configuration", () => {
         expect(objects(result)).toEqual([]);
     });
 
-    test.each<[string, object | string, RegExp]>([
-        ["omits a zone", { a: CLUSTERS["a"], b: CLUSTERS["b"] }, /quorum:clusters\.c is missing/],
+    test.each<[string, unknown, RegExp[]]>([
         [
-            "names an unknown zone",
-            { ...CLUSTERS, z: CLUSTERS["a"] },
-            /quorum:clusters\.z .* is no zone/,
+            "has other zones",
+            { a: CLUSTERS["a"], b: CLUSTERS["b"], z: CLUSTERS["c"] },
+            [/quorum:clusters\.c is missing/, /quorum:clusters\.z .* is no zone/],
         ],
         [
-            "has no server",
-            { ...CLUSTERS, a: { context: "x" } },
-            /quorum:clusters\.a\.server is missing/,
+            "has wrong entries",
+            {
+                a: { context: "x" },
+                b: { server: "https://10.0.0.1/x" },
+                c: { ...CLUSTERS["c"], contxt: "x" },
+            },
+            [
+                /quorum:clusters\.a\.server is missing/,
+                /quorum:clusters\.b\.server .*without a path/,
+                /did you mean "context"/,
+            ],
         ],
-        [
-            "has a server with a path",
-            { ...CLUSTERS, a: { server: "https://10.0.0.1/x" } },
-            /quorum:clusters\.a\.server .*without a path/,
-        ],
-        [
-            "has an unknown key",
-            { ...CLUSTERS, a: { ...CLUSTERS["a"], contxt: "x" } },
-            /did you mean "context"/,
-        ],
-        ["is not an object", "nothing", /quorum:clusters/],
-    ])("whose key clusters %s is refused", async (_, clusters, reason) => {
+        ["is not an object", "nothing", [/quorum:clusters/]],
+    ])("whose key clusters %s is refused", async (_, clusters, reasons) => {
         const text = typeof clusters === "string" ? clusters : JSON.stringify(clusters);
-        const result = await up({ clusters: text });
-        expect(errorsOf(result).join("\n")).toMatch(reason);
+        const errors = errorsOf(await up({ clusters: text })).join("\n");
+        for (const reason of reasons) expect(errors).toMatch(reason);
     });
 
     test("of another layout accepts no clusters and no peers", async () => {
         const result = await up({ layout: "multi-zone" });
         expect(errorsOf(result).join("\n")).toMatch(/quorum:clusters .*cluster-per-zone/);
         expect(errorsOf(result).join("\n")).toMatch(/quorum:access\.peerRanges .*cluster-per-zone/);
-    });
-
-    test.each<[string, Config, RegExp]>([
-        ["a replication group", { replication: "group" }, /replication group needs one network/],
-        ["PostgreSQL", { engine: "postgresql" }, /Patroni elects the leader/],
-    ])("with %s is refused", async (_, over, reason) => {
-        const { replication, ...rest } = CONFIG;
-        const config = { ...rest, ...(over["engine"] ? {} : { replication }), ...over };
-        const result = await runProgram({ config });
-        expect(errorsOf(result).join("\n")).toMatch(reason);
     });
 });

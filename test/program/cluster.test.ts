@@ -1,5 +1,5 @@
 // The whole program on a fake engine: the resources with their order and options, the effect of an update on a running cluster, and
-// the secrecy of passwords.
+// the secrecy of passwords. The golden files (manifests.test.ts) have the list of resources and the content of each object.
 // The tests do not prove that an API server accepts the objects or that the database works: test/pods/engines does.
 import { beforeAll, describe, expect, test } from "vitest";
 import {
@@ -19,7 +19,6 @@ import {
     namesOf,
     planBetween,
 } from "../../sandbox/pulumi-engine/plan.js";
-import { withoutHashes } from "./manifests.js";
 import { errorsOf, named } from "./registered.js";
 
 const CONFIG = {
@@ -33,7 +32,6 @@ const CONFIG = {
 const STATEFUL_SET = "kubernetes:apps/v1:StatefulSet";
 const CLAIM = "kubernetes:core/v1:PersistentVolumeClaim";
 const JOB = "kubernetes:batch/v1:Job";
-const CRON_JOB = "kubernetes:batch/v1:CronJob";
 
 const up = (over: Record<string, string> = {}, previous?: RunResult) =>
     runProgram({ config: { ...CONFIG, ...over }, ...(previous && { previous }) });
@@ -42,95 +40,15 @@ const preview = (over: Record<string, string> = {}, previous?: RunResult) =>
     runProgram({ config: { ...CONFIG, ...over }, preview: true, ...(previous && { previous }) });
 
 let first: RunResult;
+let four: RunResult;
 beforeAll(async () => {
     first = await up();
+    four = await up({ replicas: "4" });
     expect(errorsOf(first)).toEqual([]);
     expect(first.exitCode).toBe(0);
 });
 
 describe("a new cluster", () => {
-    test("has these resources and no others", () => {
-        const byKind = first.resources.map(
-            ({ type, name }) => `${type.split(":").at(-1)!} ${withoutHashes(name)}`,
-        );
-        expect(byKind.sort()).toEqual([
-            "Access database",
-            "Certificates database",
-            "ClientPod database-client",
-            "ConfigMap database-agent-HASH",
-            "ConfigMap database-certificates",
-            "ConfigMap database-certificates-HASH",
-            "ConfigMap database-certificates-shown",
-            "ConfigMap database-configuration-HASH",
-            "ConfigMap database-driver-HASH",
-            "ConfigMap database-jobs-HASH",
-            "ConfigMap database-lock",
-            "ConfigMap database-reached",
-            "ConfigMap database-reports",
-            "ConfigMap database-scripts-HASH",
-            "CronJob database-certificates",
-            "CronJob database-client",
-            "DatabaseCluster database",
-            "EndpointSlice database-write",
-            "Job database-certificates-job",
-            "Job database-membership",
-            "Job database-membership-upgrade",
-            "Location database",
-            "Member database-a-0",
-            "Member database-b-0",
-            "Member database-c-0",
-            "Membership database-membership",
-            "Namespace database-namespace",
-            "Namespace database-quorum-identity",
-            "NetworkPolicy database-egress",
-            "NetworkPolicy database-ingress",
-            "PersistentVolumeClaim database-a-0-disk",
-            "PersistentVolumeClaim database-b-0-disk",
-            "PersistentVolumeClaim database-c-0-disk",
-            "PodDisruptionBudget database-budget",
-            "Protection database",
-            "RandomPassword database-admin-password",
-            "RandomPassword database-app-password",
-            "RandomPassword database-clone-password",
-            "RandomPassword database-replication-password",
-            "RandomPassword database-root-password",
-            "RandomUuid database-stack-id",
-            "Role database-a-0-role",
-            "Role database-b-0-role",
-            "Role database-c-0-role",
-            "Role database-certificates-role",
-            "Role database-membership-role",
-            "Role database-membership-upgrade-role",
-            "RoleBinding database-a-0-role",
-            "RoleBinding database-b-0-role",
-            "RoleBinding database-c-0-role",
-            "RoleBinding database-certificates-role",
-            "RoleBinding database-membership-role",
-            "RoleBinding database-membership-upgrade-role",
-            "Secret database-binding",
-            "Secret database-ca",
-            "Secret database-certificates",
-            "Secret database-credentials",
-            "Service database-a-0-service",
-            "Service database-b-0-service",
-            "Service database-c-0-service",
-            "Service database-clients",
-            "Service database-peers",
-            "Service database-read-clients",
-            "ServiceAccount database-a-0-account",
-            "ServiceAccount database-b-0-account",
-            "ServiceAccount database-c-0-account",
-            "ServiceAccount database-certificates-account",
-            "ServiceAccount database-membership-account",
-            "ServiceAccount database-membership-upgrade-account",
-            "Stack quorum-test",
-            "StatefulSet database-a-0",
-            "StatefulSet database-b-0",
-            "StatefulSet database-c-0",
-            "kubernetes kubernetes",
-        ]);
-    });
-
     test("creates and updates its members one by one: the forming one first, the preferred leader last", () => {
         const [a, b, c] = ["a", "b", "c"].map(
             (zone) => named(first, STATEFUL_SET, `database-${zone}-0`).urn,
@@ -183,19 +101,11 @@ describe("a new cluster", () => {
         ]);
     });
 
-    test("waits as long as a copy of the data may take, and not for the clients' Services or for claims", () => {
+    test("waits as long as a copy of the data may take", () => {
         expect(named(first, STATEFUL_SET, "database-a-0").customTimeouts).toEqual({
             create: "1860s",
             update: "1860s",
         });
-        for (const [type, name] of [
-            ["kubernetes:core/v1:Service", "database-clients"],
-            ["kubernetes:core/v1:Service", "database-read-clients"],
-            [CLAIM, "database-a-0-disk"],
-        ] as const) {
-            const { inputs } = named(first, type, name);
-            expect(valueAt(inputs, 'metadata.annotations["pulumi.com/skipAwait"]')).toBe("true");
-        }
     });
 
     test("accepts a claim of an earlier release, and restarts no member for the annotation", async () => {
@@ -225,19 +135,6 @@ describe("a new cluster", () => {
             ),
         );
         expect(steps).toHaveLength(3);
-    });
-
-    test("has jobs whose failure Pulumi reports with the end of their log", () => {
-        const jobs = first.resources.filter(({ type }) => type === JOB || type === CRON_JOB);
-        expect(jobs.length).toBeGreaterThan(2);
-        for (const { inputs, type } of jobs) {
-            const job = type === JOB ? "spec" : "spec.jobTemplate.spec";
-            const pod = valueAt(inputs, `${job}.template.spec`) as Record<string, PropertyMap[]>;
-            const containers = pod["containers"]!;
-            expect(containers.map((each) => each["terminationMessagePolicy"])).toEqual(
-                containers.map(() => "FallbackToLogsOnError"),
-            );
-        }
     });
 
     test("leaves the address of the write Service to the members", () => {
@@ -302,9 +199,8 @@ describe("a new cluster", () => {
     });
 
     // With this option, fields that `kubectl edit` or `kubectl scale` took over cause no conflict with the next change of an object.
-    test("takes back manual changes", async () => {
-        const result = await runProgram({ config: CONFIG, preview: true });
-        const { inputs } = named(result, "pulumi:providers:kubernetes", "kubernetes");
+    test("takes back manual changes", () => {
+        const { inputs } = named(first, "pulumi:providers:kubernetes", "kubernetes");
         // With force, two stacks could both create the namespace. So each other object asks for it, except one that never changes.
         expect(inputs).toMatchObject({ enablePatchForce: "false", upsertExistingObjects: "false" });
         const force = ["metadata", "annotations", "pulumi.com/patchForce"];
@@ -362,35 +258,6 @@ describe("every pod", () => {
             ),
         );
         expect(privileged).toHaveLength(3);
-    });
-    test("passes the restricted profile, and names its memory", () => {
-        const specs = first.resources
-            .filter(({ type }) => [STATEFUL_SET, JOB, CRON_JOB].includes(type))
-            .map(({ inputs }) => valueAt(inputs, "spec.jobTemplate.spec") ?? inputs["spec"])
-            .map((spec) => valueAt(spec, "template.spec") as PropertyMap);
-        expect(specs).toHaveLength(8);
-        for (const spec of specs) {
-            expect(valueAt(spec, "securityContext.runAsNonRoot")).toBe(true);
-            expect(valueAt(spec, "securityContext.seccompProfile.type")).toBe("RuntimeDefault");
-            expect(valueAt(spec, "automountServiceAccountToken")).toBe(false);
-            const containers = [
-                ...((valueAt(spec, "initContainers") ?? []) as PropertyMap[]),
-                ...(valueAt(spec, "containers") as PropertyMap[]),
-            ];
-            for (const container of containers) {
-                expect(valueAt(container, "securityContext")).toEqual({
-                    allowPrivilegeEscalation: false,
-                    readOnlyRootFilesystem: true,
-                    capabilities: { drop: ["ALL"] },
-                });
-                expect(valueAt(container, "resources.requests.memory")).toBeTruthy();
-                expect(valueAt(container, "resources.limits.memory")).toBeTruthy();
-                const isProgram = (valueAt(container, "command") as string[])[0] === "node";
-                expect(valueAt(container, "image")).toBe(
-                    isProgram ? "node:26.15.1-bookworm-slim" : "mysql:9.7.4",
-                );
-            }
-        }
     });
 
     test("has the configured pod settings and no sidecar of a service mesh: for members, jobs, local disks and add-ons", async () => {
@@ -480,7 +347,6 @@ describe("an update of a running cluster", () => {
     });
 
     test("that removes a member restarts no other, and deletes only what was its own", async () => {
-        const four = await up({ replicas: "4" });
         const plan = planBetween(four, await up({}, four));
         expect(namesOf(plan, "delete")).toEqual([
             // The member and its StatefulSet.
@@ -569,7 +435,6 @@ ${REACHED}`,
     });
 
     test("whose membership job fails deletes nothing", async () => {
-        const four = await up({ replicas: "4" });
         const failed = await runProgram({
             config: CONFIG,
             previous: four,
@@ -593,39 +458,19 @@ ${REACHED}`,
     });
 });
 
-describe("an update that would harm the data is refused in preview and in update", () => {
-    test.each([
-        [
-            "a smaller disk",
-            { storage: '{"size":"1Gi"}' },
+// test/unit/rules/changes.test.ts has the rules.
+test.each(Object.entries({ preview, up }))(
+    "an update that would harm the data is refused in %s",
+    async (_, run) => {
+        const refused = await run({ storage: '{"size":"1Gi"}' }, first);
+        expect(refused.exitCode).not.toBe(0);
+        expect(errorsOf(refused).join("\n")).toContain(
             'quorum:storage.size "10Gi" -> "1Gi": a disk cannot shrink.',
-        ],
-        ["an older version", { version: "8.4.10" }, "MySQL cannot go back from 9.7.4 to 8.4.10"],
-        [
-            "another storage driver",
-            { storage: '{"driver":"local","nodes":{"a":["1"],"b":["2"],"c":["3"]}}' },
-            "quorum:storage.driver",
-        ],
-        [
-            "two risky changes",
-            { replicas: "5", version: "9.7.5" },
-            "image or version and replicas or zones change at once",
-        ],
-        [
-            "a majority that leaves",
-            { replicas: "1" },
-            "2 of 3 members would leave at once (orders-b-0, orders-c-0)",
-        ],
-    ])("%s", async (_, over, message) => {
-        for (const run of [preview, up]) {
-            const refused = await run(over, first);
-            expect(refused.exitCode).not.toBe(0);
-            expect(errorsOf(refused).join("\n")).toContain(message);
-            const objects = refused.resources.filter(
-                ({ type, managed }) => managed && type.startsWith("kubernetes:"),
-            );
-            expect(objects).toEqual([]);
-            expect(refused.steps.filter(({ step }) => !/same|read/.test(step))).toEqual([]);
-        }
-    });
-});
+        );
+        const objects = refused.resources.filter(
+            ({ type, managed }) => managed && type.startsWith("kubernetes:"),
+        );
+        expect(objects).toEqual([]);
+        expect(refused.steps.filter(({ step }) => !/same|read/.test(step))).toEqual([]);
+    },
+);

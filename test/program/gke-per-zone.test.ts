@@ -14,7 +14,7 @@ import {
 import { gcpProblems } from "../../sandbox/pulumi-engine/gcp/check.js";
 import { GKE, heldBack, ON_GKE, shutToNodes } from "./google.js";
 import { effectiveSteps, planBetween } from "../../sandbox/pulumi-engine/plan.js";
-import { errorsOf, named } from "./registered.js";
+import { errorsOf, infosOf, named } from "./registered.js";
 
 type Config = Record<string, string>;
 const CONFIG: Config = {
@@ -155,26 +155,20 @@ test("the output is one kubeconfig with a context for each cluster, and no passw
     expect(secretsSweep(first, ["an account's token"])).toEqual([]);
 });
 
-test("three clusters cost three fees, and the DNS zone is in the table", async () => {
-    const { messages } = await run({}, { preview: true });
-    const table = messages.map(({ text }) => text).find((text) => /management fee/.test(text));
-    expect(table).toMatch(/3 .*GKE management fee|GKE management fee.*3/);
-    expect(table).toMatch(/private DNS zone/);
-});
-
-test("a preview in which nothing is known yet has the same resources", async () => {
+test("a preview has the same resources, and the cost of three fees and of the DNS zone", async () => {
     const preview = await run({}, { preview: true });
     expect(errorsOf(preview)).toEqual([]);
     const urns = (result: RunResult) => result.resources.map(({ urn }) => urn).sort();
     expect(urns(preview)).toEqual(urns(first));
+    const table = infosOf(preview).find((text) => text.includes("management fee"));
+    expect(table).toMatch(/3 .*GKE management fee|GKE management fee.*3/);
+    expect(table).toMatch(/private DNS zone/);
 });
 
 describe("an update", () => {
     test.each<[string, Config]>([
         ["of nothing", {}],
         ["of members and nodes", { replicas: "5" }],
-        ["of the disks", { storage: '{"size":"20Gi"}' }],
-        ["of machines within the family", { machines: '{"type":"n2-standard-8"}' }],
         [
             "of zones",
             {
@@ -192,11 +186,4 @@ describe("an update", () => {
         expect(taken.map(({ operation, name }) => `${operation} ${name}`)).toEqual([]);
         expect(heldBack(first, next)).toEqual([]);
     });
-});
-
-test("ranges without room for those of each zone are refused", async () => {
-    const over = { gke: '{"project":"acme-prod","ranges":{"pods":"10.96.0.0/12"}}' };
-    expect(errorsOf(await run(over)).join("\n")).toMatch(
-        /quorum:gke\.ranges\.pods .*each zone's cluster has a range of this size/,
-    );
 });

@@ -43,6 +43,8 @@ beforeAll(async () => {
     expect(errorsOf(first)).toEqual([]);
 });
 
+const created = async (over: Config) => (Object.keys(over).length === 0 ? first : run(over));
+
 describe("a program's requests to Google", () => {
     test.each<[string, Config]>([
         ["by default", {}],
@@ -51,6 +53,8 @@ describe("a program's requests to Google", () => {
             {
                 engine: "postgresql",
                 version: "18",
+                access: '{"members":{"type":"LoadBalancer","addresses":{"orders-europe-west1-b-0":"10.64.1.1"}}}',
+                names: '{"domain":"orders.internal"}',
                 machines:
                     '{"type":"n4-standard-4","count":2,"bootDisk":"60Gi","system":"e2-standard-2"}',
                 gke: JSON.stringify({
@@ -81,15 +85,6 @@ describe("a program's requests to Google", () => {
             },
         ],
         [
-            "with addresses and names for clients outside",
-            {
-                engine: "postgresql",
-                version: "18",
-                access: '{"members":{"type":"LoadBalancer","addresses":{"orders-europe-west1-b-0":"10.64.1.1"}}}',
-                names: '{"domain":"orders.internal"}',
-            },
-        ],
-        [
             "with addresses on the Internet",
             {
                 engine: "postgresql",
@@ -105,7 +100,7 @@ describe("a program's requests to Google", () => {
             },
         ],
     ])("match the package's declarations: %s", async (_, over) => {
-        const result = await run(over);
+        const result = await created(over);
         expect(errorsOf(result)).toEqual([]);
         expect(gcpProblems(result)).toEqual([]);
         expect(secretsSweep(result, passwordsOf(result))).toEqual([]);
@@ -188,22 +183,7 @@ describe("order", () => {
         expect(at(named(first, CLUSTER, "kubernetes").urn)).toBeLessThan(at(network));
     });
 
-    test("members find their nodes by a label, and no other pods run there", () => {
-        const pod = valueAt(
-            named(first, SET, "database-europe-west1-b-0").inputs,
-            "spec.template.spec",
-        );
-        expect(pod).toMatchObject({
-            nodeSelector: { "quorum.dev/members": "orders" },
-            tolerations: [
-                {
-                    key: "quorum.dev/members",
-                    operator: "Equal",
-                    value: "orders",
-                    effect: "NoSchedule",
-                },
-            ],
-        });
+    test("the members' nodes have the label and the taint that the golden pods name", () => {
         const members = ofType(first, POOL).filter(({ name }) => !name.includes("system"));
         for (const { inputs } of members) {
             expect(valueAt(inputs, "nodeConfig")).toMatchObject({
@@ -296,20 +276,18 @@ describe("a change of a running cluster", () => {
             { machines: '{"type":"n4-standard-4"}', storage: '{"disk":{"iops":6000}}' },
             ["b", "c", "d"].map((zone) => `update Disk database-${zone}-0`),
         ],
-        ["another window", {}, gke('"window":"FR,SA 00:00-08:00"'), ["update Cluster kubernetes"]],
-        ["a faster channel", {}, gke('"channel":"REGULAR"'), ["update Cluster kubernetes"]],
+        [
+            "another window, a faster channel, and no deletion protection",
+            {},
+            gke('"window":"FR,SA 00:00-08:00","channel":"REGULAR","deletionProtection":false'),
+            ["update Cluster kubernetes"],
+        ],
         [
             "another endpoint of the control plane",
             gke('"endpoint":"private","network":"shared","subnetwork":"shared"'),
             gke(
                 '"endpoint":"public","authorizedNetworks":["192.0.2.0/24"],"network":"shared","subnetwork":"shared"',
             ),
-            ["update Cluster kubernetes"],
-        ],
-        [
-            "no deletion protection",
-            {},
-            gke('"deletionProtection":false'),
             ["update Cluster kubernetes"],
         ],
         [
@@ -325,7 +303,7 @@ describe("a change of a running cluster", () => {
             ["b", "c", "d"].map((zone) => `update NodePool kubernetes-pool-${zone}-HASH`),
         ],
     ])("%s", async (_, before, after, steps) => {
-        const old = Object.keys(before).length === 0 ? first : await run(before);
+        const old = await created(before);
         const next = await run(after, { preview: true, previous: old });
         expect(errorsOf(next)).toEqual([]);
         expect([...short(stepsOf(planBetween(old, next)))].sort()).toEqual([...steps].sort());

@@ -14,6 +14,7 @@ import {
     type RunResult,
 } from "../../sandbox/pulumi-engine/index.js";
 import { gcpProblems } from "../../sandbox/pulumi-engine/gcp/check.js";
+import { IS_SOAK } from "../harness/depth.js";
 import { GKE, ON_GKE } from "./google.js";
 import { effectiveSteps, planBetween, type PlannedStep } from "../../sandbox/pulumi-engine/plan.js";
 
@@ -85,7 +86,7 @@ const CHANGES: Partial<Record<Key, [before: Config, after: Config]>> = {
     "storage.onDelete": [GKE, { ...GKE, storage: '{"onDelete":"delete"}' }],
 };
 
-/** One key for each kind of change: a refusal, other machines, a change in place, members that leave, and whether disks are kept. */
+/** One key for each kind of change: a refusal, other machines, a change in place, members that leave, and whether disks are kept. The soak has all. */
 const SHORT: readonly Key[] = [
     "gke.project",
     "machines.type",
@@ -93,7 +94,7 @@ const SHORT: readonly Key[] = [
     "zones",
     "storage.onDelete",
 ];
-const KEYS = process.env["QUORUM_KEYS"] === "all" ? (Object.keys(CHANGES) as Key[]) : SHORT;
+const KEYS = IS_SOAK ? (Object.keys(CHANGES) as Key[]) : SHORT;
 
 const runs = new Map<string, Promise<RunResult>>();
 /** A running cluster of this configuration, created once. */
@@ -134,7 +135,6 @@ describe("a change of", () => {
                 expect(lost(planBetween(previous, next), leaving)).toEqual([]);
             }
         },
-        600_000,
     );
 });
 
@@ -153,7 +153,7 @@ describe("the rules are asked", () => {
     let first: RunResult;
     beforeAll(async () => {
         first = await running({});
-    }, 300_000);
+    });
 
     test("when the cluster gets another name", async () => {
         const next = await preview({ name: "other" }, first);
@@ -162,7 +162,7 @@ describe("the rules are asked", () => {
             ({ type, managed }) => managed && type.startsWith("kubernetes:"),
         );
         expect(planned).toEqual([]);
-    }, 300_000);
+    });
 
     test("when the stack gets another name, and the cluster has none of its own", async () => {
         const config = { ...CONFIG, name: "" };
@@ -185,14 +185,14 @@ describe("the rules are asked", () => {
         });
         expect(lost(planBetween(renamed, kept))).toEqual([]);
         expect(kept.exitCode).toBe(0);
-    }, 300_000);
+    });
 
     test("and report an override that nothing needs", async () => {
         const next = await preview({ allowChanges: '["room:orders-a-0"]' }, first);
         expect(said(next, "warning")).toEqual([
             "orders: quorum:allowChanges names room:orders-a-0, which nothing in this update needs: take it out.",
         ]);
-    }, 300_000);
+    });
 
     test("but not an override that an image needs for as long as it runs", async () => {
         const image = "ghcr.io/zalando/spilo-17:4.1-p2";
@@ -200,7 +200,7 @@ describe("the rules are asked", () => {
         const next = await preview({ image, allowChanges }, first);
         expect(next.exitCode).toBe(0);
         expect(said(next, "warning")).toEqual([]);
-    }, 300_000);
+    });
 
     test("about a restart that no key of the configuration causes", async () => {
         const state = new Map(first.state);
@@ -212,7 +212,7 @@ describe("the rules are asked", () => {
         }
         const next = await preview({}, { ...first, state });
         expect(said(next, "info").join()).toContain("restarted one after the other");
-    }, 300_000);
+    });
 });
 
 describe("adopt", () => {
@@ -223,7 +223,7 @@ describe("adopt", () => {
     let adopted: RunResult;
     beforeAll(async () => {
         adopted = await run({ adopt: "true" }, { computed: kept });
-    }, 300_000);
+    });
     const secretOf = (result: RunResult) =>
         result.resources.find(({ name }) => name === "database-credentials")!;
 
@@ -272,12 +272,12 @@ describe("adopt", () => {
         expect(said(again, "error")).toEqual([]);
         expect(lost(planBetween(out, again))).toEqual([]);
         expect(again.outputs["connection"]).toEqual(adopted.outputs["connection"]);
-    }, 300_000);
+    });
 
     test("says that it is no longer needed", async () => {
         const next = await preview({ adopt: "true", replicas: "5" }, adopted, { computed: kept });
         expect(said(next, "info").join()).toContain("pulumi config rm quorum:adopt");
-    }, 300_000);
+    });
 });
 
 test("a new random password does not reach the Secret, because it would lock the members out", async () => {
@@ -294,7 +294,7 @@ test("a new random password does not reach the Secret, because it would lock the
     const steps = next.steps.filter(({ urn }) => urn.endsWith("::database-credentials"));
     expect(steps.map(({ step }) => step)).toEqual(["same"]);
     expect(next.outputs["connection"]).toEqual(first.outputs["connection"]);
-}, 300_000);
+});
 
 /** The state after `pulumi stack rename`, with another stack in every URN. */
 function moved(

@@ -37,18 +37,63 @@ const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string)
         "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on&idle_in_transaction_session_timeout=8s",
 };
 
-/** The settings that the add-on brings. A change of them restarts the members. */
-const SETTINGS = {
-    mysql: { settings: '{"binlog_row_image":"NOBLOB","innodb_autoinc_lock_mode":"1"}' },
-    postgresql: {},
-};
+const CONTAINER = "spec.template.spec.containers[0]";
 
 describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
     let without: RunResult;
     let result: RunResult;
     beforeAll(async () => {
-        [without, result] = await Promise.all([up(engine, SETTINGS[engine]), withKine(engine)]);
-        expect(result.messages.filter(({ severity }) => severity === "error")).toEqual([]);
+        // The add-on brings these settings. A change of them restarts the members.
+        const settings = '{"binlog_row_image":"NOBLOB","innodb_autoinc_lock_mode":"1"}';
+        without = await up(engine, engine === "mysql" ? { settings } : {});
+        result = await withKine(engine, {}, without);
+    });
+
+    test("has time to delete old revisions, in transactions that a MySQL group accepts", () => {
+        const env = inputOf(
+            result,
+            "Deployment database-kine",
+            `${CONTAINER}.env`,
+        ) as PropertyMap[];
+        expect(env.filter(({ name }) => /COMPACT/.test(name as string))).toEqual([
+            { name: "KINE_COMPACT_TIMEOUT", value: engine === "mysql" ? "25s" : "60s" },
+            ...(engine === "mysql" ? [{ name: "KINE_COMPACT_BATCH_SIZE", value: "100" }] : []),
+        ]);
+    });
+
+    test("has its password and its endpoint in the Secret only", () => {
+        const made = withoutSecrets(
+            named(result, "RandomPassword database-kine-password").outputs["result"]!,
+        ) as string;
+        // MySQL's servers may require a character of each kind (validate_password).
+        const password = engine === "mysql" ? `${made}-Aa1` : made;
+        expect(inputOf(result, "Secret database-kine-database", "stringData")).toEqual({
+            password,
+            endpoint: ENDPOINTS[engine](password),
+        });
+        expect(secretsSweep(result, [password])).toEqual([]);
+    });
+
+    test("is added to a cluster that has its settings without a change of a member", () => {
+        const plan = planBetween(without, result);
+        expect(namesOf(plan, "update")).toEqual([
+            "database",
+            "database-reached",
+            "database-reports",
+        ]);
+        expect(namesOf(plan, "replace")).toEqual([]);
+        expect(namesOf(plan, "delete")).toEqual([]);
+        expect(namesOf(plan, "create")).toHaveLength(15);
+    });
+});
+
+describe("Kine on any engine", () => {
+    const engine = "postgresql";
+    let without: RunResult;
+    let result: RunResult;
+    beforeAll(async () => {
+        without = await up(engine);
+        result = await withKine(engine);
         expect(result.exitCode).toBe(0);
     });
 
@@ -137,11 +182,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
     });
 
     test("serves TLS only, to clients of its own CA, without the CA's key", () => {
-        const container = inputOf(
-            result,
-            "Deployment database-kine",
-            "spec.template.spec.containers[0]",
-        ) as PropertyMap;
+        const container = inputOf(result, "Deployment database-kine", CONTAINER) as PropertyMap;
         expect(container["args"]).toEqual([
             "--listen-address=0.0.0.0:2379",
             "--server-cert-file=/etc/kine/certificates/server.crt",
@@ -163,24 +204,8 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         ).toEqual(["ca.crt", "server.crt", "server.key"].map((key) => ({ key, path: key })));
     });
 
-    test("has time to delete old revisions, in transactions that a MySQL group accepts", () => {
-        const env = inputOf(
-            result,
-            "Deployment database-kine",
-            "spec.template.spec.containers[0].env",
-        ) as PropertyMap[];
-        expect(env.filter(({ name }) => /COMPACT/.test(name as string))).toEqual([
-            { name: "KINE_COMPACT_TIMEOUT", value: engine === "mysql" ? "25s" : "60s" },
-            ...(engine === "mysql" ? [{ name: "KINE_COMPACT_BATCH_SIZE", value: "100" }] : []),
-        ]);
-    });
-
     test("tells Go its memory limit", () => {
-        const container = inputOf(
-            result,
-            "Deployment database-kine",
-            "spec.template.spec.containers[0]",
-        ) as PropertyMap;
+        const container = inputOf(result, "Deployment database-kine", CONTAINER) as PropertyMap;
         expect(valueAt(container, "resources.limits.memory")).toBe("2Gi");
         expect(container["env"]).toContainEqual({ name: "GOMEMLIMIT", value: "1638MiB" });
     });
@@ -195,19 +220,6 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         expect(
             inputOf(result, "PodDisruptionBudget database-kine-budget", "spec.maxUnavailable"),
         ).toBe(1);
-    });
-
-    test("has its password and its endpoint in the Secret only", () => {
-        const made = withoutSecrets(
-            named(result, "RandomPassword database-kine-password").outputs["result"]!,
-        ) as string;
-        // MySQL's servers may require a character of each kind (validate_password).
-        const password = engine === "mysql" ? `${made}-Aa1` : made;
-        expect(inputOf(result, "Secret database-kine-database", "stringData")).toEqual({
-            password,
-            endpoint: ENDPOINTS[engine](password),
-        });
-        expect(secretsSweep(result, [password])).toEqual([]);
     });
 
     test("leaves the certificates alone once the Secret exists", () => {
@@ -238,16 +250,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         );
     });
 
-    test("is added to a cluster that has its settings without a change of a member", async () => {
-        const plan = planBetween(without, await withKine(engine, {}, without));
-        expect(namesOf(plan, "update")).toEqual([
-            "database",
-            "database-reached",
-            "database-reports",
-        ]);
-        expect(namesOf(plan, "replace")).toEqual([]);
-        expect(namesOf(plan, "delete")).toEqual([]);
-        expect(namesOf(plan, "create")).toHaveLength(15);
+    test("changes nothing in a second update", async () => {
         expect(effectiveSteps(planBetween(result, await withKine(engine, {}, result)))).toEqual([]);
     });
 
@@ -258,14 +261,14 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
             "database-kine",
             "database-reached",
         ]);
-        expect(
-            inputOf(three, "Deployment database-kine", "spec.template.spec.containers[0].args"),
-        ).toContain("--datastore-max-open-connections=13");
+        expect(inputOf(three, "Deployment database-kine", `${CONTAINER}.args`)).toContain(
+            "--datastore-max-open-connections=13",
+        );
     });
 
     test("is announced when it is removed, and its database stays", async () => {
         const removed = await runProgram({
-            config: { ...ENGINES[engine], ...SETTINGS[engine] },
+            config: ENGINES[engine],
             preview: true,
             previous: result,
         });
@@ -294,17 +297,13 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
         config: { ...BASE, engine: "yugabytedb", addons: '["kine"]', kine: `{"image":"${image}"}` },
     });
     expect(result.exitCode).toBe(0);
-    const container = "spec.template.spec.containers[0].image";
+    const container = `${CONTAINER}.image`;
     expect(inputOf(result, "Deployment database-kine", container)).toBe(image);
     const secret = inputOf(result, "Secret database-kine-database", "stringData") as PropertyMap;
     expect(secret["endpoint"]).toBe(
         `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0&idle_in_transaction_session_timeout=8s`,
     );
-    const job = inputOf(
-        result,
-        "Job database-kine-database",
-        "spec.template.spec.containers[0].env",
-    );
+    const job = inputOf(result, "Job database-kine-database", `${CONTAINER}.env`);
     expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
     const pod = inputOf(result, "Deployment database-kine", "spec.template.spec") as PropertyMap;
     expect(valueAt(pod, "containers[0].args")).toContain("--ca-file=/etc/kine/database/ca.crt");

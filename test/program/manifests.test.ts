@@ -98,31 +98,3 @@ test("different lists never have the same differences from a third", () => {
         expect(new Set(texts).size).toBe(lists.length);
     }
 });
-
-test("another engine changes what belongs to the engine, and nothing else of the program", async () => {
-    const [mysql, postgresql] = await Promise.all(
-        ["mysql", "postgresql"].map((engine) =>
-            runProgram({ config: { name: "orders", engine, ...MULTI_ZONE } }),
-        ),
-    );
-    const urns = ({ resources }: RunResult) =>
-        new Set(resources.map(({ urn }) => withoutHashes(urn)));
-    const only = (one: RunResult, other: RunResult) =>
-        [...urns(one)]
-            .filter((urn) => !urns(other).has(urn))
-            .map((urn) => urn.split(":").slice(-3).join(" "))
-            .sort();
-    expect(only(mysql!, postgresql!)).toMatchInlineSnapshot(`
-      [
-        "RandomPassword  database-clone-password",
-        "RandomPassword  database-root-password",
-      ]
-    `);
-    expect(only(postgresql!, mysql!)).toMatchInlineSnapshot(`
-      [
-        "RandomPassword  database-patroni-password",
-        "RandomPassword  database-rewind-password",
-        "RandomPassword  database-superuser-password",
-      ]
-    `);
-});

@@ -40,7 +40,9 @@ function rowsOf(result: RunResult): string[] {
 }
 
 let plane: ControlPlane;
+let byDefault: RunResult;
 beforeAll(async () => {
+    byDefault = await monitored();
     await ensureTools(["prometheus-operator-crds", "google-prometheus-crds"], console.log);
     plane = await startControlPlane();
 });
@@ -81,12 +83,8 @@ test("it is added without a change of a member, and preview says who may read th
     ]);
 });
 
-test("an exporter mounts only its own user's password, and no member's Service selects it", async () => {
-    const template = inputOf(
-        await monitored(),
-        "Deployment database-monitoring-a-0",
-        "spec.template",
-    );
+test("an exporter mounts only its own user's password, and no member's Service selects it", () => {
+    const template = inputOf(byDefault, "Deployment database-monitoring-a-0", "spec.template");
     expect(JSON.stringify(template).match(/"secretName":"[^"]*"/g)).toEqual([
         '"secretName":"orders-user-quorum-monitor"',
     ]);
@@ -103,7 +101,7 @@ test("the exporter of Kine's table mounts only Kine's password, and Kine's Servi
         metadata: { labels: { "app.kubernetes.io/component": "monitoring" } },
     });
     expect(alertsOf(result)).toContain("QuorumKineCompactionBehind");
-    expect(alertsOf(await monitored())).not.toContain("QuorumKineCompactionBehind");
+    expect(alertsOf(byDefault)).not.toContain("QuorumKineCompactionBehind");
 });
 
 test("an exporter needs no zone where nodes have none", async () => {

@@ -76,24 +76,20 @@ test("the package is a plugin and the checkout is not, because `pulumi plugin in
     expect(existsSync(join(ROOT, "PulumiPlugin.yaml"))).toBe(false);
 });
 
-describe.each(["commonjs", "esm"])("a program of ten lines, %s", (kind) => {
-    test.each([
-        ["preview", true],
-        ["up", false],
-    ])("%s", async (_, preview) => {
-        const program = join(folder, kind);
-        cpSync(join(import.meta.dirname, "fixtures", kind), program, { recursive: true });
-        const result = await runProgram({ program, config: {}, preview });
-        expect(result.messages).toEqual([]);
-        expect(result.exitCode).toBe(0);
-        const members = result.resources.filter(({ type }) => type === "quorum:index:Member");
-        expect(members.map(({ name }) => name).sort()).toEqual(
-            ["billing", "shop"].flatMap((name) =>
-                ["a", "b", "c"].map((zone) => `${name}-${zone}-0`),
-            ),
-        );
-        expect(Object.keys(result.outputs).sort()).toEqual(["billingConnection", "shopConnection"]);
-    });
+test.each([
+    ["commonjs", "preview"],
+    ["esm", "up"],
+])("a program of ten lines, %s: %s", async (kind, command) => {
+    const program = join(folder, kind);
+    cpSync(join(import.meta.dirname, "fixtures", kind), program, { recursive: true });
+    const result = await runProgram({ program, config: {}, preview: command === "preview" });
+    expect(result.messages).toEqual([]);
+    expect(result.exitCode).toBe(0);
+    const members = result.resources.filter(({ type }) => type === "quorum:index:Member");
+    expect(members.map(({ name }) => name).sort()).toEqual(
+        ["billing", "shop"].flatMap((name) => ["a", "b", "c"].map((zone) => `${name}-${zone}-0`)),
+    );
+    expect(Object.keys(result.outputs).sort()).toEqual(["billingConnection", "shopConnection"]);
 });
 
 test(

@@ -171,18 +171,4 @@ describe("the pooler", () => {
             "orders: The pooler is removed with its certificates: CLIENTS THAT CONNECT THROUGH IT ARE CUT OFF.",
         ]);
     });
-
-    test.each([
-        [{ engine: "mysql", version: "9.7.4" }, "MySQL has no pooler, which needs postgresql"],
-        [{ database: "pgbouncer" }, "is the name of PgBouncer's own database: choose another"],
-        [
-            { pooler: '{"connections":5,"replicas":3}' },
-            "must be at least 6: each of the 3 instances needs one for writes and one for reads",
-        ],
-        [{ addons: "[]", pooler: "{}" }, "belongs to the add-on pooler"],
-    ])("is refused with %o", async (over, reason) => {
-        const refused = await withPooler(over);
-        expect(refused.resources.filter(({ custom }) => custom)).toEqual([]);
-        expect(refused.messages.map(({ text }) => text).join("\n")).toContain(reason);
-    });
 });

@@ -7,7 +7,6 @@ import { expect, test } from "vitest";
 import { runProgram } from "../../sandbox/pulumi-engine/index.js";
 
 const GOOD = { name: "orders", engine: "mysql", replication: "async", zones: '["a","b","c"]' };
-const NODES = '{"driver":"local","nodes":{"a":["n"],"b":["o"],"c":["p"]}}';
 
 const isProvider = (type: string): boolean => type.startsWith("pulumi:providers:");
 
@@ -18,33 +17,6 @@ test.concurrent.each<[string, Record<string, string>, string[]]>([
         // Without a Kubernetes, no zones are known.
         ["quorum:zones is missing"],
     ],
-    ["an unknown engine", { engine: "oracle" }, ['quorum:engine = "oracle"']],
-    ["a name in capitals", { name: "Orders" }, ['quorum:name = "Orders"']],
-    ["no members", { replicas: "0" }, ["quorum:replicas = 0"]],
-    ["half a member", { replicas: "2.5" }, ["quorum:replicas = 2.5"]],
-    ["text as a number", { replicas: "many" }, ['quorum:replicas = "many"']],
-    ["a zone twice", { zones: '["a","a"]' }, ['quorum:zones = ["a","a"]']],
-    ["a zone in capitals", { zones: '["A","b"]' }, ["quorum:zones.0"]],
-    ["zones that are not a list", { zones: "a" }, ['quorum:zones = "a"']],
-    ["two zones in a single-zone layout", { layout: "single-zone" }, ["quorum:zones"]],
-    ["an unknown layout", { layout: "everywhere" }, ["quorum:layout"]],
-    ["an unknown platform", { platform: "moon" }, ["quorum:platform"]],
-    ["a disk without a unit", { storage: '{"size":"10 GB"}' }, ["quorum:storage.size"]],
-    ["an unknown driver", { storage: '{"driver":"nfs"}' }, ["quorum:storage.driver"]],
-    ["storage that is not an object", { storage: "fast" }, ['quorum:storage = "fast"']],
-    [
-        "local disks without nodes",
-        { storage: '{"driver":"local"}' },
-        ["quorum:storage.nodes is missing"],
-    ],
-    ["fewer nodes than members", { storage: NODES, replicas: "4" }, ["quorum:storage.nodes.a"]],
-    ["too little memory", { resources: '{"memory":"64Mi"}' }, ["quorum:resources.memory"]],
-    [
-        "a primary that is not a member",
-        { primary: "orders-z-0" },
-        ['quorum:primary = "orders-z-0"'],
-    ],
-    ["a misspelt key", { replica: "5" }, ['did you mean "replicas"?']],
     [
         "the keys of another tool",
         { instances: "3", "storage.size": "20Gi", password: "hunter2" },
@@ -55,12 +27,6 @@ test.concurrent.each<[string, Record<string, string>, string[]]>([
             'quorum:password = "...": there is no such key. Quorum creates the passwords',
         ],
     ],
-    ["an even number of voters", { replication: "group", replicas: "4" }, ["use 3 or 5"]],
-    ["an unknown replication", { replication: "magic" }, ['quorum:replication = "magic"']],
-    ["an unknown add-on", { addons: '["kube"]' }, ['quorum:addons.0 = "kube"']],
-    ["settings of an add-on that is off", { kine: '{"replicas":2}' }, ["quorum:kine = "]],
-    ["an old version", { version: "5.7.44" }, ["quorum:version"]],
-    ["all members away at once", { maxUnavailable: "3" }, ["quorum:maxUnavailable = 3"]],
     ["a kubeconfig that does not exist", { kubeconfig: "/not/there" }, ["there is no such file"]],
     [
         "a context that does not exist",

@@ -43,7 +43,7 @@ describe("another number of credentials.rotate", () => {
         const config = { ...CONFIG, ...ROTATED };
         next = await runProgram({ config, previous: first, computed: afterJob });
         expect(said(next, "error")).toEqual([]);
-    }, 300_000);
+    });
 
     test("runs a job, and changes no member", () => {
         const plan = planBetween(first, next);
@@ -106,7 +106,7 @@ describe("another number of credentials.rotate", () => {
         expect(said(both, "error").join()).toContain("credentials.rotate change at once");
         const gone = await change({}, next);
         expect(said(gone, "error").join()).toContain("cannot be removed again");
-    }, 300_000);
+    });
 });
 
 test("other passwords with the same number replace every instance that has read one", async () => {
@@ -130,7 +130,7 @@ test("other passwords with the same number replace every instance that has read 
     expect(before.size).toBe(7);
     expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual([]);
     expect([...after.values()].join()).not.toContain("the-second");
-}, 300_000);
+});
 
 // That happens when the update that removes the user fails. An instance may have begun without the user meanwhile.
 test("the pooler's instances are replaced when a user returns with the password that it had", async () => {
@@ -147,24 +147,10 @@ test("the pooler's instances are replaced when a user returns with the password 
     const template = (result: RunResult) =>
         inputOf(result, "Deployment database-pooler", "spec.template.metadata");
     expect(template(last)).not.toEqual(template(first));
-}, 300_000);
+});
 
 test("a new cluster has new passwords, and its job finds nothing to do", async () => {
     const result = await runProgram({ config: { ...CONFIG, ...ROTATED } });
     const secret = inputOf(result, "Secret database-credentials", "stringData") as PropertyMap;
     expect(secret["rotated"]).toBe("1");
-}, 300_000);
-
-test.each([
-    [{ engine: "cockroachdb" }, "CockroachDB's passwords are changed by hand"],
-    [{ credentials: '{"rotate":"one"}' }, "must be a whole number"],
-])(
-    "is refused with %o",
-    async (over, reason) => {
-        const refused = await runProgram({
-            config: { ...CONFIG, addons: "[]", ...ROTATED, ...over },
-        });
-        expect(said(refused, "error").join()).toContain(reason);
-    },
-    300_000,
-);
+});

@@ -141,6 +141,11 @@ describe("a configuration is refused, with its key and the correction", () => {
             "attach no regional disks",
         ],
         [
+            "ranges without room for those of each zone",
+            { ...PER_ZONE, ...gke({ ranges: { pods: "10.96.0.0/12" } }) },
+            "each zone's cluster has a range of this size",
+        ],
+        [
             "ranges that overlap",
             gke({ ranges: { pods: "10.64.0.0/16" } }),
             "overlaps gke.ranges.nodes 10.64.0.0/20",

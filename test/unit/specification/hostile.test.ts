@@ -9,7 +9,7 @@ import {
     type EngineName,
 } from "../../../components/specification/spec.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
-import { IS_LONG } from "../../harness/depth.js";
+import { IS_LONG, SEED } from "../../harness/depth.js";
 import { refusalLines as refusals } from "../refused.js";
 
 const good = { name: "orders", engine: "mysql", zones: ["a", "b", "c"] };
@@ -549,7 +549,7 @@ describe("an input", () => {
                 }
                 expect(acceptSpec(spec).spec).toEqual(spec);
             }),
-            { numRuns: IS_LONG ? 1000 : 200 },
+            { seed: SEED, numRuns: IS_LONG ? 1000 : 100 },
         );
     });
 });

@@ -22,6 +22,8 @@ const SHUT = {
 const refusal = (input: unknown, wording?: Wording): string[] =>
     refusalOf(input, wording).message.split("\n");
 
+const POOLED = { engine: "postgresql", replication: undefined, addons: ["pooler"] };
+
 describe("a specification", () => {
     test("needs a name and an engine; everything else has a default", () => {
         expect(acceptSpec(good).spec).toEqual({
@@ -318,6 +320,28 @@ describe.each<[string, object, string]>([
         'quorum:storage.sise = "1Gi": there is no such key; did you mean "size"?',
     ],
     ["a database name with a dash", { database: "my-app" }, "quorum:database"],
+    ["an even number of voters", { replication: "group", replicas: 4 }, "use 3 or 5"],
+    ["a pooler for MySQL", { addons: ["pooler"] }, "MySQL has no pooler, which needs postgresql"],
+    [
+        "the pooler's own database",
+        { ...POOLED, database: "pgbouncer" },
+        "is the name of PgBouncer's own database: choose another",
+    ],
+    [
+        "too few connections for the pooler",
+        { ...POOLED, pooler: { connections: 5, replicas: 3 } },
+        "must be at least 6: each of the 3 instances needs one for writes and one for reads",
+    ],
+    ["the key of an add-on that is off", { pooler: {} }, "belongs to the add-on pooler"],
+    [
+        "a rotation for an engine that has none",
+        { engine: "cockroachdb", replication: undefined, credentials: { rotate: 1 } },
+        "CockroachDB's passwords are changed by hand",
+    ],
+    ["text as a rotation", { credentials: { rotate: "one" } }, "must be a whole number"],
+    ["an unknown layout", { layout: "everywhere" }, 'quorum:layout = "everywhere": must be one of'],
+    ["an unknown platform", { platform: "moon" }, 'quorum:platform = "moon": must be one of'],
+    ["an unknown replication", { replication: "magic" }, 'quorum:replication = "magic": must be'],
 ])("%s", (_, over, message) => {
     test("is refused", () => {
         const lines = refusal({ ...good, ...over });
