@@ -8,9 +8,14 @@ const MINUTE = 60_000;
 /** Each test limits its own waits. These limits only end one that hangs. */
 const MINUTES: Readonly<Record<string, number>> = { unit: 2, soak: 24 * 60 };
 
-/** A file that replaces a module or Pulumi's runtime cannot undo that, so it needs a process of its own. */
+/** The files of these lists share their process, because loading the product and Pulumi's SDK takes longer than most files' tests. */
+const SHARING = ["unit", "program"];
+
+/** A file that replaces a module, Pulumi's runtime or the environment for good needs a process of its own. */
 const needsIsolation = (file: string) =>
-    /\bvi\.(mock|doMock)\(|\bsetMocks\(/.test(readFileSync(path.join(ROOT, file), "utf8"));
+    /\b(vi\.mock|setMocks|registerHere)\(|process\.env\[.*\] = /.test(
+        readFileSync(path.join(ROOT, file), "utf8"),
+    );
 
 const optionsOf = (list: List) => ({
     name: list.name,
@@ -28,15 +33,15 @@ const optionsOf = (list: List) => ({
     env: { SHLVL: "1" },
 });
 
-/** One project for each list. Unit tests share their process, because loading the product for each file takes longer than the tests. */
+/** One project for each list, and a second one for the files that cannot share their process. */
 function projectsOf(list: List) {
     const options = optionsOf(list);
-    if (list.name !== "unit") return [{ test: options }];
+    if (!SHARING.includes(list.name)) return [{ test: options }];
     const isolated = options.include.filter(needsIsolation);
-    const setupFiles = ["test/unit/after-file.ts"];
+    const setupFiles = ["test/harness/after-file.ts"];
     return [
         { test: { ...options, exclude: isolated, isolate: false, setupFiles } },
-        { test: { ...options, name: "unit, isolated", include: isolated } },
+        { test: { ...options, name: `${list.name}, isolated`, include: isolated } },
     ];
 }
 

@@ -57,11 +57,19 @@ process.on("exit", () => {
 /** Processes that wait for the next run, by their program. */
 const idle = new Map<string, ChildProcess[]>();
 
+/** The runs that each process has left. Memory is not freed completely between runs. */
+const runsLeft = new WeakMap<ChildProcess, number>();
+const RUNS_OF_A_PROCESS = 40;
+
 /** Runs the program to its end. `engineFailed` returns true when the deployment has failed. */
 export async function runChild(
     options: ChildOptions,
     engineFailed: () => boolean,
 ): Promise<ChildResult> {
+    // Test files share this module, so the processes of their programs would pile up.
+    for (const [key, children] of idle) {
+        if (isKept(options) && key !== keyOf(options)) children.splice(0).forEach(end);
+    }
     const waiting = idle.get(keyOf(options))?.pop();
     const child = waiting ?? start(options);
     waiting?.send({ args: runnerArguments(options), environment: environmentOf(options) });
@@ -121,13 +129,19 @@ async function ended(child: ChildProcess, signal: AbortSignal): Promise<number> 
  * waits forever for its URN, and the messages of later runs would wait behind it.
  */
 function keep(child: ChildProcess, options: ChildOptions, engineFailed: boolean): void {
-    if (child.exitCode === null && child.signalCode === null && !engineFailed) {
+    const left = (runsLeft.get(child) ?? RUNS_OF_A_PROCESS) - 1;
+    runsLeft.set(child, left);
+    if (child.exitCode === null && child.signalCode === null && !engineFailed && left > 0) {
         const key = keyOf(options);
         idle.set(key, [...(idle.get(key) ?? []), child]);
     } else {
-        child.kill("SIGKILL");
-        running.delete(child);
+        end(child);
     }
+}
+
+function end(child: ChildProcess): void {
+    child.kill("SIGKILL");
+    running.delete(child);
 }
 
 /** Reads a stream until the signal, because another run may follow in the same process. */

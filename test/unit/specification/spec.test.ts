@@ -340,7 +340,7 @@ describe.each<[string, object, string]>([
     ],
     ["text as a rotation", { credentials: { rotate: "one" } }, "must be a whole number"],
     ["an unknown layout", { layout: "everywhere" }, 'quorum:layout = "everywhere": must be one of'],
-    ["an unknown platform", { platform: "moon" }, 'quorum:platform = "moon": must be one of'],
+    ["an unknown platform", { platform: "moon" }, "leave quorum:platform out"],
     ["an unknown replication", { replication: "magic" }, 'quorum:replication = "magic": must be'],
 ])("%s", (_, over, message) => {
     test("is refused", () => {
