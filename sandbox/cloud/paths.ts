@@ -11,26 +11,6 @@ export function zonalDiskPath(project: string, zone: string, name: string): stri
     return pathOf("projects", project, "zones", zone, "disks", name);
 }
 
-export function regionalDiskPath(project: string, region: string, name: string): string {
-    return pathOf("projects", project, "regions", region, "disks", name);
-}
-
-export function clusterPath(project: string, location: string, name: string): string {
-    return pathOf("projects", project, "locations", location, "clusters", name);
-}
-
-export function nodePoolPath(
-    project: string,
-    location: string,
-    cluster: string,
-    name: string,
-): string {
-    return pathOf(
-        ...["projects", project, "locations", location, "clusters", cluster],
-        ...["nodePools", name],
-    );
-}
-
 /** Patterns for Cloud.find. */
 export const EVERY_CLUSTER = "projects/*/locations/*/clusters/*";
 export const EVERY_NODE_POOL = "projects/*/locations/*/clusters/*/nodePools/*";

@@ -27,7 +27,7 @@ export type { Registration, RunResult } from "./registration.js";
 export { filesLoadedOf } from "./loaded-files.js";
 export { secretsSweep } from "./secrets-sweep.js";
 export { deletionOrderOf, dependsOnTransitively, orderOf } from "./order.js";
-export { mapWithoutSecrets, Secret, UNKNOWN, withoutSecrets } from "./values.js";
+export { mapWithoutSecrets, Secret, withoutSecrets } from "./values.js";
 export type { PropertyMap, Value } from "./values.js";
 
 /** The repository's own program. */

@@ -1,5 +1,5 @@
 // Access from outside of Kubernetes in the whole program: the Services, the network policy and the outputs, and no change of a member.
-// test/pods/engines shows that an address answers; no test shows that a policy is enforced.
+// test/pods shows that an address answers; no test shows that a policy is enforced.
 import { beforeAll, describe, expect, test } from "vitest";
 import {
     dependsOnTransitively,

@@ -1,5 +1,5 @@
 // examples/application: the connection data that an application gets from the database's stack, with Pulumi and without it.
-// The tests do not prove that the application runs: test/pods/engines connects as the same user.
+// The tests do not prove that the application runs: test/pods connects as the same user.
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";

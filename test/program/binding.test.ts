@@ -1,5 +1,5 @@
 // The connection data for applications, as an output and as a Secret of the cluster, for every engine.
-// The tests do not prove that a driver accepts the data: test/pods/engines connects with the same URL.
+// The tests do not prove that a driver accepts the data: test/pods connects with the same URL.
 import { describe, expect, test } from "vitest";
 import {
     AUTHORITY,

@@ -1,6 +1,6 @@
 // The whole program on a fake engine: the resources with their order and options, the effect of an update on a running cluster, and
 // the secrecy of passwords. The golden files (manifests.test.ts) have the list of resources and the content of each object.
-// The tests do not prove that an API server accepts the objects or that the database works: test/pods/engines does.
+// The tests do not prove that an API server accepts the objects or that the database works: test/pods does.
 import { beforeAll, describe, expect, test } from "vitest";
 import {
     deletionOrderOf,

@@ -1,4 +1,4 @@
-// The storage drivers without a database. test/pods/engines shows that a claim gets its disk.
+// The storage drivers without a database. test/pods shows that a claim gets its disk.
 import { expect, test } from "vitest";
 import { fileURLToPath } from "node:url";
 import {

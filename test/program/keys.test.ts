@@ -1,6 +1,6 @@
 // The whole program asks the change rules for every kind of change: another name, another Kubernetes, another stack, and each key of
 // Google's platform. any-change.test.ts covers changes of the other keys.
-// The tests do not prove what a provider or an API server does with the plan: test/pods/engines does.
+// The tests do not prove what a provider or an API server does with the plan: test/pods does.
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Key } from "../../components/rules/rule.js";
 import {

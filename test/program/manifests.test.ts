@@ -1,6 +1,6 @@
 // The exact manifests of each engine and layout, as golden files for review: one member, the membership job, the roles and the Services.
 // A change of these files shows what every existing cluster would get.
-// The tests do not prove that an API server accepts the manifests: test/pods/engines does.
+// The tests do not prove that an API server accepts the manifests: test/pods does.
 import { describe, expect, test } from "vitest";
 import { runProgram, type RunResult } from "../../sandbox/pulumi-engine/index.js";
 import type { Tree } from "../../sandbox/pulumi/property-tree.js";

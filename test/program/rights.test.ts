@@ -1,5 +1,5 @@
 // The permissions of members and jobs, tested with their own accounts on a real API server, which has the roles and the admission policy of
-// a cluster. The tests do not prove that the scripts need no other permissions; test/pods/engines does.
+// a cluster. The tests do not prove that the scripts need no other permissions; test/pods does.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
     DatabaseCluster,

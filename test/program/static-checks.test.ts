@@ -1,4 +1,4 @@
-// Static checks of the scripts and workflows. test/pods/engines shows on real pods that they do the right thing.
+// Static checks of the scripts and workflows. test/pods shows on real pods that they do the right thing.
 import { execa } from "execa";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";

@@ -26,7 +26,7 @@ function typed<T extends "boolean" | "string">(
 }
 
 /** Splits a text into arguments, with quotes as in a shell. Nothing is substituted. */
-export function splitArguments(text: string): string[] {
+function splitArguments(text: string): string[] {
     const words = text.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g) ?? [];
     return words.map((word) =>
         word.replace(/"([^"]*)"|'([^']*)'/g, (_all, double?: string, single?: string) =>

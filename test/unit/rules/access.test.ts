@@ -1,5 +1,5 @@
 // Access from outside of Kubernetes: settings that are accepted and refused. test/program shows that they reach the Services and
-// the network policy; test/pods/engines shows that the addresses answer.
+// the network policy; test/pods shows that the addresses answer.
 import { describe, expect, test } from "vitest";
 import { clientsOf } from "../../../components/objects/network-policy.js";
 import { exposedService, surroundingsOf } from "../../../components/plan/outside.js";
