@@ -15,13 +15,7 @@ import { hasNameOfItsOwn } from "./gcp/types.js";
 import { Planner, type Decision, type Deletion } from "./planner.js";
 import { textAt, valueAt } from "./property-path.js";
 import { answerOf, type ComputedOutputs } from "./provider-outputs.js";
-import type {
-    HookMoment,
-    InvokeCall,
-    Message,
-    Registration,
-    Step,
-} from "./registration.js";
+import type { HookMoment, InvokeCall, Message, Registration, Step } from "./registration.js";
 import { registrationOf, registrationOfRead } from "./requests.js";
 import { applyTransforms } from "./transforms.js";
 import { createUrn, ROOT_STACK_TYPE, type StackIdentity } from "./urn.js";

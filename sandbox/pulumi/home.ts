@@ -199,12 +199,7 @@ async function provideAll(
     const ready = join(home, READY);
     // A home refers to the built provider, which may have been removed from the cache.
     const key = () =>
-        JSON.stringify([
-            sourceHash(),
-            pulumi,
-            process.execPath,
-            isBuilt("pulumi-kubernetes"),
-        ]);
+        JSON.stringify([sourceHash(), pulumi, process.execPath, isBuilt("pulumi-kubernetes")]);
     if (existsSync(ready)) {
         const before = JSON.parse(readFileSync(ready, "utf8")) as { key: string; plugins: Plugins };
         if (before.key === key()) {

@@ -195,13 +195,14 @@ async function expectNoLoss([old, wanted]: Change): Promise<void> {
     expect(lost(before, after, leaving), JSON.stringify([old, wanted])).toEqual([]);
 }
 
-/** Each value of each key, and a member that leaves each kind of cluster. The engines take turns. */
+/** Each value of each key, each kind of cluster to the next kind, and members that leave each kind. The engines take turns. */
 function sample(): Change[] {
     const values = Object.entries({ ...VALUES, version: [0, 1] }).flatMap(([key, all]) =>
         all.map((value: unknown) => ({ [key]: value })),
     );
     const changes = [
         ...[RENAME, ...values].map((change) => [{}, change] as const),
+        ...BASES.slice(1).map((next, index) => [BASES[index]!, next] as const),
         ...BASES.map((base) => [{ ...base, replicas: 5 }, { replicas: 3 }] as const),
     ];
     const differs = (change: Change | undefined) =>

@@ -47,7 +47,12 @@ describe("the stand-in", () => {
     }
 
     test.each<[string, string, TreeObject, ProjectRules?]>([
-        ["has not been used in project", SECRET, A_SECRET, { services: ["compute.googleapis.com"] }],
+        [
+            "has not been used in project",
+            SECRET,
+            A_SECRET,
+            { services: ["compute.googleapis.com"] },
+        ],
         ["gcp.resourceLocations violated", SECRET, A_SECRET, { regionsOnly: true }],
         ['"SSD_TOTAL_GB": request requires', CLUSTER, A_CLUSTER, { ssd: 250 }],
         ["1 to 40 lower-case letters", CLUSTER, { ...A_CLUSTER, name: "c".repeat(41) }],

@@ -30,5 +30,9 @@ test.each([
     [{ layout: "multi-zone", access: {} }, "cannot change in a running cluster"],
 ])("the change %j is refused", (over, reason) => {
     const changes = findChanges(acceptSpec(BASE).spec, acceptSpec({ ...BASE, ...over }).spec);
-    expect(refusals(changes, []).map((each) => each.reason).join()).toContain(reason);
+    expect(
+        refusals(changes, [])
+            .map((each) => each.reason)
+            .join(),
+    ).toContain(reason);
 });

@@ -3,13 +3,7 @@
 import { EVERY_CLUSTER } from "../../../cloud/paths.js";
 import type { TreeObject } from "../../property-tree.js";
 import { fill } from "../identity.js";
-import {
-    type Deletion,
-    type Google,
-    type Kind,
-    type Problem,
-    type Update,
-} from "../kind.js";
+import { type Deletion, type Google, type Kind, type Problem, type Update } from "../kind.js";
 import { COMPUTE_NAME, nameProblems } from "../names.js";
 import { addressText, overlap, parseRange, type Range } from "../ranges.js";
 import { idFrom, isSameReference, selfLinkOf } from "../references.js";
