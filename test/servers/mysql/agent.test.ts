@@ -52,10 +52,7 @@ beforeAll(async () => {
     await sql(`CREATE USER app IDENTIFIED BY '${cluster.password("app")}'`);
     await updateApplication(sql, { cluster: { database: "app" } } as Pod);
 });
-afterAll(async () => {
-    root.destroy();
-    await bench.close();
-});
+afterAll(() => bench.close());
 
 test("the agent reads the state of a server whose character set is gbk", async () => {
     const logAfterProbe = () => probe("ready").then(agent!.output);

@@ -78,10 +78,11 @@ test("a member that has become primary meanwhile does not leave", async () => {
 });
 
 describe("a member that is planned again while it leaves", () => {
-    test("stays if it is in the set", async () => {
-        const scene = new MongoScene(THREE, { members: [A, B], leaving: [C] });
+    test("stays if it is in the set, and gets its vote back", async () => {
+        const scene = new MongoScene(THREE, { members: [A, B], leaving: [C] }, [1, 1, 0]);
         await scene.membership();
         expect([scene.api.record.members, scene.deleted]).toEqual([THREE, []]);
+        expect(scene.set.votes).toBe("111");
     });
     test.each([
         ["is out of the set", { leaving: [C] }],
