@@ -1,5 +1,5 @@
 // A MySQL server beside its running agent: restarts, the agent's commands, and its chores. The member is in no group, so the tests open
-// the server for writes, and call the chores themselves.
+// the server for writes.
 import { type Connection, createConnection } from "mysql2/promise";
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -10,14 +10,14 @@ import type { Sql } from "../../../components/engines/mysql/pod/sql.js";
 import { updateApplication } from "../../../components/engines/mysql/pod/jobs/application.js";
 import { serverOf } from "../../../components/engines/mysql/pod/queries.js";
 import type { Transactions } from "../../../components/engines/mysql/pod/transactions.js";
-import { clusterLabels } from "../../../components/plan/names.js";
+import { clusterLabels, objectNames } from "../../../components/plan/names.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { AGENT_PORT } from "../../../components/pod/plans.js";
 import type { Pod } from "../../../components/pod/pod.js";
 import type { Container } from "../../harness/servers/container.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
-import { soon, until } from "../../harness/servers/waiting.js";
+import { until } from "../../harness/servers/waiting.js";
 
 const bench = new Bench();
 // The agent's driver has no tables for this character set.
@@ -39,8 +39,6 @@ async function connect(): Promise<void> {
     await sql("SET GLOBAL read_only = OFF");
 }
 
-const probe = (path: string) => fetch(`http://${cluster.address}:${AGENT_PORT}/${path}`);
-
 const ask = (...words: string[]) =>
     scripts.run({ ...agentPlan, command: ["node", `${PATHS.program}/agent.js`, ...words] }, mounts);
 
@@ -54,9 +52,13 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-test("the agent reads the state of a server whose character set is gbk", async () => {
-    const logAfterProbe = () => probe("ready").then(agent!.output);
-    await soon(logAfterProbe).toContain("not part of the cluster yet");
+test("the primary's agent updates the list of disabled events, on a server whose character set is gbk", async () => {
+    await sql("INSERT INTO quorum.disabled_events VALUES ('app', 'dropped')");
+    bench.api.put(`${cluster.spec.namespace}/endpointslices/${objectNames(cluster.spec).record}`, {
+        endpoints: [{ addresses: [cluster.address] }],
+    });
+    await expect.poll(() => sql("TABLE quorum.disabled_events"), { timeout: 20_000 }).toEqual([]);
+    expect(agent!.output()).not.toContain("could not");
 });
 
 test("an application can use named time zones, triggers, functions, and tables without a primary key", async () => {
@@ -125,9 +127,10 @@ test("the supervisor restarts the server inside of its container when the agent 
 
 test("the agent outlives a killed container, whose server starts although another process has the id in its socket's lock", async () => {
     await server!.kill();
-    writeFileSync(`${run}/mysqld.sock.lock`, "1\n");
-    expect((await probe("alive")).status).toBe(200);
-    server = await scripts.start(serverPlan, mounts);
+    expect((await fetch(`http://${cluster.address}:${AGENT_PORT}/alive`)).status).toBe(200);
+    const holding = 'sleep 600 & echo $! >/run/mysqld/mysqld.sock.lock; exec "$@"';
+    const command = ["bash", "-c", holding, "holding", ...serverPlan.command];
+    server = await scripts.start({ ...serverPlan, command }, mounts);
     await connect();
     expect(await sql("SHOW DATABASES LIKE 'app'")).toHaveLength(1);
 });
