@@ -67,10 +67,11 @@ describe("a database of one member", () => {
             /part-b-0, part-c-0 cannot join or leave/,
         ],
     ])("%s", async (_, args, flags, message) => {
+        const members = async () =>
+            (await cluster.list("statefulsets", "part")).map(({ spec }) => spec);
+        const before = await members();
         expect(await refusalOf(args, flags)).toMatch(message);
-        expect(await cluster.list("statefulsets", "part")).toMatchObject([
-            { metadata: { generation: 1 } },
-        ]);
+        expect(await members()).toEqual(before);
     });
 
     test("does not count a job of a rotation by its success in the previous one", async () => {
@@ -106,7 +107,7 @@ describe("a database of one member", () => {
         } as const;
         succeeded(await tenant.up(allowed, ...without("Namespace", "team")));
         expect(refused(await tenant.preview({ ownNamespace: "read" }))).toMatch(
-            /leaves the database's dependsOn.*give that resource retainOnDelete/,
+            /leaves the database's dependsOn.*give that resource retainOnDelete/s,
         );
         expect(succeeded(await tenant.up(allowed))).toContain("must be marked [retain]");
         succeeded(await tenant.destroy());

@@ -120,7 +120,9 @@ new k8s.core.v1.Namespace("app-namespace", { metadata: { name: namespace } }, { 
         });
 
         test("in the stack of another program", async () => {
-            expect(await deploy("index.js")).toMatch(/belongs to another program.*Secret::uses-/);
+            expect(await deploy("index.js")).toMatch(
+                /belongs to another program, and this call would delete urn:/,
+            );
         });
 
         test("or with protect, which it would remove", async () => {
