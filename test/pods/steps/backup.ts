@@ -1,6 +1,7 @@
 // Steps for the archive, with a real S3 server, and for clusters that start from an archive or from a running cluster. test/servers/backup
 // damages archives, and the simulation has the receiver's outages.
 import { expect } from "vitest";
+import { ARCHIVE_SLOT } from "../../../components/engines/postgresql/pod/backup/slot.js";
 import {
     SANDBOX_STORE,
     startObjectStore,
@@ -112,6 +113,51 @@ export const storeAway: Step = {
         await expectNoGap(journey);
         expect(await hasAlarm()).toBe(false);
         expect((await journey.acceptsWrites()).failures).toEqual([]);
+    },
+};
+
+/** More than the 128 MB of WAL that Patroni keeps without a slot. */
+const SEGMENTS = 12;
+
+/** The gap stays in the archive, so this step must come after those that expect none. */
+export const lostArchiveSlot: Step = {
+    title: "the archive's slot loses its WAL: the gap is reported, Patroni recreates the slot, and the archive goes on",
+    run: async (journey) => {
+        const [database, leader] = [databaseOf(journey), await journey.leader()];
+        const sql = (member: string, ...statements: string[]) =>
+            journey.admin(member, "-qAt", ...statements.flatMap((each) => ["-c", each]));
+        const hasSlot = async (member: string, condition: string) =>
+            (await sql(member, `SELECT EXISTS (SELECT FROM pg_replication_slots WHERE ${condition})`)) === "t";
+        const receiver = async () => (await database.status()).receiver!;
+        const own = `slot_name = '${ARCHIVE_SLOT}'`;
+
+        await database.archived(180);
+        await stopObjectStore();
+        try {
+            await eventually("the receiver to fail", 90, async () => (await receiver()).failure !== undefined);
+            const segment = "SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()";
+            await sql(leader, ...Array<string>(SEGMENTS).fill(segment));
+            // The limit applies to the replicas' slots too.
+            const isBehind = "active AND pg_current_wal_lsn() - restart_lsn > 64 * 2 ^ 20";
+            await eventually("the replicas to catch up", 60, async () => !(await hasSlot(leader, isBehind)));
+            await sql(leader, "ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'", "SELECT pg_reload_conf()");
+            await eventually("the slot to lose its WAL", 60, async () => {
+                await sql(leader, "CHECKPOINT");
+                return hasSlot(leader, `${own} AND wal_status = 'lost'`);
+            });
+            await sql(leader, "ALTER SYSTEM RESET max_slot_wal_keep_size", "SELECT pg_reload_conf()");
+        } finally {
+            await startObjectStore();
+        }
+
+        await eventually("the gap to be reported", 90, async () => (await receiver()).lastGap !== undefined);
+        await database.archived(300);
+        expect(await status(journey.namespace)).toMatch(
+            /^Recovery window .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
+        );
+        for (const member of [leader, ...(await journey.followers())]) {
+            await eventually(`${member} to have the slot again`, 60, () => hasSlot(member, `${own} AND wal_status <> 'lost'`));
+        }
     },
 };
 
