@@ -27,11 +27,14 @@ import {
 } from "./survey";
 import { FOLDERS } from "./task";
 import { formatTime, HOUR, type Time } from "./time";
+import type { Announcement } from "./writer";
 
 /** One run of rclone fetches small pieces up to these bounds. The database's container does not mount their folder. */
 const BATCH = { pieces: 1000, bytes: 64 * 1024 * 1024, folder: `${FOLDERS.rclone}/pieces` };
 
 const PREPARED = `${FOLDERS.rclone}/piece.gz`;
+
+const [WRITER, NEXT] = ["index/writer.json", "index/next.json"];
 
 export class Archive {
     /** The listing of a manifest -> its content. */
@@ -95,6 +98,24 @@ export class Archive {
 
     public putLogIndex(index: LogIndex): Promise<void> {
         return this.putRecord(INDEX.log, index);
+    }
+
+    /** The id of the receiver that may write; `undefined` if it is missing or damaged. */
+    public async writer(): Promise<string | undefined> {
+        return (await this.readRecord<{ id: string }>(WRITER, []))?.id;
+    }
+
+    public putWriter(id: string): Promise<void> {
+        return this.putRecord(WRITER, { id });
+    }
+
+    /** `undefined` if it is missing or damaged. */
+    public announcement(): Promise<Announcement | undefined> {
+        return this.readRecord(NEXT, []);
+    }
+
+    public putAnnouncement(announcement: Announcement): Promise<void> {
+        return this.putRecord(NEXT, announcement);
     }
 
     /** Adds the readable manifests to the index, and removes the base backups that are about to be deleted. */

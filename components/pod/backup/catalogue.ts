@@ -5,6 +5,7 @@
 //   files/ID/...                              the part of a dump that the database has stored by itself
 //   log/CHAIN/NUMBER-UNTIL-BYTES-SHA256.gz    a piece of the log
 //   index/bases.json, index/log.json          the base backups, and the last piece. Without them, a deleted end would leave no trace
+//   index/writer.json, index/next.json        the receiver that may write, and its newest upload (writer.ts). A restore reads neither
 //
 // An engine without a log has dumps in place of base backups (dumps/main.ts).
 //

@@ -29,6 +29,7 @@ import { isRepaired, type Trouble } from "./status";
 import { describeDamage, type LogIndex, type Survey } from "./survey";
 import { MINUTE, SECOND, type Time } from "./time";
 import { type Clock, waitFor } from "../wait";
+import { type Announcement, Replaced, Writer } from "./writer";
 
 /** The seconds between two pieces while the database is written to, and between two looks at the bases while one is missing. */
 const ROUND_SECONDS = 10;
@@ -49,8 +50,10 @@ interface Head {
     readonly position: Position;
 }
 
-interface Upload extends Head {
-    readonly piece: Piece;
+/** The last piece. Of several with its number, a base backup or the members may rely on the first of the `preferred` paths. */
+function endOf({ end, pieces }: Survey, preferred: readonly (string | undefined)[]): Survey["end"] {
+    const twins = pieces.filter(({ chain, number }) => chain === end?.chain && number === end.number);
+    return preferred.flatMap((path) => twins.filter((twin) => twin.path === path))[0] ?? end;
 }
 
 export class Receiver {
@@ -59,21 +62,17 @@ export class Receiver {
     private readonly log: Log;
     private readonly cluster: Cluster;
     private readonly archive: Archive;
+    private readonly writer: Writer;
     private auditor!: Auditor;
     private auditFailure: string | undefined;
     /** The last look at the store, and the pieces that were stored since it began. */
     private survey: Survey | undefined;
     private recent: Piece[] = [];
     private ends: LogIndex["ends"] = [];
-    /** The last piece in the store's index, when that was read last. */
-    private indexed: string | undefined;
     /** `undefined`: the next piece begins a chain. */
     private head: Head | undefined;
-    /**
-     * A piece with writes that the store may have, because its upload has failed. It is sent again before anything else. Another piece in
-     * its place would hide these writes from the receiver, and after a failover that loses them no restore would get past both pieces.
-     */
-    private unconfirmed: Upload | undefined;
+    /** The last upload that any receiver has begun. */
+    private announced: Announcement | undefined;
     private stream: LogStream | undefined;
     /** The primary's marks that the archive has not reached. */
     private marks: Mark[] = [];
@@ -89,10 +88,11 @@ export class Receiver {
         this.now = context.now;
         this.cluster = ownCluster(context);
         this.archive = ownArchive(context);
+        this.writer = new Writer(this.archive);
         this.began = this.now();
     }
 
-    /** Runs until `isStopping`, and stores a last piece then. */
+    /** Runs until `isStopping`, and stores a last piece then. It also ends when another receiver has taken over. */
     public async run(isStopping: () => boolean): Promise<void> {
         const status = await currentStatus(this.context);
         const { receiver } = status;
@@ -102,9 +102,12 @@ export class Receiver {
         for (let isLast = false; !isLast;) {
             isLast = isStopping();
             const start = this.now();
-            await this.round()
-                .catch((error: unknown) => this.confirmGap(error))
-                .catch((error: unknown) => this.fail(error));
+            try {
+                await this.round().catch((error: unknown) => this.confirmGap(error));
+            } catch (error) {
+                if (error instanceof Replaced) return this.log(`${error.message}: this one ends`);
+                await this.fail(error);
+            }
             await this.report().catch((error: unknown) =>
                 this.log(`no status: ${messageOf(error)}`),
             );
@@ -119,15 +122,15 @@ export class Receiver {
     private async round(): Promise<void> {
         const [{ cluster }, { database, files, folder }] = [this, this.context];
         if (!this.survey) {
-            await this.findEnd();
+            await this.takeOver();
             void this.keepAuditing();
         }
-        if (this.unconfirmed) await this.upload(this.unconfirmed);
         this.refuseOlderRelease();
         const mark = await database.mark(cluster, cluster.writeHost);
         if (!mark.isPrimary) throw new Error("the database has no primary");
         if (!this.head) {
-            const chain = Math.max(mark.time, (this.ends.at(-1)?.chain ?? 0) + 1);
+            const previous = Math.max(this.ends.at(-1)?.chain ?? 0, this.announced?.chain ?? 0);
+            const chain = Math.max(mark.time, previous + 1);
             await this.store({ chain, number: 0, until: mark.time }, mark.position);
             this.log(`the log in ${this.archive.store.url} begins here`);
         } else if (this.isStoreAway) {
@@ -146,6 +149,7 @@ export class Receiver {
     }
 
     private async storeCut(cut: Cut, mark: Mark): Promise<void> {
+        this.refuseLostWrites(mark, cut);
         const { until } = this.head!.piece;
         this.marks.push(mark);
         const reached = this.marks.findLastIndex(({ position }) =>
@@ -172,15 +176,11 @@ export class Receiver {
         const position = cut?.to ?? from;
         this.isStoreAway = true;
         const piece = await this.archive.preparePiece(place, from, cut);
-        if (position !== from) this.unconfirmed = { piece, position };
-        await this.upload({ piece, position });
-    }
-
-    private async upload({ piece, position }: Upload): Promise<void> {
         const { chain, number, until, path } = piece;
-        await this.yieldToOther();
-        await this.archive.putPiece(piece);
-        this.unconfirmed = undefined;
+        const earlierReach = this.announced?.chain === chain ? this.announced.reach : position;
+        const reach = this.context.database.includes(position, earlierReach) ? position : earlierReach;
+        this.announced = { chain, path, reach, lastGap: this.lastGap };
+        await this.writer.put(piece, this.announced);
         this.head = { piece, position };
         this.recent.push(piece);
         const earlier = this.ends.filter((end) => end.chain < chain).slice(-CHAINS);
@@ -189,15 +189,17 @@ export class Receiver {
         this.isStoreAway = false;
     }
 
-    /** Finds the end of the log. If the last piece is lost, the numbers continue after it, so that the hole stays visible. */
-    private async findEnd(): Promise<void> {
+    /** Becomes the writer, and finds the end of the log. If the last piece is lost, the numbers continue after it, so that the hole stays visible. */
+    private async takeOver(): Promise<void> {
+        const announced = (this.announced = await this.writer.takeOver());
+        if ((announced?.lastGap?.since ?? 0) > (this.lastGap?.since ?? 0)) this.lastGap = announced!.lastGap;
         const survey = await this.archive.survey();
-        const { end, evidence } = survey;
-        const recorded = evidence.logIndex?.ends ?? [];
-        const position = await this.archive.endOfLog(survey);
-        this.head = end && position !== undefined ? { piece: end, position } : undefined;
-        this.unconfirmed = undefined;
-        this.indexed = recorded.at(-1)?.path;
+        const recorded = survey.evidence.logIndex?.ends ?? [];
+        const end = endOf(survey, [recorded.at(-1)?.path, announced?.path]);
+        const position = await this.archive.endOfLog({ ...survey, end });
+        // The first piece of a later chain may still arrive, and would hide this one.
+        const goesOn = end && position !== undefined && end.chain >= (announced?.chain ?? 0);
+        this.head = goesOn ? { piece: end, position } : undefined;
         this.ends = end ? [...recorded.filter(({ chain }) => chain < end.chain), end] : [];
         this.survey = survey;
         // A base backup finds the end of the log in the index, so an empty piece renews that now.
@@ -205,29 +207,22 @@ export class Receiver {
     }
 
     /**
-     * Kubernetes starts a receiver while the previous one still stops, or runs on a node that is cut off. If each counted on by itself, a
-     * piece would not continue the one before it. So a receiver that finds another's piece in the index continues after that.
+     * A piece whose upload got no answer may be in the store, and so may the last piece of the previous receiver. If a failover has lost
+     * their writes, no restore would get past both that piece and the one in its place.
      */
-    private async yieldToOther(): Promise<void> {
-        const last = (await this.archive.logIndex())?.ends.at(-1)?.path;
-        if ([undefined, this.indexed, this.ends.at(-1)?.path].includes(last)) {
-            this.indexed = last;
-            return;
-        }
-        await this.findEnd();
-        // Of two pieces with one number, a base backup relies on the one in the index. The other one may reach further.
-        const { logIndex } = this.survey!.evidence;
-        const [piece, end] = [logIndex?.ends.at(-1), this.head?.piece];
-        if (piece && piece.chain === end?.chain && piece.number === end.number) {
-            this.head = { piece, position: logIndex!.position };
-            this.ends = logIndex!.ends;
-        }
-        throw new Error("another receiver also writes to the archive");
+    private refuseLostWrites(mark: Mark, cut: Cut): void {
+        const { includes } = this.context.database;
+        const { piece, position } = this.head!;
+        const reach = this.announced?.chain === piece.chain ? this.announced.reach : position;
+        if (includes(position, reach)) return;
+        const isOneHistory = includes(cut.to, reach) || includes(reach, cut.to);
+        if (isOneHistory && includes(mark.position, reach)) return;
+        throw new Gap("a failover has lost writes that the archive may have");
     }
 
     /** The members also drop log that another receiver has stored. That is no gap. */
     private async confirmGap(error: unknown): Promise<never> {
-        if (error instanceof Gap) await this.yieldToOther();
+        if (error instanceof Gap) await this.writer.check();
         throw error;
     }
 
@@ -258,6 +253,8 @@ export class Receiver {
         this.survey = await this.auditor.audit(status);
         this.recent = this.recent.slice(stored);
         this.auditFailure = undefined;
+        // The previous receiver may have asked for a base backup before it ended. So the next report withdraws that again.
+        this.hasExtraBase ||= undefined;
         if ((this.auditor.summary.damage?.since ?? before) !== before) {
             this.log(`DAMAGE in the archive: ${describeDamage(this.survey.damage)}`);
         }

@@ -12,7 +12,7 @@ const scenario = (name: keyof typeof model, histories: number): Scenario<typeof 
     run: (all, history) => all[name](history),
 });
 
-simulation.holds("outages, kills and failovers that lose no write make no gap", {
+simulation.holds("outages, kills, two receivers, and failovers that lose no write make no gap", {
     ...scenario("harmlessFaults", 650),
     reaches: { restores: 4, kills: 0.5, "expired objects": 0.2 },
 });
@@ -27,7 +27,12 @@ simulation.holds("so it is if a failover loses writes whose upload got no answer
     reaches: { gaps: 0.3 },
 });
 
-simulation.holds("two receivers at the same time continue one log", scenario("twoReceivers", 150));
+simulation.holds("so it is if two receivers run while log is lost", {
+    ...scenario("twoReceivers", 300),
+    reaches: { gaps: 0.2 },
+});
+
+simulation.holds("the log is archived while the API server is away, and a gap of that time is reported", scenario("apiAway", 10));
 
 simulation.holds(
     "a store that is away for ten minutes raises an alarm within a minute, and makes no gap",
@@ -54,7 +59,7 @@ const RECEIVER = "pod/backup/receiver.ts";
 const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof model }[] = [
     {
         defect: "a restarted receiver does not continue the log",
-        change: [RECEIVER, "end && position !== undefined", "false"],
+        change: [RECEIVER, "end && position !== undefined &&", "false &&"],
         found: /the archive has a gap/,
         by: "harmlessFaults",
     },
@@ -105,16 +110,22 @@ const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof
         by: "purgedLog",
     },
     {
-        defect: "a piece whose upload got no answer is replaced by another one",
-        change: [RECEIVER, "if (this.unconfirmed)", "if (false)"],
+        defect: "the writes of an upload that got no answer are forgotten",
+        change: [RECEIVER, "this.refuseLostWrites(mark, cut);", ""],
         found: /does not continue the piece before it|has the lost write/,
         by: "lostAnswers",
     },
     {
         defect: "a receiver does not notice another one",
-        change: [RECEIVER, ".includes(last)", ".length"],
-        found: /not restored|lacks the acknowledged write/,
+        change: ["pod/backup/writer.ts", "id !== this.id", "false"],
+        found: /not restored|lacks the acknowledged write|hides a gap|does not catch up/,
         by: "twoReceivers",
+    },
+    {
+        defect: "a gap that a cut-off receiver has found is forgotten",
+        change: [RECEIVER, "reach, lastGap: this.lastGap", "reach"],
+        found: /the status hides a gap/,
+        by: "apiAway",
     },
     {
         defect: "expiry keeps only the newest base backup",

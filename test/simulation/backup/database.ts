@@ -29,10 +29,6 @@ interface Write {
 export class Members {
     /** Whether the writer makes pauses in which the archive gets only empty pieces. */
     public hasPauses = true;
-    /** Whether the members drop log as soon as it is released. PostgreSQL does that at its next checkpoint, and the others later. */
-    public dropsReleased = true;
-    /** Whether the members have told a receiver that its log does not continue. */
-    public hasRefused = false;
     private readonly all: Write[] = [];
     private log: Write[] = [];
     /** The log can be received from this index on. */
@@ -149,9 +145,7 @@ export class Members {
             this.log[from.index] !== from
                 ? "a failover has lost writes that the archive has"
                 : from.index < this.kept && "the primary has removed log that was not archived yet";
-        if (!reason) return;
-        this.hasRefused = true;
-        throw new Gap(reason);
+        if (reason) throw new Gap(reason);
     }
 
     private stream(process: Process, disk: Disk, position: Position): LogStream {
@@ -169,7 +163,7 @@ export class Members {
             const end = (from = writes.at(-1) ?? from);
             const release = () =>
                 process.request("the release of the log", 0.1, () => {
-                    if (this.dropsReleased && term === this.term)
+                    if (term === this.term)
                         this.kept = Math.max(this.kept, end.index);
                 });
             const parts = writes.map(({ id }) => ({ name: `${id}`, at: 0, content: [] }));

@@ -1,8 +1,9 @@
 // The histories of an archive: random faults, and single ones whose alarms have a time limit. Each ends with the same checks.
 import { takeBase } from "../../../components/pod/backup/base.js";
+import { piecesIn } from "../../../components/pod/backup/catalogue.js";
 import { verify } from "../../../components/pod/backup/restore.js";
 import { rowsOf } from "../../../components/pod/backup/status.js";
-import { SECOND } from "../../../components/pod/backup/time.js";
+import { MINUTE, SECOND } from "../../../components/pod/backup/time.js";
 import { waitFor } from "../../../components/pod/wait.js";
 import type { History } from "../driver/history.js";
 import { Restores } from "./restores.js";
@@ -23,24 +24,29 @@ const storeIs =
         world.bucket.state = "well";
     };
 
-const frozen = (world: World, event: () => void) => {
+const frozen = (world: World, event: () => unknown) => {
     world.receiver.freeze(40);
     return lasting(world, 0, 30).then(event);
 };
 
 const MUTE_STORE = { "the store does not answer some uploads": storeIs("mute", 150) };
 
+const SLOW_STORE = { "the store is slow": storeIs("slow", 90) };
+
 const OVERLAPS = {
     "a receiver starts while the previous one stops": (world) => world.replaceReceiver(0),
     "a receiver starts while the previous one is cut off": (world) => world.replaceReceiver(90),
+    "a receiver starts while the previous one is frozen": (world) =>
+        frozen(world, () => world.replaceReceiver(90)),
 } satisfies Record<string, Fault>;
 
 /** The archive must get through these without a gap. */
 const HARMLESS = {
     "the store is away": storeIs("away", 180),
-    "the store is slow": storeIs("slow", 90),
+    ...SLOW_STORE,
     "the store fails some requests": storeIs("failing", 90),
     ...MUTE_STORE,
+    ...OVERLAPS,
     "processes are killed": async (world) => {
         world.mortality = 0.05;
         await lasting(world, 10, 90);
@@ -103,7 +109,7 @@ class Course {
         if (lastGap) history.count("gaps");
         if (!mayHaveGap && (lastGap || spans !== 1))
             history.fail(`the archive has a gap: ${JSON.stringify({ ranges, lastGap })}`);
-        if (mayHaveGap && world.members.hasRefused && !lastGap)
+        if (world.bucket.chains.size > 1 && !lastGap)
             history.fail("the status hides a gap");
         await this.restores.all();
     }
@@ -145,7 +151,8 @@ export const harmlessFaults = (history: History) => randomFaults(history, HARMLE
 export const anyFaults = (history: History) =>
     randomFaults(history, { ...HARMLESS, ...LOSSY_FAILOVER, ...PURGE }, true);
 
-export const twoReceivers = (history: History) => randomFaults(history, OVERLAPS, false);
+export const twoReceivers = (history: History) => 
+    randomFaults(history, { ...OVERLAPS, ...SLOW_STORE, ...LOSSY_FAILOVER, ...PURGE }, true);
 
 export const lostAnswers = (history: History) =>
     randomFaults(history, { ...MUTE_STORE, ...LOSSY_FAILOVER }, true);
@@ -171,6 +178,22 @@ export async function longOutage(history: History): Promise<void> {
     await course.catchUp(60);
     await course.within(60, "the alarms do not end", () => world.alarms.length === 0);
     await course.end(false);
+}
+
+/** The status stands still meanwhile, so the store is asked. */
+export async function apiAway(history: History): Promise<void> {
+    const course = await steady(history);
+    const { world } = course;
+    world.isApiAway = true;
+    await history.clock.sleep(120);
+    const pieces = piecesIn([...world.bucket.objects.keys()].map((path) => ({ path })));
+    if (world.now - pieces.at(-1)!.until > MINUTE) history.fail("the log is not archived");
+    world.members.failOver(60);
+    await history.clock.sleep(90);
+    world.receiver.kill("before it can report the gap");
+    world.isApiAway = false;
+    await course.catchUp(180);
+    await course.end(true);
 }
 
 export async function purgedLog(history: History): Promise<void> {

@@ -58,6 +58,8 @@ export class Disk implements Files {
 /** The folder of one archive. */
 export class Bucket {
     public readonly objects = new Map<string, { content: Buffer; modified: Time }>();
+    /** Each chain that has got beyond its first piece. */
+    public readonly chains = new Set<string>();
     /** `failing`: some requests fail, before or after their effect. `mute`: many uploads of pieces succeed, and get no answer. */
     public state: "well" | "away" | "slow" | "failing" | "mute" = "well";
 
@@ -69,6 +71,7 @@ export class Bucket {
         const send = <T>(what: string, effect: () => T) => this.send(process, what, effect);
         const put = (path: string, content: Buffer) =>
             send(`the upload of ${path}`, () => {
+                if (/^log\/\d+\/0*1-/.test(path)) this.chains.add(path.split("/")[1]!);
                 objects.set(path, { content, modified: timeOn(this.history.clock) });
             });
         const unused = () => Promise.reject(new TypeError("the model lacks this request"));

@@ -47,6 +47,7 @@ export class World {
     /** The chance that a process is killed during a request. */
     public mortality = 0;
     public isSpoolFull = false;
+    public isApiAway = false;
     /** Runs after the receiver has written its status. */
     public onStatus: () => unknown = () => undefined;
     private oldReceiver: Process | undefined;
@@ -89,8 +90,6 @@ export class World {
     public async replaceReceiver(seconds: number): Promise<void> {
         if (this.oldReceiver) return;
         const old = (this.oldReceiver = this.receiver);
-        // Two receivers may store pieces with one number at once, and the one with less may continue.
-        this.members.dropsReleased = false;
         old.name = "old receiver";
         void this.keepReceiving();
         await this.history.clock.sleep(seconds);
@@ -127,7 +126,7 @@ export class World {
     }
 
     private answer(process: Process, request: Request) {
-        if (process === this.oldReceiver) throw new Error("the API server does not answer");
+        if (this.isApiAway || process === this.oldReceiver) throw new Error("the API server does not answer");
         const response = this.api.answer(request);
         const { spec, data } = (request.patch ?? {}) as {
             spec?: { replicas: number };
