@@ -52,7 +52,9 @@ interface Head {
 
 /** The last piece. Of several with its number, a base backup or the members may rely on the first of the `preferred` paths. */
 function endOf({ end, pieces }: Survey, preferred: readonly (string | undefined)[]): Survey["end"] {
-    const twins = pieces.filter(({ chain, number }) => chain === end?.chain && number === end.number);
+    const twins = pieces.filter(
+        ({ chain, number }) => chain === end?.chain && number === end.number,
+    );
     return preferred.flatMap((path) => twins.filter((twin) => twin.path === path))[0] ?? end;
 }
 
@@ -178,7 +180,9 @@ export class Receiver {
         const piece = await this.archive.preparePiece(place, from, cut);
         const { chain, number, until, path } = piece;
         const earlierReach = this.announced?.chain === chain ? this.announced.reach : position;
-        const reach = this.context.database.includes(position, earlierReach) ? position : earlierReach;
+        const reach = this.context.database.includes(position, earlierReach)
+            ? position
+            : earlierReach;
         this.announced = { chain, path, reach, lastGap: this.lastGap };
         await this.writer.put(piece, this.announced);
         this.head = { piece, position };
@@ -192,7 +196,8 @@ export class Receiver {
     /** Becomes the writer, and finds the end of the log. If the last piece is lost, the numbers continue after it, so that the hole stays visible. */
     private async takeOver(): Promise<void> {
         const announced = (this.announced = await this.writer.takeOver());
-        if ((announced?.lastGap?.since ?? 0) > (this.lastGap?.since ?? 0)) this.lastGap = announced!.lastGap;
+        if ((announced?.lastGap?.since ?? 0) > (this.lastGap?.since ?? 0))
+            this.lastGap = announced!.lastGap;
         const survey = await this.archive.survey();
         const recorded = survey.evidence.logIndex?.ends ?? [];
         const end = endOf(survey, [recorded.at(-1)?.path, announced?.path]);

@@ -8,7 +8,7 @@
 import { podOf } from "../../plan/names";
 import { Refused } from "../log";
 import { isFormed, union, without } from "../record";
-import { allowance, isAllowed, isMajority, unlessRefused } from "./job";
+import { allowance, givenUpBy, isAllowed, isMajority, unlessRefused } from "./job";
 import { claimed, comesBack, entered, formed, leaves, planned, retired, stays } from "./members";
 import type { MembershipJob, MembershipVerbs } from "./verbs";
 
@@ -18,7 +18,8 @@ const CLAIM_SECONDS = 60;
 export async function runMembership(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     const { givenUp } = job.plan;
     const note = await noteUsedUp(job);
-    await reachPlan(job, verbs).catch((error: unknown) => {
+    await reachPlan(job, verbs).catch(async (error: unknown) => {
+        if (error instanceof Refused) error.message += await adviseLastCopy(job, verbs);
         // A refusal may advise the very entry that was ignored.
         if (note && error instanceof Error) error.message += `. ${note}`;
         throw error;
@@ -34,6 +35,7 @@ async function reachPlan(job: MembershipJob, verbs: MembershipVerbs): Promise<vo
     // After an interrupted `pulumi destroy` the database is closed for writes. Members open it when the record no longer says so.
     await job.changeRecord({ closing: "" });
     await form(job, verbs);
+    await openLastCopy(job, verbs);
     await verbs.gather?.();
     await takeBack(job, verbs);
     await join(job, verbs);
@@ -111,6 +113,39 @@ async function releaseForming(job: MembershipJob): Promise<void> {
             // If this write fails, the pod is looked at again: it may have got a node by then.
             if (pod && !pod.spec.nodeName) await job.pod.records.write(record, { forming: "" });
         },
+    );
+}
+
+/** Whether a leaving member may have the only data: no other member shows that it has any. */
+const mayHaveLastCopy = async (job: MembershipJob, verbs: MembershipVerbs): Promise<boolean> =>
+    verbs.leavesWithData === true &&
+    job.record.leaving.length > 0 &&
+    job.record.members.length > 0 &&
+    !(await someHoldsData(job, verbs));
+
+/**
+ * Lets a leaving member stay with its data, after all others have lost theirs. It is closed since its last restart, and neither the record
+ * nor a disk says whether the others accepted writes after that. So a person must name it as the primary, and give the others up. To the
+ * engine it is then a member that was down, and the engine's own rules for a failover apply.
+ */
+async function openLastCopy(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
+    const { primary } = job.plan;
+    const { leaving, members } = job.record;
+    if (!leaving.includes(primary) || !isAllowed(givenUpBy(job), ...members)) return;
+    if (!(await mayHaveLastCopy(job, verbs))) return;
+    await job.step(
+        `${primary} was to leave, and stays with its data: what only ${members.join(" ")} had is lost`,
+    );
+    await job.changeRecord(stays(primary));
+}
+
+/** The sentence about {@link openLastCopy} for a refusal; empty if it cannot help. Each engine refuses in its own way when it has no data. */
+async function adviseLastCopy(job: MembershipJob, verbs: MembershipVerbs): Promise<string> {
+    if (!(await mayHaveLastCopy(job, verbs).catch(() => false))) return "";
+    const { leaving, members } = job.record;
+    return (
+        ` If the data of ${members.join(" and ")} is lost for good, ${leaving.join(" or ")} has the last copy, without the writes since it was closed. ` +
+        `To go on with that copy, plan that member again, name it as quorum:primary, and set ${allowance("failover", ...members)}.`
     );
 }
 

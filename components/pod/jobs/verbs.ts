@@ -40,6 +40,11 @@ export interface Formed {
  * again.
  */
 export interface MembershipVerbs {
+    /**
+     * Whether a member is still a whole replica when it is marked as leaving, so that the database can go on from its disk alone. Default:
+     * no, because {@link moveAway} has taken it out of the database by then.
+     */
+    readonly leavesWithData?: boolean;
     /** Runs first. */
     prepare?(): Promise<void>;
     /** Finds a cluster that exists, although the record has none. */

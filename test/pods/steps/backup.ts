@@ -127,36 +127,61 @@ export const lostArchiveSlot: Step = {
         const sql = (member: string, ...statements: string[]) =>
             journey.admin(member, "-qAt", ...statements.flatMap((each) => ["-c", each]));
         const hasSlot = async (member: string, condition: string) =>
-            (await sql(member, `SELECT EXISTS (SELECT FROM pg_replication_slots WHERE ${condition})`)) === "t";
+            (await sql(
+                member,
+                `SELECT EXISTS (SELECT FROM pg_replication_slots WHERE ${condition})`,
+            )) === "t";
         const receiver = async () => (await database.status()).receiver!;
         const own = `slot_name = '${ARCHIVE_SLOT}'`;
 
         await database.archived(180);
         await stopObjectStore();
         try {
-            await eventually("the receiver to fail", 90, async () => (await receiver()).failure !== undefined);
+            await eventually(
+                "the receiver to fail",
+                90,
+                async () => (await receiver()).failure !== undefined,
+            );
             const segment = "SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()";
             await sql(leader, ...Array<string>(SEGMENTS).fill(segment));
             // The limit applies to the replicas' slots too.
             const isBehind = "active AND pg_current_wal_lsn() - restart_lsn > 64 * 2 ^ 20";
-            await eventually("the replicas to catch up", 60, async () => !(await hasSlot(leader, isBehind)));
-            await sql(leader, "ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'", "SELECT pg_reload_conf()");
+            await eventually(
+                "the replicas to catch up",
+                60,
+                async () => !(await hasSlot(leader, isBehind)),
+            );
+            await sql(
+                leader,
+                "ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'",
+                "SELECT pg_reload_conf()",
+            );
             await eventually("the slot to lose its WAL", 60, async () => {
                 await sql(leader, "CHECKPOINT");
                 return hasSlot(leader, `${own} AND wal_status = 'lost'`);
             });
-            await sql(leader, "ALTER SYSTEM RESET max_slot_wal_keep_size", "SELECT pg_reload_conf()");
+            await sql(
+                leader,
+                "ALTER SYSTEM RESET max_slot_wal_keep_size",
+                "SELECT pg_reload_conf()",
+            );
         } finally {
             await startObjectStore();
         }
 
-        await eventually("the gap to be reported", 90, async () => (await receiver()).lastGap !== undefined);
+        await eventually(
+            "the gap to be reported",
+            90,
+            async () => (await receiver()).lastGap !== undefined,
+        );
         await database.archived(300);
         expect(await status(journey.namespace)).toMatch(
             /^Recovery window .*\n {2}gap, then .*\nLast gap .*not archived yet$/m,
         );
         for (const member of [leader, ...(await journey.followers())]) {
-            await eventually(`${member} to have the slot again`, 60, () => hasSlot(member, `${own} AND wal_status <> 'lost'`));
+            await eventually(`${member} to have the slot again`, 60, () =>
+                hasSlot(member, `${own} AND wal_status <> 'lost'`),
+            );
         }
     },
 };

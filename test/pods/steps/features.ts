@@ -1,7 +1,14 @@
 // The steps for users, passwords, the pooler and backups.
 import type { Step } from "../../harness/pods/journey.js";
 import type { FaultSubject } from "../../harness/pods/faults.js";
-import { baseFromSecondary, lostArchiveSlot, restored, storeAway, verified, wholeArchive } from "./backup.js";
+import {
+    baseFromSecondary,
+    lostArchiveSlot,
+    restored,
+    storeAway,
+    verified,
+    wholeArchive,
+} from "./backup.js";
 import { movingPrimary } from "./pooler.js";
 import { newCertificate, newPasswords } from "./rotation.js";
 import { changedUsers, confinedUsers } from "./users.js";
@@ -13,7 +20,14 @@ export const featureSteps: Record<
     "postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb",
     Step<FaultSubject>[]
 > = {
-    postgresql: [...OF_EACH_ENGINE, confinedUsers, movingPrimary, storeAway, verified, lostArchiveSlot],
+    postgresql: [
+        ...OF_EACH_ENGINE,
+        confinedUsers,
+        movingPrimary,
+        storeAway,
+        verified,
+        lostArchiveSlot,
+    ],
     mysqlGroup: OF_EACH_ENGINE,
     mysqlAsync: [newPasswords, wholeArchive],
     mongodb: [...OF_EACH_ENGINE, baseFromSecondary],

@@ -32,7 +32,10 @@ simulation.holds("so it is if two receivers run while log is lost", {
     reaches: { gaps: 0.2 },
 });
 
-simulation.holds("the log is archived while the API server is away, and a gap of that time is reported", scenario("apiAway", 10));
+simulation.holds(
+    "the log is archived while the API server is away, and a gap of that time is reported",
+    scenario("apiAway", 10),
+);
 
 simulation.holds(
     "a store that is away for ten minutes raises an alarm within a minute, and makes no gap",

@@ -163,8 +163,7 @@ export class Members {
             const end = (from = writes.at(-1) ?? from);
             const release = () =>
                 process.request("the release of the log", 0.1, () => {
-                    if (term === this.term)
-                        this.kept = Math.max(this.kept, end.index);
+                    if (term === this.term) this.kept = Math.max(this.kept, end.index);
                 });
             const parts = writes.map(({ id }) => ({ name: `${id}`, at: 0, content: [] }));
             return { parts, to: `${end.id}`, release };

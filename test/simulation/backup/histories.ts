@@ -109,8 +109,7 @@ class Course {
         if (lastGap) history.count("gaps");
         if (!mayHaveGap && (lastGap || spans !== 1))
             history.fail(`the archive has a gap: ${JSON.stringify({ ranges, lastGap })}`);
-        if (world.bucket.chains.size > 1 && !lastGap)
-            history.fail("the status hides a gap");
+        if (world.bucket.chains.size > 1 && !lastGap) history.fail("the status hides a gap");
         await this.restores.all();
     }
 }
@@ -151,7 +150,7 @@ export const harmlessFaults = (history: History) => randomFaults(history, HARMLE
 export const anyFaults = (history: History) =>
     randomFaults(history, { ...HARMLESS, ...LOSSY_FAILOVER, ...PURGE }, true);
 
-export const twoReceivers = (history: History) => 
+export const twoReceivers = (history: History) =>
     randomFaults(history, { ...OVERLAPS, ...SLOW_STORE, ...LOSSY_FAILOVER, ...PURGE }, true);
 
 export const lostAnswers = (history: History) =>

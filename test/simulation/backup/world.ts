@@ -126,7 +126,8 @@ export class World {
     }
 
     private answer(process: Process, request: Request) {
-        if (this.isApiAway || process === this.oldReceiver) throw new Error("the API server does not answer");
+        if (this.isApiAway || process === this.oldReceiver)
+            throw new Error("the API server does not answer");
         const response = this.api.answer(request);
         const { spec, data } = (request.patch ?? {}) as {
             spec?: { replicas: number };

@@ -12,6 +12,10 @@ const simulation = new Simulation<typeof model>(path.join(import.meta.dirname, "
 const USUAL: Faults = { job: 0.02, crash: 0.02, stop: 0.05, disk: 0.01, api: 0.05 };
 const LAST_DISKS: Faults = { ...USUAL, disk: 0.03, lastDisk: true };
 
+const STRANDING: Faults = { job: 0.01, crash: 0.1, stop: 0, disk: 0.1, api: 0 };
+
+const OUT_AND_BACK = [["a", "b"], ["a"], ["a", "b"]];
+
 const scenario = (
     histories: number,
     faults: Faults,
@@ -32,14 +36,17 @@ simulation.holds(
 );
 
 simulation.holds(
+    "a last copy that is closed comes back when the other members are given up",
+    scenario(500, STRANDING, OUT_AND_BACK),
+);
+
+simulation.holds(
     "a first update with a member that fits on no node is corrected by the next one",
     scenario(200, { ...USUAL, nowhere: "a" }, [
         ["a", "b"],
         ["b", "c"],
     ]),
 );
-
-const OUT_AND_BACK = [["a", "b"], ["a"], ["a", "b"]];
 
 const DEFECTS: {
     defect: string;
@@ -82,6 +89,13 @@ const DEFECTS: {
         change: ["pod/jobs/procedure.ts", "() => holdsData(verbs, member),", "async () => true,"],
         found: /no disk has the data any more/,
         faults: LAST_DISKS,
+        updates: OUT_AND_BACK,
+    },
+    {
+        defect: "a last copy stays closed although the other members are given up",
+        change: ["pod/jobs/procedure.ts", "await openLastCopy(job, verbs);", ""],
+        found: /does not come to its end/,
+        faults: STRANDING,
         updates: OUT_AND_BACK,
     },
     {

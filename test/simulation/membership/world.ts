@@ -11,7 +11,8 @@ import type { Request, Response } from "../../../components/pod/kubernetes.js";
 import { messageOf } from "../../../components/pod/log.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { Pod } from "../../../components/pod/pod.js";
-import type { ClusterRecord } from "../../../components/pod/record.js";
+import type { MembershipPlan } from "../../../components/pod/plans.js";
+import { type ClusterRecord, union } from "../../../components/pod/record.js";
 import { TestApi } from "../../unit/pod/api.js";
 import { membershipPlan, ORDERS } from "../../unit/pod/scene.js";
 import type { History } from "../driver/history.js";
@@ -85,37 +86,51 @@ export class World {
                 if (this.random.chance(0.5)) break;
             }
         }
-        if (this.isStranded) this.history.count("ends with the last copy closed");
-        else if (!this.planned.lastDisk) this.compare(updates.at(-1)!);
+        if (this.planned.lastDisk) return;
+        await this.followAdvice(updates.at(-1)!);
+        this.compare(updates.at(-1)!);
     }
 
-    /**
-     * Whether the last copy is on a member that was told to leave just after such a loss, and has restarted since. That member stays closed
-     * and keeps its data, and no update ends (docs/architecture.md).
-     */
-    private get isStranded(): boolean {
-        const { whole, holders } = this.database;
-        const areLeaving = holders.every((member) => this.record.leaving.includes(member));
-        return this.hasLostLastStayer && whole.length === 0 && holders.length > 0 && areLeaving;
+    /** The member that has the last copy and is closed: it was told to leave just after such a loss, and has restarted since. */
+    private get closedLastCopy(): string | undefined {
+        const { whole, holders, inside } = this.database;
+        const copies = holders.filter((member) => inside.has(member));
+        const areLeaving = copies.every((member) => this.record.leaving.includes(member));
+        return this.hasLostLastStayer && whole.length === 0 && areLeaving ? copies[0] : undefined;
+    }
+
+    /** Does what the refusal says about a closed last copy, and then repeats the last update. Both updates must succeed. */
+    private async followAdvice(members: readonly string[]): Promise<void> {
+        const primary = this.closedLastCopy;
+        if (primary === undefined) return;
+        this.history.count("last copies opened");
+        this.hasLostLastStayer = false;
+        const givenUp = this.record.members;
+        await this.pulumiUp(union(members, [primary]), true, { primary, givenUp });
+        await this.pulumiUp(members, true);
     }
 
     /** Acts like Pulumi: writes the plan into the record, creates pods, runs the job, and deletes removed members after its success. */
-    private async pulumiUp(members: readonly string[], isLast: boolean): Promise<boolean> {
+    private async pulumiUp(
+        members: readonly string[],
+        isLast: boolean,
+        keys: Partial<MembershipPlan> = {},
+    ): Promise<boolean> {
         this.history.note(`pulumi up ${members.join()}`);
         this.history.count("updates");
         this.api.setRecord({ plan: members.join("+") });
         this.record = this.api.record;
         for (const member of members) if (!this.database.servers.has(member)) this.create(member);
-        const job = this.startJob(members);
+        const job = this.startJob(members, keys);
         const { lastDisk, nowhere = "" } = this.planned;
         const waitsInVain = lastDisk === true || (members.includes(nowhere) && !isLast);
         for (let steps = 0; ; steps += 1) {
             await this.rest();
             if (job.hasEnded) break;
-            if (steps > (waitsInVain ? STEPS.inVain : STEPS.stuck)) {
-                if (!waitsInVain && !this.isStranded) {
-                    this.history.fail(`${job.name} does not come to its end`);
-                }
+            const isInVain =
+                waitsInVain || (steps > STEPS.inVain && this.closedLastCopy !== undefined);
+            if (steps > (isInVain ? STEPS.inVain : STEPS.stuck)) {
+                if (!isInVain) this.history.fail(`${job.name} does not come to its end`);
                 job.kill();
                 return isLast || !waitsInVain;
             }
@@ -283,10 +298,18 @@ export class World {
 
     // --- the job ------------------------------------------------------------------------------------------------------------------------
 
-    private startJob(members: readonly string[]): Actor {
+    private startJob(members: readonly string[], keys: Partial<MembershipPlan>): Actor {
         const actor = new Actor(`job ${members.join()}`);
         const mayLeave = [...new Set([...this.record.members, ...this.database.servers.keys()])];
-        const changes = { members, forms: members[0]!, mayLeave, deletesClaims: true };
+        const first = members[0]!;
+        const changes = {
+            members,
+            forms: first,
+            primary: first,
+            mayLeave,
+            deletesClaims: true,
+            ...keys,
+        };
         const update = { field: "plan", value: members.join("+") } as const;
         const job = new Job(this.podOf(actor), membershipPlan({}, changes), update);
         this.jobs = [...this.jobs.filter(({ hasEnded }) => !hasEnded), actor];
@@ -301,6 +324,7 @@ export class World {
             return server?.runs && server.disk.cluster;
         };
         return {
+            leavesWithData: true,
             // The model's record is never deleted.
             findRunning: () => actor.do("find a running cluster", () => undefined),
             form: async (member) => ({

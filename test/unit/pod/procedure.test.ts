@@ -101,6 +101,46 @@ describe("a member that leaves", () => {
     });
 });
 
+describe("a closed member that was to leave, and is planned again as the primary", () => {
+    const STUCK: RecordValues = { clusterId: "7", members: [A, B], leaving: [C] };
+    const no = () => Promise.resolve(false);
+    const LAST = { leavesWithData: true, takesPart: no, holdsData: no };
+    const GIVEN_UP = { primary: C, givenUp: [A, B] };
+
+    test("is named in the refusal while no other member has data", async () => {
+        const { output } = await run(new Scene(STUCK), { ...GIVEN_UP, givenUp: [A] }, LAST);
+        expect(output).toContain(
+            `If the data of ${A} and ${B} is lost for good, ${C} has the last copy, without the writes since it was closed. ` +
+                `To go on with that copy, plan that member again, name it as quorum:primary, and set quorum:allowChanges ["failover:${A},${B}"].`,
+        );
+    });
+
+    test("keeps its data if all others are given up, before the engine waits for a leader", async () => {
+        const scene = new Scene(STUCK);
+        let members: readonly string[] = [];
+        const gather = () => Promise.resolve(void ({ members } = scene.api.record));
+        expect((await run(scene, GIVEN_UP, { ...LAST, gather })).hasSucceeded).toBe(true);
+        expect(members).toEqual([A, B, C]);
+        expect(scene.api.record.leaving).toEqual([]);
+    });
+
+    test.each([
+        ["it is retired", { leaving: [], retired: [C] }, {}],
+        ["the entry was for an earlier update", { usedUp: [A, B] }, {}],
+        ["the engine has taken it out before", {}, { leavesWithData: false }],
+    ])("stays closed if %s", async (_, record, verbs) => {
+        const scene = new Scene({ ...STUCK, ...record });
+        const { output } = await run(scene, GIVEN_UP, { ...LAST, ...verbs });
+        expect(output).toContain("REFUSED: no member takes part");
+        expect(scene.api.record.members).toEqual([A, B]);
+    });
+
+    test("gets an empty disk if another member has the data", async () => {
+        const { output } = await run(new Scene(STUCK), GIVEN_UP, { ...LAST, holdsData: yes });
+        expect(output).toContain(`${C} was retired: it comes back with an empty disk`);
+    });
+});
+
 test("a database that does not list its members ends no job with success", async () => {
     const listed = () => Promise.reject(new Error("no answer"));
     const { output } = await run(new Scene(), {}, { listed });

@@ -19,6 +19,7 @@ export function membershipVerbs(context: Context): MembershipVerbs {
     const replication = (job.plan.own.isGroup ? groupReplication : asyncReplication)(context);
     return {
         ...replication.verbs,
+        leavesWithData: true,
         prepare: () => reopen(context, replication),
         findRunning: () => findRunning(context, replication),
         form: (member) => form(context, replication, member),

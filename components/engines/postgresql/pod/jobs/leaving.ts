@@ -13,10 +13,11 @@ import type { Cluster } from "./cluster";
 
 type LeavingVerbs = Pick<
     MembershipVerbs,
-    "listed" | "mayLeave" | "moveAway" | "isOut" | "forget" | "finish"
+    "leavesWithData" | "listed" | "mayLeave" | "moveAway" | "isOut" | "forget" | "finish"
 >;
 
 export const leavingVerbs = (cluster: Cluster): LeavingVerbs => ({
+    leavesWithData: true,
     listed: () =>
         cluster.job.await(
             "the leader does not say who replicates from it",
