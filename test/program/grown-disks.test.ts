@@ -110,3 +110,16 @@ test("the disks that wait for the size of a copy are not created after its job h
     );
     await expect(failing).rejects.toThrow(/^orders: the job that copies the origin has failed/);
 });
+
+test("the other disks of a copy get the size to which its job has enlarged the first one", async () => {
+    const copy = { storage: { maxSize: "100Gi" }, origin: { cluster: "old/old" } };
+    const grown = { name: "orders-a-0", size: "30Gi", capacity: "30Gi", isBound: true, isLeaving: false };
+    const { ofKind } = await registered(copy, {}, ({ name }) => {
+        if (name === "database-origin") see({ members: [], claims: [grown], jobs: [] });
+        return undefined;
+    });
+    const sizes = ofKind("PersistentVolumeClaim").map(({ inputs }) =>
+        valueAt(inputs, "spec.resources.requests.storage"),
+    );
+    expect(sizes).toEqual(["10Gi", "30Gi", "30Gi"]);
+});
