@@ -44,7 +44,7 @@ function isOurs(service: ServiceView): boolean {
  * Service -> the address that it should have. Undefined if it requests an address that it cannot have. A requested address takes precedence
  * over one that was assigned without a request.
  */
-export function assignAddresses(
+function assignAddresses(
     sandbox: Sandbox,
     services: readonly ServiceView[],
 ): Map<ServiceView, string | undefined> {

@@ -1,5 +1,6 @@
 // A stand-in for Pulumi's CLI, for the Automation API. It keeps stacks in memory and runs the fake engine. It does not prove that the real
-// CLI accepts these commands and sends these events; test/pods/platforms/existing/tenants.test.ts does. The program's temporary log lines are left out.
+// CLI accepts these commands and sends these events; test/pods/platforms/existing/tenants.test.ts does. The program's temporary log lines
+// are left out.
 import { credentials } from "@grpc/grpc-js";
 import type { EngineEvent, PulumiCommand } from "@pulumi/pulumi/automation/index.js";
 import errors from "@pulumi/pulumi/automation/errors.js";

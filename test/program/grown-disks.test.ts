@@ -113,7 +113,13 @@ test("the disks that wait for the size of a copy are not created after its job h
 
 test("the other disks of a copy get the size to which its job has enlarged the first one", async () => {
     const copy = { storage: { maxSize: "100Gi" }, origin: { cluster: "old/old" } };
-    const grown = { name: "orders-a-0", size: "30Gi", capacity: "30Gi", isBound: true, isLeaving: false };
+    const grown = {
+        name: "orders-a-0",
+        size: "30Gi",
+        capacity: "30Gi",
+        isBound: true,
+        isLeaving: false,
+    };
     const { ofKind } = await registered(copy, {}, ({ name }) => {
         if (name === "database-origin") see({ members: [], claims: [grown], jobs: [] });
         return undefined;

@@ -122,11 +122,6 @@ export class Stack {
         this.isNew = selected.output.includes("Created stack");
     }
 
-    /** Whether an earlier run left this stack. */
-    public get isLeftOver(): boolean {
-        return !this.isNew;
-    }
-
     /** Recreates the stack without its resources, whether these still exist or not. */
     public async reset(): Promise<void> {
         if (this.isNew) return;

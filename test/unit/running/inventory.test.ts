@@ -12,11 +12,17 @@ const node = (name: string, labels: object) => ({
     status: { allocatable: { cpu: "4", memory: "8Gi" } },
 });
 const pod = (phase: string) => ({
-    spec: { nodeName: "aks", containers: [{ resources: { requests: { cpu: "1", memory: "3Gi" } } }] },
+    spec: {
+        nodeName: "aks",
+        containers: [{ resources: { requests: { cpu: "1", memory: "3Gi" } } }],
+    },
     status: { phase },
 });
 const storageClass = (name: string, isDefault: boolean, more = {}) => ({
-    metadata: { name, annotations: { "storageclass.kubernetes.io/is-default-class": `${isDefault}` } },
+    metadata: {
+        name,
+        annotations: { "storageclass.kubernetes.io/is-default-class": `${isDefault}` },
+    },
     provisioner: "example.com/disk",
     ...more,
 });

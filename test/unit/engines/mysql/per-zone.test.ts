@@ -17,9 +17,12 @@ test.each([
     const home = new TestApi();
     home.setRecord({ ...FORMED, primary, address: primary === A ? "" : `address of ${B}` });
     const scene = new MysqlScene("async", {}, { home: home.transport }).letLead(primary);
-    agentVerbs(scene.ownServer()).run();
+    agentVerbs(scene.ownServer()).run!();
     await vi.waitFor(async () => {
         await scene.clock.sleep(1);
-        expect([scene.api.record.address, home.record.address]).toEqual([local, `address of ${primary}`]);
+        expect([scene.api.record.address, home.record.address]).toEqual([
+            local,
+            `address of ${primary}`,
+        ]);
     }, 10_000);
 });

@@ -17,7 +17,9 @@ test("the first disk of a copy grows for the donor's data, and the copy waits fo
     const scene = new Scene();
     const { api, clock, pod } = scene;
     const kind = { engine: "postgresql", version: "18", database: "app" };
-    api.put("configmaps", pod.names.reached, { data: { "specification.json": JSON.stringify(kind) } });
+    api.put("configmaps", pod.names.reached, {
+        data: { "specification.json": JSON.stringify(kind) },
+    });
     const report = { disk: { size: 5 * GIB, free: 3 * GIB } };
     api.put("configmaps", pod.names.reports, { data: { [B]: JSON.stringify(report) } });
     api.put(CLAIMS, A, {
