@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { filesOf, type List, LISTS, ROOT, SOAK } from "./test/lists.js";
 
 const MINUTE = 60_000;
@@ -45,10 +46,20 @@ function projectsOf(list: List) {
     ];
 }
 
+/** Files on pods start first, because they take longest. They run by their paths: those of one folder need the same form of the sandbox. */
+class InOrder extends BaseSequencer {
+    public override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+        const isOnPods = ({ moduleId }: TestSpecification) => moduleId.includes("/test/pods/");
+        const onPods = files.filter(isOnPods).sort((a, b) => a.moduleId.localeCompare(b.moduleId));
+        return [...onPods, ...(await super.sort(files.filter((file) => !isOnPods(file))))];
+    }
+}
+
 export default defineConfig({
     test: {
         // Files share the sandbox. test/run.ts knows which of them may run side by side.
         maxWorkers: 1,
+        sequence: { sequencer: InOrder },
         projects: [...LISTS, SOAK].flatMap(projectsOf),
     },
 });

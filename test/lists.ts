@@ -33,7 +33,6 @@ export const LISTS: readonly List[] = [
     onPods(2, "mysql"),
     onPods(2, "mongodb"),
     onPods(2, "simulators"),
-    onPods(1, "engines", "test/pods/{backup,faults}"),
     onPods(1, "releases"),
     onPods(1, "platforms", "sandbox/test/cluster"),
     onPods(1, "tutorials"),
