@@ -14,10 +14,12 @@ import { databaseNames } from "../plan/users";
 import type { Cluster } from "../objects/cluster";
 import { podsOfClients } from "../objects/network-policy";
 import { container, RESTRICTED, volumes } from "../objects/pod";
+import type { Logins } from "../objects/users";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
 import {
     type AddOnArgs,
     addOnOf,
+    type ClusterAddOn,
     followingPasswords,
     openPorts,
     reachable,
@@ -118,12 +120,13 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
     registerBudget(pooler);
     const files = `${pooler.name}-configuration`;
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
+    const passwords = logins && registerPasswords(pooler, logins, database);
     const users: ContainerPlan = {
         name: "users",
         ...running(cluster.facts, "agent", "pooler-users", USERS),
         env: clusterEnvironment(cluster.facts),
         credentials: true,
-        secrets: logins && { [PATHS.userPasswords]: objectNames(spec).users },
+        secrets: logins && { [PATHS.userPasswords]: passwordsOf(pooler) },
         scratch: { [SCRATCH]: PRIVATE },
     };
     const deployment = registerInstances(pooler, {
@@ -142,7 +145,7 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
             certificatesVolume(pooler),
             { name: "database", configMap: { name: objectNames(spec).certificates } },
         ],
-        after: [...database, each, configuration.resource, certificates],
+        after: [...database, each, configuration.resource, certificates, ...(passwords ? [passwords] : [])],
     });
     const settled = (value: string): pulumi.Output<string> => deployment.id.apply(() => value);
     const endpoint = (service: string) => settled(`${serviceAddress(spec, service)}:${PORT}`);
@@ -151,6 +154,26 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
         read: endpoint(names.reads),
         certificates: settled(certificatesOf(pooler)),
     };
+}
+
+const passwordsOf = ({ name }: ClusterAddOn): string => `${name}-logins`;
+
+/**
+ * Registers the Secret from which an instance takes the users' passwords. It cannot be the immutable one of the users' job: a kubelet keeps
+ * its copy of an immutable Secret while any pod of its node mounts that name, so a new instance beside an old one would get the old passwords.
+ */
+function registerPasswords(
+    pooler: ClusterAddOn,
+    { passwords }: Logins,
+    database: readonly pulumi.Resource[],
+): k8s.core.v1.Secret {
+    const { named, metadata, parent } = pooler.cluster;
+    const name = passwordsOf(pooler);
+    return new k8s.core.v1.Secret(
+        named(name),
+        { metadata: metadata(name, pooler.kind), type: "Opaque", stringData: passwords },
+        { parent, dependsOn: [...database], deleteBeforeReplace: true },
+    );
 }
 
 const fileOf = (process: string): string => `${process}.ini`;

@@ -178,7 +178,7 @@ export class Users extends pulumi.ComponentResource {
     }
 }
 
-/** Registers the Secret from which the job and the pooler take the passwords. */
+/** Registers the Secret from which the job takes the passwords. */
 function registerPasswords(
     { spec, named, metadata, options }: Cluster,
     passwords: Logins["passwords"],
