@@ -145,7 +145,13 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
             certificatesVolume(pooler),
             { name: "database", configMap: { name: objectNames(spec).certificates } },
         ],
-        after: [...database, each, configuration.resource, certificates, ...(passwords ? [passwords] : [])],
+        after: [
+            ...database,
+            each,
+            configuration.resource,
+            certificates,
+            ...(passwords ? [passwords] : []),
+        ],
     });
     const settled = (value: string): pulumi.Output<string> => deployment.id.apply(() => value);
     const endpoint = (service: string) => settled(`${serviceAddress(spec, service)}:${PORT}`);

@@ -2,6 +2,7 @@
 
 import type { Problem } from "../specification/problems";
 import type { ClusterSpec, CompleteSpec } from "../specification/spec";
+import { MOVE_DATA } from "../specification/wording";
 import {
     type Exposure,
     type ExposureName,
@@ -14,16 +15,7 @@ import {
 } from "../plan/outside";
 import { MAIN_ROLE, type Plan } from "../plan/topology";
 import { endpointName, type Engine } from "../engines/engine";
-import {
-    announced,
-    changeOf,
-    found,
-    type Maybe,
-    MOVE_DATA,
-    type Rule,
-    type RulesOf,
-    type Side,
-} from "./rule";
+import { announced, changeOf, found, type Maybe, type Rule, type RulesOf, type Side } from "./rule";
 
 const EVERYBODY = "0.0.0.0/0";
 const WRITE_EVERYBODY = `or write ${EVERYBODY}, which lets everybody in`;

@@ -4,6 +4,7 @@ import { allowance, type Allowance } from "../specification/allowances";
 import type { Problem } from "../specification/problems";
 import { binaryQuantity, GIB, parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
+import { MOVE_DATA } from "../specification/wording";
 import { requestSize } from "../plan/commands";
 import { bySize, canGoBack, diskSizesOf, isConfigured } from "../plan/disks";
 import type { Running } from "../running/running";
@@ -12,7 +13,6 @@ import {
     changeOf,
     type Finding,
     found,
-    MOVE_DATA,
     type Rule,
     type RulesOf,
     type Side,

@@ -109,10 +109,6 @@ export function changeOf(
     return same(before, after) ? undefined : { path: key, old: before, new: after, ...finding };
 }
 
-/** The remedy for a change that a running cluster cannot make. */
-export const MOVE_DATA =
-    "Set the key back, or move the data to a second cluster in a stack of its own (docs/import.md).";
-
 export const OTHER_CLUSTER =
     "cannot change in a running cluster: make a second cluster in a stack of its own and move the data.";
 

@@ -35,3 +35,7 @@ export const inArguments = (instance: string, nameOf?: Wording["nameOf"]): Wordi
             .replaceAll(/pulumi config set (--path )?(?='?quorum:)/g, "")
             .replaceAll(KEY, ""),
 });
+
+/** The remedy for a change that a running cluster cannot make. */
+export const MOVE_DATA =
+    "Set the key back, or move the data to a second cluster in a stack of its own (docs/import.md).";

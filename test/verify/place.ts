@@ -44,7 +44,6 @@ export function clusterPlace(trial: ClusterTrial): Place {
         zones,
         room,
         cluster: NAME,
-        engine,
         isReal: subject.simulator !== true,
         config: configOf(trial),
         power: SCALING,

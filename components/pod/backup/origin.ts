@@ -13,7 +13,7 @@ import { Refused } from "../log";
 import { archiveAt, type DatabaseContext, ownCluster, type TaskContext } from "./context";
 import { restore, restoredIn, roomFor } from "./restore";
 import { makeRoom } from "./room";
-import { sourceOf } from "./migration/source";
+import { sourceOf } from "./migration/login";
 import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
 import {
     type DataKind,

@@ -2,17 +2,9 @@
 
 import { CHANNELS } from "../../specification/keys/gke";
 import { disksOf, familyOf } from "../../specification/keys/machine-families";
+import { MOVE_DATA } from "../../specification/wording";
 import { diskPlanOf, gkePlanOf, nodesOf, regionOf } from "../../plan/gke";
-import {
-    announced,
-    found,
-    identity,
-    MOVE_DATA,
-    type Rule,
-    type RulesOf,
-    immutable,
-    type Side,
-} from "../rule";
+import { announced, found, identity, type Rule, type RulesOf, immutable, type Side } from "../rule";
 
 /** The zones in the order in which their nodes are changed. */
 const inOrder = ({ zones }: Side): string => [...zones].sort().join(", then ");

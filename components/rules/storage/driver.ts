@@ -4,7 +4,7 @@ import type { z } from "zod";
 import type { Problem } from "../../specification/problems";
 import type { ClusterSpec, CompleteSpec } from "../../specification/spec";
 import type { Plan } from "../../plan/topology";
-import { MOVE_DATA } from "../rule";
+import { MOVE_DATA } from "../../specification/wording";
 
 /** The keys below `storage` that only one driver has. */
 export type DriverKey = Exclude<

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import pg from "pg";
 import { readStatus, type Status } from "../../../components/pod/backup/status.js";
-import { bucketDirectory, kubeconfigPath, kubectl, SANDBOX_STORE } from "../../../sandbox/index.js";
+import { bucketDirectory, kubeconfigPath, SANDBOX_STORE } from "../../../sandbox/index.js";
 import { quorum } from "./command.js";
 import type { Subject } from "./subject.js";
 import { ADMIN_CLIENT, eventually, Namespace } from "./kubernetes.js";
@@ -85,7 +85,6 @@ export class Database {
             await Stack.open(`test-${name}`, kubeconfigPath()),
         );
         await clear(database.stack, database.namespace);
-        await database.removeReaderRoles();
         rmSync(path.join(bucketDirectory(), name), { recursive: true, force: true });
         return database;
     }
@@ -113,12 +112,6 @@ export class Database {
             "--cascade=orphan",
         );
         await discard(this.stack, this.namespace);
-        await this.removeReaderRoles();
-    }
-
-    private async removeReaderRoles(): Promise<void> {
-        const own = `--selector=app.kubernetes.io/instance=${this.name}`;
-        await kubectl(["delete", "roles,rolebindings", own, "--all-namespaces"]);
     }
 
     public password(): Promise<string> {

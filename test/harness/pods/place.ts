@@ -33,8 +33,6 @@ export interface Place {
     readonly isOnThisMachine?: boolean;
     /** The name of every cluster in this place. Default: each test has its own. */
     readonly cluster?: string;
-    /** The only engine that is tested there. Default: all engines. */
-    readonly engine?: string;
     /** Whether the real databases run there, also of engines that have a simulator. */
     readonly isReal?: boolean;
     /** The image of another version, for tests that upgrade. Default: the image of the engine's simulator. */
@@ -143,12 +141,6 @@ export const releaseOf = (
     version,
     image: used.imageOf?.(version) ?? inSandbox,
 });
-
-/** Whether an engine is tested in the current place. */
-export const runsHere = (engine: string): boolean => (used.engine ?? engine) === engine;
-
-/** The title of an engine, followed by "(simulator)" if its simulator runs. */
-export const titled = (title: string): string => (used.isReal ? title : `${title} (simulator)`);
 
 /** The reason to skip a test outside the sandbox, for {@link testUnless}. */
 export const onlyInSandbox = (reason: string): string | undefined =>

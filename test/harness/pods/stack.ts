@@ -350,4 +350,7 @@ export async function discard(stack: Stack, namespace: Namespace): Promise<void>
 async function removeCluster(namespace: Namespace): Promise<void> {
     await namespace.removeMembers();
     await namespace.remove();
+    // The roles by which the cluster reads Secrets of other namespaces, and its users' Secrets there. A new stack would fail on them.
+    const own = `--selector=app.kubernetes.io/instance=${namespace.name}`;
+    await namespace.kubectl("delete", "roles,rolebindings,secrets", own, "--all-namespaces");
 }

@@ -199,15 +199,6 @@ export function openTrial(subject: TrialSubject): Trial {
     return trial;
 }
 
-/**
- * The refusal to restart a member while another one is down. It comes from the plan if Kubernetes has noticed the failure, else from the
- * job before the upgrade.
- */
-export const restartRefused = (away: string): RegExp =>
-    new RegExp(
-        `REFUSED: .*others are away: .*${away} \\(|${away}.* (is|are) down, and the restart of`,
-    );
-
 /** Registers the test of {@link Trial.refusesOldDisks}. It removes the cluster, so it must be the last test of a file. */
 export const refusesOldDisks = (trial: Trial, words: string): void =>
     testUnless(onlyInSandbox("the disks are deleted with their claims"))(

@@ -1,4 +1,4 @@
-// The Kubernetes client of pods over real HTTPS, against a server that gives prepared answers. test/pods/engines shows that a real API server
+// The Kubernetes client of pods over real HTTPS, against a server that gives prepared answers. test/pods shows that a real API server
 // accepts these requests.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 // Members that are told to stop: their turns, and the removal of the whole database. The tests of each engine show how its members check
-// one another. test/pods/engines shows on pods that no row is lost.
+// one another. test/pods shows on pods that no row is lost.
 import { rmSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
 import { awaitStart, hasMissedItsStop, stop } from "../../../components/pod/agent/main.js";

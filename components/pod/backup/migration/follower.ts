@@ -11,7 +11,8 @@ import { cutOver, type Stage } from "./cutover";
 import { asObstacles, differencesIn, formatDifferences } from "./differences";
 import { ProgressWriter } from "./journal";
 import type { Link } from "./link";
-import { about, type Source, sourceOf } from "./source";
+import { sourceOf } from "./login";
+import { about, type Source } from "./source";
 
 /** The seconds between two looks at the replication, and between two writes of the status. */
 const ROUND_SECONDS = 5;

@@ -1,7 +1,5 @@
 // The server outside of Quorum whose database is brought along (`origin.server`): its login, and refusals of it.
 
-import { readSecret } from "../cluster";
-import type { TaskContext } from "../context";
 import { Refused } from "../../log";
 import type { ServerOrigin } from "../task";
 
@@ -12,32 +10,6 @@ export interface Source extends Omit<ServerOrigin, "from" | "secret" | "cutover"
     readonly authority?: string | undefined;
     /** The name of what Quorum creates on the old server. No other cluster has it, also not one of the same name. */
     readonly label: string;
-}
-
-export async function sourceOf({ pod, task, recordId }: TaskContext): Promise<Source> {
-    const { cluster, origin } = task;
-    const { secret, host, port, database, tls, trustOwners, memberIds } = origin as ServerOrigin;
-    const { username, password, "ca.crt": authority } = await readSecret(pod.local, secret);
-    const isVerified = tls === "verify" || tls === "verify-ca";
-    const problems = [
-        (!username || !password) && "the keys username and password",
-        isVerified &&
-            !authority &&
-            `the key ca.crt, with the certificate of the CA that has signed the certificate of ${host}. Add it, or choose another ` +
-                "quorum:origin.server.tls (docs/migrate.md)",
-    ].filter(Boolean);
-    if (problems.length > 0) {
-        throw new Refused(
-            `Secret ${secret.namespace}/${secret.name} needs ${problems.join(", and ")}`,
-        );
-    }
-    // `echo` leaves a line break in a Secret.
-    const [user, word] = [username!, password!].map((value) => value.replace(/\r?\n$/, ""));
-    return {
-        ...{ host, port, database, tls, trustOwners, memberIds, username: user!, password: word! },
-        authority: isVerified ? authority : undefined,
-        label: `quorum_${cluster.name}_${recordId.slice(0, 8)}`.replaceAll("-", "_"),
-    };
 }
 
 /** Refuses a source with everything that stands in the way. Each obstacle is a clause with its remedy. */
