@@ -82,6 +82,8 @@ export class Receiver {
     private isStoreAway = false;
     private failure: Trouble | undefined;
     private lastGap: Trouble | undefined;
+    /** The last gap after which the pod for an extra base backup was ended. */
+    private handledGap: Trouble | undefined;
     private began: Time;
     private hasExtraBase: boolean | undefined;
 
@@ -99,7 +101,7 @@ export class Receiver {
         const status = await currentStatus(this.context);
         const { receiver } = status;
         this.auditor = new Auditor(this.now, this.archive, status);
-        this.lastGap = receiver?.lastGap;
+        this.lastGap = this.handledGap = receiver?.lastGap;
         this.began = receiver?.began ?? this.began;
         for (let isLast = false; !isLast;) {
             isLast = isStopping();
@@ -326,9 +328,13 @@ export class Receiver {
             auditFailure,
         };
         await writeStatus(context, "receiver", status);
-        const needsBase = this.head !== undefined && !(summary.isAnchored && isRepaired(summary));
-        if (!isKnown || (!needsBase && this.hasExtraBase === false)) return;
-        await wantExtraBase(context, needsBase);
+        if (!isKnown) return;
+        // The pod that was started before a gap may have taken its base backup already, and takes no other. So each gap ends that pod first.
+        const isNewGap = lastGap !== this.handledGap;
+        const isSafe = summary.isAnchored && isRepaired(summary);
+        const needsBase = this.head !== undefined && !isNewGap && !isSafe;
+        if (needsBase || this.hasExtraBase !== false) await wantExtraBase(context, needsBase);
+        this.handledGap = lastGap;
         this.hasExtraBase = needsBase;
     }
 }
