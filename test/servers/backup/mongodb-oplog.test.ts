@@ -52,9 +52,11 @@ async function openServer(release: string, settings: Record<string, string> = {}
     const QUORUM_PROGRAMS = mongodbPrograms(release)
         .map((each) => root + each)
         .join(":");
-    const tools = execa("bash", [`${programDirectory}/components/pod/scripts/runner.sh`], {
+    // All servers end with the runner, also when the test is killed.
+    const script = `${programDirectory}/components/pod/scripts/runner.sh`;
+    const tools = execa("unshare", ["--pid", "--mount-proc", "--kill-child", "bash", script], {
         env: { QUORUM_RUN: folder, HOME: folder, QUORUM_PROGRAMS },
-        detached: true,
+        killSignal: "SIGKILL",
         reject: false,
     });
     const port = await freePort();
@@ -63,7 +65,7 @@ async function openServer(release: string, settings: Record<string, string> = {}
     });
     onTestFinished(async () => {
         await client.close();
-        process.kill(-tools.pid!, "SIGKILL");
+        tools.kill();
         await tools;
         remove(folder);
     });
