@@ -38,7 +38,7 @@ help: ## Print this
 	@echo 'make site            build the documentation site into site/dist; make site-preview also serves it'
 	@echo 'make soak SEED=7     search for rare failures: the torture, the whole matrices and the sample databases'
 	@echo 'make verify ENGINE=cockroachdb   check the promises on the current cluster of kubectl, with the vendor'\''s image; asks first'
-	@echo '  IMAGE=... another image; CLUSTER=sandbox instead of yours; writes a page with the results'
+	@echo '  IMAGE=... another image; CLUSTER=sandbox instead of yours; ONLY=words some promises; writes a page with the results'
 	@echo 'make verify-gke PROJECT=...   check the promises in your project on Google Cloud; shows the price, and asks first'
 	@echo '  ENGINE=mysql REGION=europe-west1 (or ZONES=...) TYPE=e2-standard-2; CLOUD=stand-in without Google'
 

@@ -27,7 +27,7 @@ import {
 } from "./survey";
 import { FOLDERS } from "./task";
 import { formatTime, HOUR, type Time } from "./time";
-import type { Announcement } from "./writer";
+import type { Trouble } from "./status";
 
 /** One run of rclone fetches small pieces up to these bounds. The database's container does not mount their folder. */
 const BATCH = { pieces: 1000, bytes: 64 * 1024 * 1024, folder: `${FOLDERS.rclone}/pieces` };
@@ -35,6 +35,14 @@ const BATCH = { pieces: 1000, bytes: 64 * 1024 * 1024, folder: `${FOLDERS.rclone
 const PREPARED = `${FOLDERS.rclone}/piece.gz`;
 
 const [WRITER, NEXT] = ["index/writer.json", "index/next.json"];
+
+/** The content of `index/next.json`: the piece whose upload began last. It may be in the store, arrive at any time, or never arrive. */
+export interface Announcement extends Pick<Piece, "chain" | "path"> {
+    /** The furthest position of all pieces that were announced in this chain. */
+    readonly reach: Position;
+    /** A receiver that is cut off from the API server cannot write this into the status. */
+    readonly lastGap?: Trouble | undefined;
+}
 
 export class Archive {
     /** The listing of a manifest -> its content. */

@@ -2,7 +2,7 @@
 // where to continue, and the members keep their log until then. So its pod and its files may be lost at any time. Beside that
 // it audits the archive, and its status has what the store has.
 
-import type { Archive } from "./archive";
+import type { Announcement, Archive } from "./archive";
 import { Auditor, pauseAfter } from "./audit";
 import {
     type Base,
@@ -29,7 +29,7 @@ import { isRepaired, type Trouble } from "./status";
 import { describeDamage, type LogIndex, type Survey } from "./survey";
 import { MINUTE, SECOND, type Time } from "./time";
 import { type Clock, waitFor } from "../wait";
-import { type Announcement, Replaced, Writer } from "./writer";
+import { Replaced, Writer } from "./writer";
 
 /** The seconds between two pieces while the database is written to, and between two looks at the bases while one is missing. */
 const ROUND_SECONDS = 10;

@@ -7,18 +7,8 @@
 // So the new receiver lists every piece that counts. At most one more piece of the previous receiver can arrive, and that was announced.
 
 import { randomUUID } from "node:crypto";
-import type { Archive } from "./archive";
+import type { Announcement, Archive } from "./archive";
 import type { Piece } from "./catalogue";
-import type { Position } from "./database";
-import type { Trouble } from "./status";
-
-/** The content of `index/next.json`: the piece whose upload began last. It may be in the store, arrive at any time, or never arrive. */
-export interface Announcement extends Pick<Piece, "chain" | "path"> {
-    /** The furthest position of all pieces that were announced in this chain. */
-    readonly reach: Position;
-    /** A receiver that is cut off from the API server cannot write this into the status. */
-    readonly lastGap?: Trouble | undefined;
-}
 
 /** Thrown when another receiver has become the writer. */
 export class Replaced extends Error {}
