@@ -139,10 +139,11 @@ export class Leftovers {
         if (id !== undefined) return id === this.args.id ? found : undefined;
         // An adoption also gets what an earlier stack has left. Its steps run only once it has the lock.
         if (spec.adopt) return found;
-        // Labels prove no ownership, but no other stack can have created an object of the database while this one had the lock. The
-        // StorageClass of another zone does not wait for the lock there.
+        // Labels prove no ownership, but no other stack can have created an object of the database while this one had the lock. In the
+        // Kubernetes cluster of another zone, objects outside of namespaces do not wait for the lock.
         const since = await (place.lockedSince ??= this.readLock(place.connection));
-        const isOwn = since !== undefined && (!namespace || creationTimestamp >= since);
+        const isUnordered = !namespace && provider !== this.args.kubernetes.options.provider;
+        const isOwn = since !== undefined && (isUnordered || creationTimestamp >= since);
         return isOwn ? found : undefined;
     }
 

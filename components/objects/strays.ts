@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { CompleteSpec } from "../specification/spec";
 import { selectorText, SOURCE_LABEL } from "../plan/names";
 import { Connection } from "../running/connection";
-import { listObjects, pulumisFields } from "../running/objects";
+import { type FoundObject, listObjects, pulumisFields } from "../running/objects";
 import { clientOf } from "../running/provider";
 import { type StoredResource, uidsIn } from "../running/state";
 import type { Platform } from "./platform";
@@ -31,11 +31,21 @@ export function lookForStrays(
 ): (registered: ReadonlySet<string>) => Promise<void> {
     const uids = uidsIn(state);
     const places = Object.entries(kubernetes.clusters ?? { "": kubernetes }).map(
-        ([zone, { options }]) => ({ zone, found: unstored(spec, options.provider!, uids) }),
+        ([zone, { options }]) => {
+            const list = listerOf(spec, options.provider!);
+            return { zone, list, found: unstored(spec, list, uids) };
+        },
     );
     return async (registered) => {
-        for (const { zone, found } of places) {
-            const strays = (await found).filter((each) => !registered.has(each));
+        for (const { zone, list, found } of places) {
+            const unwanted = (await found).filter((each) => !registered.has(nameOf(each)));
+            if (unwanted.length === 0) continue;
+            // A member that is not planned has data and a vote until the membership job has retired it. Its Service is its only name.
+            const members = await list({ apiVersion: "apps/v1", kind: "StatefulSet" });
+            const isInUse = ({ kind, metadata }: FoundObject) =>
+                kind === "Service" &&
+                (members?.some((member) => member.metadata.name === metadata.name) ?? true);
+            const strays = unwanted.filter((each) => !isInUse(each)).map(nameOf);
             if (strays.length === 0) continue;
             await pulumi.log.warn(
                 `${spec.name}: neither the configuration nor Pulumi's state has these objects, perhaps because the update that created them was killed. ` +
@@ -45,26 +55,32 @@ export function lookForStrays(
     };
 }
 
-/** `KIND/NAME` of the database's objects that Pulumi has created, and that have none of these UIDs. */
-async function unstored(
-    spec: CompleteSpec,
-    provider: pulumi.ProviderResource,
-    uids: ReadonlySet<unknown>,
-): Promise<string[]> {
-    const { namespace } = spec;
+const nameOf = ({ kind, metadata }: FoundObject): string => `${kind}/${metadata.name}`;
+
+/** Lists the database's objects of one kind; `undefined` if Kubernetes does not say. */
+type Lister = (kind: (typeof KINDS)[number]) => Promise<FoundObject[] | undefined>;
+
+function listerOf(spec: CompleteSpec, provider: pulumi.ProviderResource): Lister {
     const connection = new Connection(clientOf(provider));
-    const lists = KINDS.map(async (kind) => {
-        const all = { ...kind, namespace, selector: selectorText(spec) };
-        const found = (await connection.ask((config) => listObjects(config, all))) ?? [];
-        return (
-            found
-                .filter((each) => pulumisFields(each) && !uids.has(each.metadata.uid))
-                // A database with the same name in another namespace may have put a Secret here.
-                .filter(
-                    ({ metadata }) => (metadata.labels?.[SOURCE_LABEL] ?? namespace) === namespace,
-                )
-                .map(({ metadata }) => `${kind.kind}/${metadata.name}`)
-        );
-    });
-    return (await Promise.all(lists)).flat();
+    return async (kind) => {
+        const all = { ...kind, namespace: spec.namespace, selector: selectorText(spec) };
+        const found = await connection.ask((config) => listObjects(config, all));
+        // The items of a list do not repeat their kind.
+        return found?.map((each) => ({ ...each, ...kind }));
+    };
+}
+
+/** The database's objects that Pulumi has created, and that have none of these UIDs. */
+async function unstored(
+    { namespace }: CompleteSpec,
+    list: Lister,
+    uids: ReadonlySet<unknown>,
+): Promise<FoundObject[]> {
+    const found = (await Promise.all(KINDS.map(list))).flatMap((each) => each ?? []);
+    return (
+        found
+            .filter((each) => pulumisFields(each) && !uids.has(each.metadata.uid))
+            // A database with the same name in another namespace may have put a Secret here.
+            .filter(({ metadata }) => (metadata.labels?.[SOURCE_LABEL] ?? namespace) === namespace)
+    );
 }
