@@ -104,7 +104,7 @@ async function measureEngine(
 }
 
 /** Compares the write gaps of two running clusters, for each disturbance. */
-export async function compareGaps(
+async function compareGaps(
     run: Run,
     engine: EngineName,
     pair: readonly [Contender, Contender],

@@ -22,7 +22,7 @@ import { serve } from "./server.js";
 import type { StackIdentity } from "./urn.js";
 import { Asset, ResourceReference, Secret, type PropertyMap, type Value } from "./values.js";
 
-export { textAt, valueAt } from "./property-path.js";
+export { valueAt } from "./property-path.js";
 export type { Registration, RunResult } from "./registration.js";
 export { filesLoadedOf } from "./loaded-files.js";
 export { secretsSweep } from "./secrets-sweep.js";

@@ -15,7 +15,7 @@ const START_SECONDS = 180;
 const REQUEST_SECONDS = 5;
 
 /** The shop's page, through a new connection. Rejects unless every service has answered. */
-export async function shopPage(): Promise<string> {
+async function shopPage(): Promise<string> {
     const response = await fetch(SHOP_URL, {
         headers: { connection: "close" },
         signal: AbortSignal.timeout(REQUEST_SECONDS * 1000),

@@ -34,7 +34,7 @@ export const status = async ({ name }: Namespace): Promise<string> =>
     (await quorum(["status", "--namespace", name])).all;
 
 /** What `quorum status --json` prints for the cluster that has the name of its namespace. */
-export const healthOf = ({ name }: Namespace): Promise<Health> =>
+const healthOf = ({ name }: Namespace): Promise<Health> =>
     health({ name, namespace: name }, { kubeconfig: kubeconfigPath() });
 
 /** Waits until the status has this verdict, and its JSON has this text. */

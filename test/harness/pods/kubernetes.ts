@@ -9,7 +9,6 @@ import {
     readyNodes,
     type Sandbox,
     stateDirectory,
-    zoneDown,
 } from "../../../sandbox/index.js";
 import { binary } from "../../../sandbox/tools.js";
 import { ApiServer } from "./kube-client.js";
@@ -200,10 +199,17 @@ export class Namespace {
 
     /** Kills every process of a container at once, as a lack of memory would. Resolves to false if none could be killed. */
     public async killContainer(member: string, container: string): Promise<boolean> {
-        // If the container ends, kubectl fails together with this shell. That counts as killed.
+        const restarts = async () => restartsOf((await this.members()).get(member)!)[container]!;
+        const before = await restarts();
         return this.inside(member, container, "bash", "-c", KILL_ALL).then(
             (killed) => Number(killed) > 0,
-            () => true,
+            // If the container ends, kubectl fails together with this shell. But it also fails without a connection.
+            () =>
+                eventually(
+                    `${member} to restart`,
+                    120,
+                    async () => (await restarts()) > before,
+                ).then(() => true),
         );
     }
 
@@ -470,12 +476,6 @@ export function watchReadiness(
             return fewest;
         },
     };
-}
-
-/** Cuts the power of a zone, and waits until Kubernetes has noticed. */
-export async function cutPower(zone: string): Promise<void> {
-    await zoneDown(zone);
-    await isLost(zone);
 }
 
 /** Waits until Kubernetes has noticed that a zone has no power. Otherwise the pod of a job could be scheduled to a dead node. */

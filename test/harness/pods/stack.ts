@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { parse, stringify } from "yaml";
 import { HELPER_IMAGES } from "../../../sandbox/images/index.js";
+import { kubectl } from "../../../sandbox/index.js";
 import { preparePulumi, type PreparedPulumi } from "../../../sandbox/pulumi/home.js";
 import { eventually, type Namespace } from "./kubernetes.js";
 
@@ -352,5 +353,5 @@ async function removeCluster(namespace: Namespace): Promise<void> {
     await namespace.remove();
     // The roles by which the cluster reads Secrets of other namespaces, and its users' Secrets there. A new stack would fail on them.
     const own = `--selector=app.kubernetes.io/instance=${namespace.name}`;
-    await namespace.kubectl("delete", "roles,rolebindings,secrets", own, "--all-namespaces");
+    await kubectl(["delete", "roles,rolebindings,secrets", own, "--all-namespaces"]);
 }

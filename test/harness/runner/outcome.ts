@@ -21,11 +21,13 @@ export interface Outcome {
     readonly steps?: readonly StepOutcome[];
 }
 
-/** A step of a journey that has run. */
+/** A step of a journey. */
 export interface StepOutcome {
     readonly journey: string;
     readonly title: string;
-    readonly isPassed: boolean;
+    readonly status: string;
+    /** Why it was skipped. */
+    readonly reason?: string | undefined;
     readonly writes?: Writes | undefined;
 }
 
@@ -43,7 +45,7 @@ export async function step<T>(name: string, run: () => Promise<T>): Promise<T> {
     return result;
 }
 
-export async function command(name: string, program: string, ...args: string[]): Promise<Outcome> {
+async function command(name: string, program: string, ...args: string[]): Promise<Outcome> {
     const both = ["pipe", "inherit"] as const;
     const { failed, all, durationMs } = await execa(program, args, {
         cwd: ROOT,
@@ -152,12 +154,13 @@ export function outcomesOf(
             skipped: tests("skipped", "todo").length,
             reasons: tests("skipped").flatMap(({ meta }) => meta.reason ?? []),
             failures,
-            steps: tests("passed", "failed")
+            steps: result.assertionResults
                 .filter(({ meta }) => meta.isStep)
                 .map(({ ancestorTitles, title, status, meta }) => ({
                     journey: ancestorTitles.at(-1)!,
                     title,
-                    isPassed: status === "passed",
+                    status,
+                    reason: meta.reason,
                     writes: meta.writes,
                 })),
         };

@@ -58,7 +58,8 @@ export function conformancePage({ commit, date, processors, seconds, lists }: Wh
 
 function cell(step: StepOutcome | undefined): string {
     if (step === undefined) return "–";
-    if (!step.isPassed) return "BROKEN";
+    if (step.status === "skipped") return `not checked: ${step.reason ?? "it was skipped"}`;
+    if (step.status !== "passed") return "BROKEN";
     const gap = step.writes?.longestGap;
     return gap === undefined ? "kept" : `kept, ${secondsOf(gap)}`;
 }

@@ -65,7 +65,7 @@ export async function startStore(bench: Bench) {
 export type ObjectStore = Awaited<ReturnType<typeof startStore>>;
 
 /** What Quorum's membership job creates. */
-export function accountsOf(cluster: LocalCluster): string {
+function accountsOf(cluster: LocalCluster): string {
     const of = (account: string) => `'${cluster.password(account)}'`;
     if (cluster.engine.name === "mongodb") {
         return `db.createUser({ user: "quorum", pwd: ${of("admin")}, roles: ["root"] });

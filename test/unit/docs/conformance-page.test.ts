@@ -26,18 +26,26 @@ test("each promise has one row, and each journey one column", () => {
             {
                 journey: "MySQL",
                 title: "forms",
-                isPassed: true,
+                status: "passed",
                 writes: { ...COUNTS, longestGap: 1240 },
             },
-            { journey: "MySQL", title: "scales", isPassed: false },
-            { journey: "KaiwuDB (simulator)", title: "forms", isPassed: true, writes: COUNTS },
+            { journey: "MySQL", title: "scales", status: "failed" },
+            {
+                journey: "KaiwuDB (simulator)",
+                title: "scales",
+                status: "skipped",
+                reason: "no room",
+            },
+            { journey: "MySQL", title: "restores", status: "passed" },
+            { journey: "KaiwuDB (simulator)", title: "forms", status: "passed", writes: COUNTS },
         ],
     );
-    expect(page.split("\n").slice(-4)).toEqual([
+    expect(page.split("\n").slice(-5)).toEqual([
         "| Promise | MySQL | KaiwuDB (simulator) |",
         "| --- | --- | --- |",
         "| forms | kept, 1.2 s | kept |",
-        "| scales | BROKEN | – |",
+        "| scales | BROKEN | not checked: no room |",
+        "| restores | kept | – |",
     ]);
     expect(page).toContain("| mysql | 3 passed, 1 failed | 10 min |");
 });
