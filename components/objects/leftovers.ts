@@ -88,7 +88,9 @@ export class Leftovers {
         };
         const beforeCreate = (this.hook ??= guard.hook(
             "leftovers",
-            async (step) => void (await this.preparations.get(`${step.type}::${step.name}`)!()),
+            async (step) => {
+                await this.preparations.get(`${step.type}::${step.name}`)!();
+            },
             { onDryRun: false },
         ));
         // Nothing can change an immutable object, and all of its content comes from the program. Only the lock must never be absent.

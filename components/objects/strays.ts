@@ -30,12 +30,12 @@ export function lookForStrays(
     { kubernetes, state }: { kubernetes: Platform; state: readonly StoredResource[] },
 ): (registered: ReadonlySet<string>) => Promise<void> {
     const uids = uidsIn(state);
-    const places = Object.entries(kubernetes.clusters ?? { "": kubernetes }).map(
-        ([zone, { options }]) => {
-            const list = listerOf(spec, options.provider!);
-            return { zone, list, found: unstored(spec, list, uids) };
-        },
-    );
+    const places = Object.entries<Pick<Platform, "options">>(
+        kubernetes.clusters ?? { "": kubernetes },
+    ).map(([zone, { options }]) => {
+        const list = listerOf(spec, options.provider!);
+        return { zone, list, found: unstored(spec, list, uids) };
+    });
     return async (registered) => {
         for (const { zone, list, found } of places) {
             const unwanted = (await found).filter((each) => !registered.has(nameOf(each)));

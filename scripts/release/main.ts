@@ -35,7 +35,7 @@ const command: Command = new Command("release")
     .description("Writes the package, its SBOM and its notes into release/. Publishes nothing")
     .argument("<tag>", "the tag of Git, such as v1.2.3")
     .argument("<repository>", "the repository on GitHub, as OWNER/NAME")
-    .action(async (tag: string, repository: string) => {
+    .action((tag: string, repository: string) => {
         const changelog = fs.readFileSync("CHANGELOG.md", "utf8");
         const problems = problemsOf({
             tag,
@@ -54,4 +54,4 @@ const command: Command = new Command("release")
         const outputs = process.env["GITHUB_OUTPUT"];
         if (outputs) fs.appendFileSync(outputs, `dist-tag=${distTagOf(manifest.version)}\n`);
     });
-void command.parseAsync();
+command.parse();

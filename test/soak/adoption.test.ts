@@ -66,7 +66,9 @@ const adoption = (round: number): Step => ({
         // Only after a second update does Pulumi's state contain the order in which members are deleted one after another.
         await journey.up();
         succeeded(await journey.destroy());
-        onTestFinished(async () => void (await Promise.all(members.map(release))));
+        onTestFinished(async () => {
+            await Promise.all(members.map(release));
+        });
         await journey.withoutWriter(async () => {
             await Promise.all(members.map(hold));
             const start = async () => {

@@ -109,7 +109,10 @@ export class Receiver {
             try {
                 await this.round().catch((error: unknown) => this.confirmGap(error));
             } catch (error) {
-                if (error instanceof Replaced) return this.log(`${error.message}: this one ends`);
+                if (error instanceof Replaced) {
+                    this.log(`${error.message}: this one ends`);
+                    return;
+                }
                 await this.fail(error);
             }
             await this.report().catch((error: unknown) =>

@@ -120,7 +120,7 @@ export class GoogleCloud implements GoogleSide {
         const { id, state } = await (old === undefined
             ? this.provider.create(urn, plain(checkedInputs))
             : this.provider.update(stored(old), plain(checkedInputs), ignoreChanges));
-        return { id, outputs: plainObject(state) as PropertyMap };
+        return { id, outputs: plainObject(state) };
     }
 
     remove(registration: Registration): Promise<void> {

@@ -9,7 +9,6 @@ import type { Subject } from "./subject.js";
 import { ADMIN_CLIENT, eventually, Namespace } from "./kubernetes.js";
 import { openConnection } from "./mysql-client.js";
 import { clear, type Config, discard, LOCAL_STORAGE, type Result, Stack } from "./stack.js";
-import { mongodb } from "./subjects.js";
 import { sleep } from "./workload.js";
 
 export const WITH_BACKUP = { addons: ["backup"], backup: { store: SANDBOX_STORE } };

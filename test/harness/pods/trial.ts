@@ -1,7 +1,7 @@
 // The database cluster of a test: its stack, its namespace, and the configuration that was last applied.
 import { afterAll, beforeAll, expect } from "vitest";
 import { ADMIN_CLIENT, type Namespace } from "./kubernetes.js";
-import { memberOf, onlyInSandbox, usedPlace, type Place, type PlacedCluster } from "./place.js";
+import { memberOf, onlyInSandbox, usedPlace, type PlacedCluster } from "./place.js";
 import { testUnless } from "./skipped.js";
 import { succeeded, type Config, type Result, type Stack } from "./stack.js";
 
@@ -24,7 +24,7 @@ export class Trial {
 
     public constructor(
         private readonly wanted: TrialSubject,
-        public readonly place: Place = usedPlace(),
+        public readonly place = usedPlace(),
     ) {
         this.name = place.cluster ?? wanted.cluster;
         this.namespace = place.namespaceOf(this.name);

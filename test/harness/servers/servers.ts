@@ -231,7 +231,10 @@ export class Server {
         const key = hashOfData([hashOf(image), env["PATH"], initialise]);
         const kept = cacheDirectory("empty-data", `${image.name}-${key}`);
         const copy = (from: string, to: string) => execa("cp", ["-a", `${from}/${data}`, to]);
-        if (existsSync(kept)) return void (await copy(kept, this.disk));
+        if (existsSync(kept)) {
+            await copy(kept, this.disk);
+            return;
+        }
         await this.execute(["sh", "-c", initialise]);
         await withLock(`${kept}.lock`, async () => {
             if (existsSync(kept)) return;

@@ -63,9 +63,10 @@ export function updateFrom(release: Release, engine: Subject, first: readonly St
         run: async (cluster) => {
             const moment = early ?? (await momentOf(cluster));
             await databaseOf(cluster).archived();
-            await withCopy(cluster, restoreOf(cluster, moment), moment, (_, output) =>
-                Promise.resolve(expect(output).toContain("every write that the log has until")),
-            );
+            await withCopy(cluster, restoreOf(cluster, moment), moment, (_, output) => {
+                expect(output).toContain("every write that the log has until");
+                return Promise.resolve();
+            });
         },
     };
     journey(subject, {

@@ -18,7 +18,11 @@ const FILES = 200;
 const folder = mkdtempSync(join(tmpdir(), "quorum-xfs-"));
 const [image, disk] = [join(folder, "image"), join(folder, "disk")];
 const attempt = join(disk, "attempt");
-const context = { pod: { clock: SYSTEM_CLOCK }, files: LOCAL_FILES, folder: disk } as WorkContext;
+const context = {
+    pod: { clock: SYSTEM_CLOCK },
+    files: LOCAL_FILES,
+    folder: disk,
+} as unknown as WorkContext;
 /** Nearly all bytes of the empty disk. */
 let whole: number;
 

@@ -48,7 +48,7 @@ beforeAll(async () => {
     await sql("CREATE DATABASE app");
     await sql("CREATE DATABASE quorum");
     await sql(`CREATE USER app IDENTIFIED BY '${cluster.password("app")}'`);
-    await updateApplication(sql, { cluster: { database: "app" } } as Pod);
+    await updateApplication(sql, { cluster: { database: "app" } } as unknown as Pod);
 });
 afterAll(() => bench.close());
 

@@ -139,7 +139,9 @@ testUsers(POSTGRESQL, (scene) => {
     test("a prepared transaction that locks the roles is named with its remedy", async () => {
         const held = "BEGIN; ALTER ROLE reports PASSWORD 'kept'; PREPARE TRANSACTION 'held'";
         await scene.run("reports", "billing", held);
-        onTestFinished(async () => void (await admin("ROLLBACK PREPARED 'held'")));
+        onTestFinished(async () => {
+            await admin("ROLLBACK PREPARED 'held'");
+        });
         // The socket needs none of these files.
         const { pod } = new PodScene()
             .mount("credentials", { "superuser-password": "unused" })

@@ -127,8 +127,11 @@ async function randomFaults(
     const faults = Array.from({ length: 3 }, () => random.oneOf(all)!);
     let isOver = false;
     const schedule = async () => {
-        for (await lasting(world, 0, 90); !isOver; await lasting(world, 20, 90))
+        await lasting(world, 0, 90);
+        while (!isOver) {
             await world.run("base", takeBase);
+            await lasting(world, 20, 90);
+        }
     };
     const fault = async (after: number) => {
         await clock.sleep(after);

@@ -116,7 +116,7 @@ export class World {
             storeAt: (store, folder) => this.bucket.storeFor(process, files, urlOf(store, folder)),
             files,
             folder: "/work",
-            runner: { isLost: false } as Runner,
+            runner: { isLost: false } as unknown as Runner,
             database: this.members.databaseFor(process, files),
         };
     }

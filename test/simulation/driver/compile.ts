@@ -44,7 +44,7 @@ export async function compile(file: string, defect?: Defect): Promise<() => unkn
         const module = { exports: {} };
         // Vitest refuses to be loaded by `require`.
         run.call(undefined, module, (name: string): unknown =>
-            name === "vitest" ? vitest : required(name),
+            name === "vitest" ? vitest : (required(name) as unknown),
         );
         return module.exports;
     };

@@ -95,7 +95,7 @@ test("the owner's code runs only with the owner's rights, in the copy, the follo
     await move.ask("new", app, creation);
     await move.reopen();
     expect(await subscriptions("new")).toBe("0");
-    for (const server of [move.old, move.member!]) {
+    for (const server of [move.old, move.member]) {
         expect(server.container.output()).not.toContain("GAINED");
         const powers =
             "SELECT string_agg(rolname, ' ') FROM pg_roles WHERE pg_has_role('shop', oid, 'member')";

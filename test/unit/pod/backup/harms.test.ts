@@ -31,7 +31,9 @@ class Bucket {
     private readonly files: Files = {
         ...LOCAL_FILES,
         exists: () => false,
-        remove: (folder) => void (folder.startsWith(this.scene.root) && LOCAL_FILES.remove(folder)),
+        remove: (folder) => {
+            if (folder.startsWith(this.scene.root)) LOCAL_FILES.remove(folder);
+        },
         read: () => createReadStream(this.piece),
         writePiece: (_, piece) => LOCAL_FILES.writePiece(this.piece, piece),
     };
