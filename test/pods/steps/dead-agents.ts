@@ -12,8 +12,8 @@ import {
 import { sleep } from "../../harness/pods/workload.js";
 import { rejoined } from "./short-faults.js";
 
-/** Node.js names its process in one of these ways, depending on its release. */
-export const AGENT = "node|MainThread";
+/** The name that Node.js gives its process. */
+export const AGENT = "node-MainThread";
 
 const withoutAgents = (what: string, signal: "STOP" | "KILL"): Step<FaultSubject> => ({
     title: `no write fails and no server restarts while all agents ${what}`,
