@@ -143,7 +143,11 @@ describe("the component in an inline program", () => {
         cluster.down.add("shop-b-0");
         await stack.killed({ args }, has("statefulsets", "shop-b-0"));
         cluster.down.clear();
-        const preview = succeeded(await stack.preview({ args: { replicas: 1 } }));
+        const preview = succeeded(
+            await stack.preview({
+                args: { replicas: 1, allowChanges: ["majorityLeaves:shop-b-0,shop-c-0"] },
+            }),
+        );
         expect(preview).not.toContain("Service/shop-b-0");
         // The kubelets start no Deployment.
         await stack.killed({ args }, has("deployments", "shop-pooler"));
