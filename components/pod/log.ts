@@ -15,8 +15,11 @@ export function keepSecret(password: string): string {
     return password;
 }
 
+/** The longest first, because one password can contain another: a person may make the new one from the old one. */
 export const redacted = (text: string): string =>
-    [...secrets].reduce((rest, secret) => rest.replaceAll(secret, "[password]"), text);
+    [...secrets]
+        .sort((one, other) => other.length - one.length)
+        .reduce((rest, secret) => rest.replaceAll(secret, "[password]"), text);
 
 /**
  * An error's message on one line, without its full stop. A syntax error quotes the statement, which may have a password: that is removed.

@@ -1,7 +1,7 @@
 // What every job works with: its waits, its writes to the record, and its end when a newer update has replaced it.
 import { describe, expect, test } from "vitest";
 import { checkDomain } from "../../../components/pod/jobs/start.js";
-import { keepSecret, Refused } from "../../../components/pod/log.js";
+import { keepSecret, redacted, Refused } from "../../../components/pod/log.js";
 import type { Update } from "../../../components/pod/plans.js";
 import { A, B, ORDERS, Scene } from "./scene.js";
 
@@ -57,6 +57,11 @@ test("a job that fails says why, without a password or a quoted statement", asyn
     const scene = new Scene();
     const error = new Error(`${keepSecret("0123456789abc")} is wrong\n near 'BY other' at line 1`);
     expect((await scene.ending(Promise.reject(error))).output).toBe("FAILED: [password] is wrong");
+});
+
+test("a password that contains another one is hidden whole", () => {
+    const passwords = ["chosen-by-hand", "chosen-by-hand-2027"].map(keepSecret);
+    expect(redacted(passwords.join(" "))).toBe("[password] [password]");
 });
 
 test("a change of the record is worked out again when another writer was faster", async () => {
