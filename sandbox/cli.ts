@@ -361,14 +361,15 @@ program
 program
     .command("images")
     .description("build images into the cache")
-    .argument("[names...]", "engines, add-ons or images; all by default")
+    .argument("[names...]", "engines, add-ons or images; `all` adds those of the long tests")
     .action(async (names: string[]) => {
+        const isAll = names.includes("all");
         const hasConda = hasMicromamba();
         const recipes =
-            names.length === 0
+            names.length === 0 || isAll
                 ? RECIPES.filter(
                       ({ isOnRequest, needsMicromamba }) =>
-                          !isOnRequest && (hasConda || !needsMicromamba),
+                          (isAll || !isOnRequest) && (hasConda || !needsMicromamba),
                   )
                 : recipesFor(names);
         await runSteps([

@@ -25,7 +25,7 @@ const runUnit = () => vitest(SHORT.unit, { depth: "short" });
 async function runShort(): Promise<Outcome[]> {
     const steps = {
         unit: runUnit,
-        "tools and images": prepare,
+        "tools and images": () => prepare(),
         "the other lists": async () => {
             // Otherwise one file could find the sandbox half started by another.
             await (await import("../sandbox/index.js")).ensureSandbox();
@@ -47,7 +47,7 @@ async function runShort(): Promise<Outcome[]> {
 
 /** `make test ARGS=all`. A test that this machine cannot run counts as failed, because the run would not be whole. */
 async function runAll(): Promise<Outcome[]> {
-    const unprepared = await prepare();
+    const unprepared = await prepare("all");
     if (unprepared.length > 0) return unprepared;
     const [began, tested] = [Date.now(), await commit()];
     const checking = checks().then((files): ListOutcome => ({
@@ -83,7 +83,8 @@ async function runNamed(names: readonly string[], manner: Manner): Promise<Outco
         (name) => !lists.some((list) => filesOf(list).some((file) => means(name, file, list))),
     );
     if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
-    const unprepared = await prepare();
+    // With several lists, the twin may need an image, and it cannot build one.
+    const unprepared = await prepare(names.length > 1 ? "all" : "");
     if (unprepared.length > 0) return unprepared;
     const isChosen = (file: string, list: List) => names.some((name) => means(name, file, list));
     return (await inLanes(lists, isChosen, manner)).flatMap(({ files }) => files);

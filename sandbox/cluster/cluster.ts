@@ -200,7 +200,7 @@ export async function startSandbox(
         } else {
             // Images that are built already cost little now, and much when running nodes need them later. No database runs on Kine.
             const isLikely = (recipe: ImageRecipe) =>
-                sandbox.datastore === "etcd" && isMade(recipe) && !recipe.isOnRequest;
+                sandbox.datastore === "etcd" && isMade(recipe);
             const all = RECIPES.filter((recipe) => wanted.includes(recipe) || isLikely(recipe));
             step("prepare the nodes' container store");
             await ensureStore(all);

@@ -34,7 +34,6 @@ export const monitoring: ImageRecipe = {
         ],
     },
     usually: 60,
-    isOnRequest: true,
 };
 
 export const mongodbExporter: ImageRecipe = {
@@ -53,5 +52,4 @@ export const mongodbExporter: ImageRecipe = {
         links: {},
     },
     usually: 2,
-    isOnRequest: true,
 };

@@ -12,7 +12,7 @@ export interface ImageRecipe {
     readonly root: DebianRoot | FilesRoot | ProgramRoot;
     /** Seconds that its build takes, estimated for two cores. */
     readonly usually: number;
-    /** Whether it is built and loaded only when it is named. Default: `make images` builds it, and every sandbox loads it. */
+    /** Whether only long tests need it. `make images` then leaves it out, unless it is named or `IMAGE=all` is given. */
     readonly isOnRequest?: true;
     /** Whether it has packages of conda-forge. Without micromamba, `make images` leaves it out. */
     readonly needsMicromamba?: true;

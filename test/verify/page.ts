@@ -1,5 +1,6 @@
 // The page with the results of a run, which can be sent to others: what ran where, the result of each promise, and the logs after a
 // failure.
+import { table } from "../harness/markdown.js";
 import { describeWrites } from "../harness/pods/writes.js";
 import type { Evidence } from "./evidence.js";
 import { counts, hasFailed, type ListResult, type Result } from "./result.js";
@@ -90,12 +91,6 @@ function fenced(text: string): string {
     const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([ticks]) => ticks.length));
     const fence = "`".repeat(longest + 1);
     return `${fence}text\n${text.replace(COLOURS, "").trimEnd()}\n${fence}`;
-}
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-    const line = (cells: readonly string[]): string =>
-        `| ${cells.map((cell) => cell.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
-    return [head, head.map(() => "---"), ...rows].map(line).join("\n");
 }
 
 /** Shorter secrets could be ordinary words. */

@@ -1,5 +1,5 @@
 // A cluster beside a journey's, or in a benchmark: its stack, its SQL, its archive, and clients that write numbered rows.
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import pg from "pg";
 import { readStatus, type Status } from "../../../components/pod/backup/status.js";
@@ -84,7 +84,6 @@ export class Database {
             await Stack.open(`test-${name}`, kubeconfigPath()),
         );
         await clear(database.stack, database.namespace);
-        rmSync(path.join(bucketDirectory(), name), { recursive: true, force: true });
         return database;
     }
 

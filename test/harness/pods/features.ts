@@ -1,13 +1,11 @@
 // All features of an engine together, as the journeys in the sandbox have them: users, backup, monitoring and, for PostgreSQL, the pooler.
-import { rmSync } from "node:fs";
-import path from "node:path";
 import { ALERT_NAMES } from "../../../components/specification/keys/monitoring.js";
-import { bucketDirectory, imageFor, SANDBOX_STORE } from "../../../sandbox/index.js";
+import { imageFor, SANDBOX_STORE } from "../../../sandbox/index.js";
 import { installPrometheus } from "../../../sandbox/monitoring/prometheus.js";
 import type { Features } from "./journey.js";
 import type { Subject } from "./subject.js";
 
-export function allFeatures({ engine, cluster }: Subject): Features {
+export function allFeatures({ engine }: Subject): Features {
     const hasPooler = engine === "postgresql";
     const addons = ["backup", "monitoring", ...(hasPooler ? ["pooler"] : [])];
     return {
@@ -27,9 +25,6 @@ export function allFeatures({ engine, cluster }: Subject): Features {
                 reports: { access: { app: "read", billing: "read" } },
             },
         },
-        prepare: async () => {
-            rmSync(path.join(bucketDirectory(), cluster), { recursive: true, force: true });
-            await installPrometheus({ isHurried: true });
-        },
+        prepare: () => installPrometheus({ isHurried: true }),
     };
 }

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { parse, stringify } from "yaml";
 import { HELPER_IMAGES } from "../../../sandbox/images/index.js";
-import { kubectl } from "../../../sandbox/index.js";
+import { bucketDirectory, kubectl } from "../../../sandbox/index.js";
 import { preparePulumi, type PreparedPulumi } from "../../../sandbox/pulumi/home.js";
 import { eventually, type Namespace } from "./kubernetes.js";
 
@@ -72,6 +72,8 @@ export interface Runner {
     readonly pulumi: Pick<PreparedPulumi, "pulumi" | "env">;
     /** The keys that every configuration of the stack contains. */
     readonly config: Config;
+    /** Whether a command that is not killed writes the state only at its end. Default: after each step. */
+    readonly isQuick?: true;
     /** Called with the id of each CLI process. Such a process does not receive the terminal's Ctrl-C, so the caller must end it. */
     readonly onStart?: (pid: number) => void;
 }
@@ -97,6 +99,7 @@ export class Stack {
         const { pulumi, env } = await preparePulumi({ ...(cloud !== undefined && { cloud }) });
         return Stack.openBy(name, {
             pulumi: { pulumi, env: { ...env, KUBECONFIG: kubeconfig, NODE_OPTIONS: QUICK_START } },
+            isQuick: true,
             config: HELPER_IMAGES,
         });
     }
@@ -268,9 +271,10 @@ export class Stack {
         this.isNew = false;
         const started = performance.now();
         const { command, options } = this.command(args);
-        const { pulumi, onStart } = this.runner;
+        const { pulumi, onStart, isQuick } = this.runner;
         const running = execa(pulumi.pulumi, command, {
             ...options,
+            env: { ...options.env, ...(isQuick && { PULUMI_SKIP_CHECKPOINTS: "true" }) },
             detached: onStart !== undefined,
         });
         const { pid } = running;
@@ -335,9 +339,10 @@ export function succeeded(result: Result): void {
     }
 }
 
-/** Removes everything that an earlier run has left of a test's cluster, including kept data. */
+/** Removes everything that an earlier run has left of a test's cluster, including kept data and archives. */
 export async function clear(stack: Stack, namespace: Namespace): Promise<void> {
     await removeCluster(namespace);
+    rmSync(path.join(bucketDirectory(), namespace.name), { recursive: true, force: true });
     await stack.reset();
 }
 

@@ -34,14 +34,14 @@ export interface StepOutcome {
 /** Writes the report that {@link outcomesOf} reads. */
 export const REPORTER = path.join(import.meta.dirname, "reporter.ts");
 
-const secondsOf = (milliseconds: number) => Math.round(milliseconds / 1000);
+const wholeSeconds = (milliseconds: number) => Math.round(milliseconds / 1000);
 
 /** Runs a step, and prints how long it took. */
 export async function step<T>(name: string, run: () => Promise<T>): Promise<T> {
     const started = Date.now();
     console.log(`\n== ${name}`);
     const result = await run();
-    console.log(`== ${name}: ${secondsOf(Date.now() - started)} s`);
+    console.log(`== ${name}: ${wholeSeconds(Date.now() - started)} s`);
     return result;
 }
 
@@ -55,7 +55,13 @@ async function command(name: string, program: string, ...args: string[]): Promis
         reject: false,
     });
     const failures = failed ? [all.split("\n").slice(-10).join("\n")] : [];
-    return { name, seconds: secondsOf(durationMs), passed: Number(!failed), skipped: 0, failures };
+    return {
+        name,
+        seconds: wholeSeconds(durationMs),
+        passed: Number(!failed),
+        skipped: 0,
+        failures,
+    };
 }
 
 /** They run at the same time, because each of them uses only one processor. Their priority is low, so that tests can run beside them. */
@@ -67,10 +73,10 @@ export const checks = (): Promise<Outcome[]> =>
     );
 
 /** Builds what the cache lacks. On a new machine this takes longer than any test may. Only a failure has an outcome. */
-export const prepare = async (): Promise<Outcome[]> =>
-    [await command("tools and images", "make", "--no-print-directory", "tools", "images")].filter(
-        hasFailed,
-    );
+export async function prepare(images: "" | "all" = ""): Promise<Outcome[]> {
+    const goals = ["--no-print-directory", "tools", "images", `IMAGE=${images}`];
+    return [await command("tools and images", "make", ...goals)].filter(hasFailed);
+}
 
 export const hasFailed = ({ failures }: Outcome): boolean => failures.length > 0;
 
@@ -146,7 +152,7 @@ export function outcomesOf(
             [fullName, ...(failureMessages ?? [])].join("\n"),
         );
         if (result.status === "failed" && failures.length === 0) failures.push(result.message);
-        const seconds = secondsOf(result.endTime - result.startTime);
+        const seconds = wholeSeconds(result.endTime - result.startTime);
         return {
             name,
             seconds,

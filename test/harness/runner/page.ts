@@ -4,6 +4,7 @@ import path from "node:path";
 import { format, resolveConfig } from "prettier";
 import { durationOf } from "../../../sandbox/duration.js";
 import { ROOT } from "../../lists.js";
+import { table } from "../markdown.js";
 import { secondsOf } from "../pods/writes.js";
 import type { ListOutcome } from "./lanes.js";
 import { countsOf, type StepOutcome } from "./outcome.js";
@@ -23,6 +24,7 @@ each step the client reads the rows of every member.
 
 - **kept, 1.2 s**: the step passed, no acknowledged write was lost or duplicated, and the longest time without an acknowledged write was
   1.2 s. Other tests ran on the same machine, so use [benchmarks.md](benchmarks.md) to compare times.
+- **not checked**: the step cannot run with this engine or on this platform, for the reason given.
 - **BROKEN**: the step failed. **–**: this journey does not have the step.
 
 A [simulator](simulators.md) tests the orchestration, but neither the database nor its timing, so it has no times.`;
@@ -63,6 +65,3 @@ function cell(step: StepOutcome | undefined): string {
     const gap = step.writes?.longestGap;
     return gap === undefined ? "kept" : `kept, ${secondsOf(gap)}`;
 }
-
-const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
-    [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");

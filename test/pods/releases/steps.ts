@@ -1,10 +1,8 @@
 // An update of Quorum itself: a released commit has created a cluster with rows and a backup, and the present code updates it while a
 // client writes. The present code must understand the release's state, record, Secrets, disks and archive.
-import { rmSync } from "node:fs";
-import path from "node:path";
 import { expect } from "vitest";
 import { REPORT_SECONDS } from "../../../components/pod/report.js";
-import { bucketDirectory, SANDBOX_STORE } from "../../../sandbox/index.js";
+import { SANDBOX_STORE } from "../../../sandbox/index.js";
 import { allIn } from "../../harness/pods/command.js";
 import { journey, type Step } from "../../harness/pods/journey.js";
 import { eventually, isReady } from "../../harness/pods/kubernetes.js";
@@ -24,8 +22,10 @@ export const stalled: Step = {
             ]);
         const before = await members();
         const agentImage = "localhost/node:none";
-        const { output } = await cluster.attempt({ agentImage, membershipTimeout: 60 });
-        expect(output).toContain(`cannot pull image ${agentImage}`);
+        const reasons = "--output=jsonpath={.items[*].status..waiting.reason}";
+        await cluster.killed({ agentImage }, async () =>
+            (await cluster.namespace.kubectl("get", "pods", reasons)).includes("ImagePullBackOff"),
+        );
         expect(await members()).toEqual(before);
     },
 };
@@ -40,7 +40,9 @@ const updated: Step = {
         expect(await cluster.password()).toBe(password);
         // An update ends with ready pods. The agents' reports follow some seconds later.
         await eventually("the members' reports", REPORT_SECONDS, () => allIn(cluster.namespace, 3));
-        expect((await cluster.up()).output).toMatch(/Resources:\n +\d+ unchanged\n/);
+        // After it has changed a Job or a Service, the provider can store its earlier version, which its watch had cached
+        // (https://github.com/pulumi/pulumi-kubernetes/pull/3980). Without a refresh, it would apply the change once more.
+        expect((await cluster.up({}, "--refresh")).output).toMatch(/Resources:\n +\d+ unchanged\n/);
     },
 };
 
@@ -73,9 +75,8 @@ export function updateFrom(release: Release, engine: Subject, first: readonly St
         features: {
             images: ["backup", "postgresql"],
             config: { addons: ["backup"], backup: { store: SANDBOX_STORE } },
-            create: async ({ name, stack, config }) => {
+            create: async ({ stack, config }) => {
                 early = undefined;
-                rmSync(path.join(bucketDirectory(), name), { recursive: true, force: true });
                 const program = await checkOut(release);
                 succeeded(await stack.upWith(program, { ...config, ...release.config }));
             },

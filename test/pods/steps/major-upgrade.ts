@@ -1,8 +1,6 @@
 // Steps for PostgreSQL's major upgrade, on a cluster of 17 with a shop's schema. A step that ends with 18 gives its cluster up.
-import { rm } from "node:fs/promises";
-import path from "node:path";
 import { expect } from "vitest";
-import { bucketDirectory, imageFor } from "../../../sandbox/index.js";
+import { imageFor } from "../../../sandbox/index.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { type Database, WITH_BACKUP } from "../../harness/pods/backup.js";
 import { status } from "../../harness/pods/command.js";
@@ -34,9 +32,6 @@ export const UPGRADED_FEATURES: Features = {
         pooler: { image: imageFor("pooler") },
         settings: { shared_preload_libraries: "pg_stat_statements", work_mem: "5MB" },
     },
-    // A restore by the cluster's name needs one archive of that name.
-    prepare: () =>
-        rm(path.join(bucketDirectory(), ofVersion17.cluster), { recursive: true, force: true }),
 };
 
 const NEWER = { version: "18" };

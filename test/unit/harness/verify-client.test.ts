@@ -10,8 +10,8 @@ import { ClientPod } from "../../verify/client-pod.js";
 import type { ClientSettings } from "../../verify/client/main.js";
 import { Authority } from "../../../sandbox/test/authority.js";
 
-/** Nothing listens at this address: each write is refused and counted. */
-const NOBODY = "127.0.0.1";
+/** Each write to this address is refused and counted. A developer's own database may listen at 127.0.0.1. */
+const NOBODY = "127.0.9.9";
 const SETTINGS = { cluster: "orders", services: [NOBODY], password: "secret" };
 
 let folder: string;
@@ -47,10 +47,10 @@ test("it goes on writing while connections to it break, and is not started twice
     const failed = Number(/(\d+) failed/.exec(message)?.[1]);
     expect(failed).toBeGreaterThan(10);
     expect(message).toBe(
-        `Writes did not continue within 1 s. 0 were acknowledged, and ${failed} failed: connect ECONNREFUSED 127.0.0.1:5432`,
+        `Writes did not continue within 1 s. 0 were acknowledged, and ${failed} failed: connect ECONNREFUSED ${NOBODY}:5432`,
     );
     expect(readdirSync(folder).filter((name) => name.endsWith(".began"))).toHaveLength(1);
-    await expect(client.ids(NOBODY)).rejects.toThrow("connect ECONNREFUSED 127.0.0.1:5432");
+    await expect(client.ids(NOBODY)).rejects.toThrow(`connect ECONNREFUSED ${NOBODY}:5432`);
 }, 120_000);
 
 test.each<[ClientSettings["protocol"], number]>([
@@ -61,7 +61,7 @@ test.each<[ClientSettings["protocol"], number]>([
 ])("it speaks %s", async (protocol, port) => {
     const client = await ClientPod.open(inPod, "node", { ...SETTINGS, protocol, port });
     await expect(client.write(NOBODY, 1)).rejects.toThrow(
-        new RegExp(`ECONNREFUSED 127.0.0.1:${port}`),
+        new RegExp(`ECONNREFUSED ${NOBODY}:${port}`),
     );
 });
 
