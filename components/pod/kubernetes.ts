@@ -16,6 +16,12 @@ interface Metadata {
 
 type Data = Readonly<Record<string, string>>;
 
+interface Endpoint {
+    readonly addresses: readonly string[];
+    readonly nodeName?: string;
+    readonly targetRef?: { readonly name?: string; readonly namespace?: string };
+}
+
 /** Kind -> the parts of such an object that pods read. */
 interface Parts {
     readonly configmaps: { readonly data?: Data };
@@ -32,7 +38,7 @@ interface Parts {
     };
     readonly cronjobs: unknown;
     readonly endpointslices: {
-        readonly endpoints?: readonly { readonly addresses: readonly string[] }[] | null;
+        readonly endpoints?: readonly Endpoint[] | null;
     };
     readonly rolebindings: unknown;
 }

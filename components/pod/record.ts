@@ -1,6 +1,7 @@
 // The cluster record: annotations `quorum.dev/NAME` of the write Service's EndpointSlice, and the one address in that EndpointSlice.
 // The API server orders all writes to it (optimistic locking by resourceVersion), so only one of two concurrent writers succeeds.
 
+import { isDeepStrictEqual } from "node:util";
 import type { Kubernetes, KubernetesObject } from "./kubernetes";
 
 /** How a field is stored in its annotation. A missing annotation is the empty text. */
@@ -192,9 +193,18 @@ type Values<Fields> = {
     readonly [Name in keyof Fields]: Fields[Name] extends Field<infer T> ? T : never;
 };
 
+/** A pod and its node. */
+export interface Target {
+    readonly namespace: string;
+    readonly pod: string;
+    readonly node: string;
+}
+
 interface Address {
     /** The address behind the write Service; empty while that Service is closed. */
     readonly address: string;
+    /** The pod with that address, once its agent has said so (agent/endpoint.ts). It is written only together with the address. */
+    readonly target?: Target | undefined;
 }
 
 /** One version of the record. A text or a list is empty if the record lacks it. */
@@ -223,9 +233,12 @@ export function recordOf({
         name,
         FIELDS[name].read(metadata.annotations?.[annotationOf(name)] ?? ""),
     ]);
+    const { addresses, nodeName: node, targetRef } = endpoints?.[0] ?? {};
+    const { namespace = "", name: pod = "" } = targetRef ?? {};
     return {
         ...(Object.fromEntries(values) as Values<typeof FIELDS>),
-        address: endpoints?.[0]?.addresses[0] ?? "",
+        address: addresses?.[0] ?? "",
+        ...(node !== undefined && { target: { namespace, pod, node } }),
         version: metadata.resourceVersion ?? "",
         uid: metadata.uid ?? "",
         created: metadata.creationTimestamp ?? "",
@@ -248,17 +261,30 @@ export const annotationsOf = (
             .map(([name, value]) => [annotationOf(name), stored(name, value) || null]),
     );
 
+const endpointOf = (address: string, target: Target | undefined) => ({
+    addresses: [address],
+    conditions: { ready: true },
+    ...(target && {
+        nodeName: target.node,
+        targetRef: { kind: "Pod", namespace: target.namespace, name: target.pod },
+    }),
+});
+
 /** The merge patch that makes these changes in this version of the record, and in no other. */
-export const patchOf = (version: string, { address, ...fields }: Changes): object => ({
+export const patchOf = (version: string, { address, target, ...fields }: Changes): object => ({
     metadata: { resourceVersion: version, annotations: annotationsOf(fields) },
     ...(address !== undefined && {
-        endpoints: address ? [{ addresses: [address], conditions: { ready: true } }] : [],
+        endpoints: address ? [endpointOf(address, target)] : [],
     }),
 });
 
 /** Whether the record has all these values already. */
-export const hasValues = (record: ClusterRecord, { address, ...fields }: Changes): boolean =>
+export const hasValues = (
+    record: ClusterRecord,
+    { address, target, ...fields }: Changes,
+): boolean =>
     (address ?? record.address) === record.address &&
+    isDeepStrictEqual(target ?? record.target, record.target) &&
     (Object.entries(fields) as [FieldName, unknown][]).every(
         ([name, value]) =>
             value === undefined || stored(name, value) === stored(name, record[name]),
@@ -290,7 +316,9 @@ export class RecordClient {
 
     /** Resolves to the changed record. Rejects with a conflict if another writer has changed the record since `record` was read. */
     public async write(record: ClusterRecord, changes: Changes): Promise<ClusterRecord> {
-        const patch = patchOf(record.version, changes);
+        // An address that stays keeps its target.
+        const kept = changes.address === record.address ? record.target : undefined;
+        const patch = patchOf(record.version, { ...changes, target: changes.target ?? kept });
         return recordOf(await this.kubernetes.patch("endpointslices", this.name, patch));
     }
 }

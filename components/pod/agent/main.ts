@@ -10,6 +10,7 @@ import { AGENT_PORT, type AgentPlan } from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
 import { writeShared } from "../shared-files";
 import { within } from "../wait";
+import { ENDPOINT_SECONDS, completeEndpoint } from "./endpoint";
 import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
 import { every } from "./loops";
@@ -73,6 +74,7 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),
     });
     every(pod, HANDLER_SECONDS, async () => (await hasMissedItsStop(member)) && process.exit(0));
+    every(pod, ENDPOINT_SECONDS, () => completeEndpoint(member));
     every(pod, GROWTH_SECONDS, () => growth.next());
     every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());

@@ -1,10 +1,11 @@
 // What an agent works with: its member's name and disk, and the cluster record.
 
 import { existsSync, rmSync } from "node:fs";
+import { podOf } from "../../plan/names";
 import { isConflict } from "../kubernetes";
 import type { AgentPlan } from "../plans";
 import type { Pod } from "../pod";
-import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues } from "../record";
+import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, type Target } from "../record";
 import type { Waiting } from "../report";
 import { STARTED } from "../runner";
 import { readTextIfAny, writeAt, writeShared } from "../shared-files";
@@ -49,6 +50,7 @@ export class Member<Own = unknown> {
     public awaitsStart = false;
     /** When this agent has let the server start, by the pod's clock. */
     public startedAt = -Infinity;
+    private node: string | undefined;
 
     public constructor(
         public readonly pod: Pod,
@@ -73,6 +75,13 @@ export class Member<Own = unknown> {
 
     public noteStopping(): void {
         this.shared.write(STOPPING, "");
+    }
+
+    /** This pod and its node. Only the first call asks the API server, and rejects if that does not answer. */
+    public async asTarget(): Promise<Target> {
+        const [{ local }, pod] = [this.pod, podOf(this.name)];
+        this.node ??= (await local.get("pods", pod)).spec.nodeName!;
+        return { namespace: local.namespace, pod, node: this.node };
     }
 
     public log(text: string): void {

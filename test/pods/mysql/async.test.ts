@@ -5,8 +5,9 @@ import { mysqlAsync } from "../../harness/pods/subjects.js";
 import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
+import { switchoverWithNodePort } from "../steps/node-port.js";
 import { lostZone, lostDisk } from "../steps/outages.js";
-import { switchover, killedPrimary, restartOfAll } from "../steps/restarts.js";
+import { killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired } from "../steps/scaling.js";
 import { formed, adopted } from "../steps/stack.js";
 
@@ -14,7 +15,7 @@ journey(mysqlAsync, {
     features: allFeatures(mysqlAsync),
     steps: [
         ...[formed, added, retired],
-        ...[switchover, killedPrimary, restartOfAll],
+        ...[switchoverWithNodePort, killedPrimary, restartOfAll],
         ...featureSteps.mysqlAsync,
         ...engineSteps.mysqlAsync,
         ...faultSteps.mysqlAsync,

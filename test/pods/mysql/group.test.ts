@@ -5,8 +5,9 @@ import { mysqlGroup } from "../../harness/pods/subjects.js";
 import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
+import { switchoverWithNodePort } from "../steps/node-port.js";
 import { lostZone, outageOfAll, lostDisk } from "../steps/outages.js";
-import { newImage, switchover, killedPrimary, restartOfAll } from "../steps/restarts.js";
+import { newImage, killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired, returned } from "../steps/scaling.js";
 import { formed, adopted } from "../steps/stack.js";
 
@@ -14,7 +15,7 @@ journey(mysqlGroup, {
     features: allFeatures(mysqlGroup),
     steps: [
         ...[formed, added, retired, returned],
-        ...[newImage, switchover, killedPrimary, restartOfAll],
+        ...[newImage, switchoverWithNodePort, killedPrimary, restartOfAll],
         ...featureSteps.mysqlGroup,
         ...engineSteps.mysqlGroup,
         ...faultSteps.mysqlGroup,

@@ -5,14 +5,9 @@ import { postgresql } from "../../harness/pods/subjects.js";
 import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
+import { switchoverWithNodePort } from "../steps/node-port.js";
 import { lostZone, outageOfAll, lostDisk } from "../steps/outages.js";
-import {
-    newImage,
-    switchover,
-    deletedPods,
-    killedPrimary,
-    restartOfAll,
-} from "../steps/restarts.js";
+import { newImage, deletedPods, killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired, returned, failedJob } from "../steps/scaling.js";
 import { formed, unchanged, adopted } from "../steps/stack.js";
 
@@ -20,7 +15,7 @@ journey(postgresql, {
     features: allFeatures(postgresql),
     steps: [
         ...[formed, unchanged, added, retired, returned, failedJob],
-        ...[newImage, switchover, deletedPods, killedPrimary, restartOfAll],
+        ...[newImage, switchoverWithNodePort, deletedPods, killedPrimary, restartOfAll],
         ...featureSteps.postgresql,
         ...engineSteps.postgresql,
         ...faultSteps.postgresql,

@@ -17,7 +17,7 @@ function merged(old: unknown, patch: unknown): unknown {
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
 }
 
-export type RecordValues = Partial<Omit<ClusterRecord, "version" | "uid" | "created">>;
+export type RecordValues = Partial<Omit<ClusterRecord, "target" | "version" | "uid" | "created">>;
 
 export class TestApi {
     /** Each request as "METHOD KIND/NAME", including those without an answer. */

@@ -17,6 +17,7 @@ test.each([
     const home = new TestApi();
     home.setRecord({ ...FORMED, primary, address: primary === A ? "" : `address of ${B}` });
     const scene = new MysqlScene("async", {}, { home: home.transport }).letLead(primary);
+    scene.api.put("pods", `${A}-0`, { spec: { nodeName: "node-1" } });
     agentVerbs(scene.ownServer()).run!();
     await vi.waitFor(async () => {
         await scene.clock.sleep(1);
@@ -25,4 +26,5 @@ test.each([
             `address of ${primary}`,
         ]);
     }, 10_000);
+    expect(scene.api.record.target?.node).toBe(primary === A ? "node-1" : undefined);
 });

@@ -3,7 +3,7 @@
 import type { Space } from "../../../../pod/agent/disk";
 import type { Member } from "../../../../pod/agent/member";
 import type { Log } from "../../../../pod/log";
-import { RecordClient } from "../../../../pod/record";
+import { hasValues, RecordClient } from "../../../../pod/record";
 import type { Sql } from "../sql";
 import { bytesOf, logsOf } from "../queries";
 import type { Servers } from "../servers";
@@ -65,18 +65,18 @@ export async function boundBinaryLogs(
 }
 
 /** Writes the address behind the write Service of a Kubernetes cluster without the record. While the record cannot be read, it stays. */
-export async function mirrorAddress(
-    { pod, name, ip }: Member,
-    servers: Servers,
-    say: Log,
-): Promise<void> {
+export async function mirrorAddress(member: Member, servers: Servers, say: Log): Promise<void> {
+    const { pod, name, ip } = member;
     const record = await pod.records.read();
     const target = localTarget(record, name);
     if (target === undefined) return;
-    const address = target === "own pod" ? ip : await servers.addressOf(record.primary);
+    const endpoint =
+        target === "own pod"
+            ? { address: ip, target: await member.asTarget() }
+            : { address: await servers.addressOf(record.primary) };
     const local = new RecordClient(pod.local, pod.names.record);
     const here = await local.read();
-    if (here.address === address) return;
-    await local.write(here, { address });
-    say(`in this Kubernetes cluster writes go to ${address}`);
+    if (hasValues(here, endpoint)) return;
+    await local.write(here, endpoint);
+    say(`in this Kubernetes cluster writes go to ${endpoint.address}`);
 }
