@@ -28,6 +28,8 @@ export interface Step<S extends Subject = Subject> {
     readonly unless?: (subject: S, place: Place) => string | undefined;
     /** Whether `make test` runs it too. Default: false. */
     readonly isShort?: true;
+    /** Whether no primary stops in it. The writer then leaves the processors to the step. Default: false. */
+    readonly isCalm?: true;
     readonly run: (journey: Journey<S>, context: TestContext) => Promise<unknown>;
 }
 
@@ -159,7 +161,9 @@ export class Journey<S extends Subject = Subject> extends Trial {
     public async take(step: Step<S>, context: TestContext): Promise<void> {
         try {
             if (!this.isFormed) await this.form();
+            this.writer!.calm?.(true);
             await this.scale(step.members?.(this.subject) ?? 3);
+            this.writer!.calm?.(step.isCalm === true);
             await step.run(this, context);
             if (!this.writer) return;
             await this.ready();

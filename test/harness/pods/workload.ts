@@ -38,6 +38,8 @@ export interface Report {
 
 /** Time between two writes, in milliseconds. Comparable projects measure with the same interval. */
 const INTERVAL = 20;
+/** The same while no primary stops. At the usual rate, replicated commits take up to 0.4 of a processor. */
+const CALM_INTERVAL = 200;
 
 /** Time limit for the first write after an action. The tests of faults allow the same time. */
 export const RESUME_SECONDS = 60;
@@ -55,6 +57,8 @@ export interface Hosts {
 export interface Writer {
     /** Waits for the next acknowledged write, and rejects if none comes. Resolves to the results since the previous lap. */
     lap(): Promise<Report>;
+    /** Sets whether it writes less often. A client in a pod has one rate. */
+    calm?(isCalm: boolean): void;
     /** Stops after the current write. Resolves to the results since the last lap. */
     stop(): Promise<Report>;
 }
@@ -107,6 +111,7 @@ export class Workload implements Writer {
     private readonly writes = new Tally();
     private readonly reads = new Tally();
     private stopping = false;
+    private interval = INTERVAL;
     private readonly running: Promise<unknown>;
 
     private constructor(
@@ -166,6 +171,10 @@ export class Workload implements Writer {
         return report;
     }
 
+    public calm(isCalm: boolean): void {
+        this.interval = isCalm ? CALM_INTERVAL : INTERVAL;
+    }
+
     /** Stops after the current write and the current read. */
     public async stop(): Promise<Report> {
         this.stopping = true;
@@ -191,7 +200,7 @@ export class Workload implements Writer {
     }
 
     private writeLoop(): Promise<void> {
-        return this.repeat(this.hosts.write, INTERVAL, this.writes, async (session) => {
+        return this.repeat(this.hosts.write, () => this.interval, this.writes, async (session) => {
             const id = this.newId();
             await session.write(id);
             this.ids.push(id);
@@ -199,13 +208,13 @@ export class Workload implements Writer {
     }
 
     private readLoop(): Promise<void> {
-        return this.repeat(this.hosts.read, 10 * INTERVAL, this.reads, (session) => session.read());
+        return this.repeat(this.hosts.read, () => CALM_INTERVAL, this.reads, (session) => session.read());
     }
 
     /** Repeats a request until the workload stops. After a failure it connects again. */
     private async repeat(
         host: string,
-        pause: number,
+        pause: () => number,
         tally: Tally,
         request: (session: Session) => Promise<void>,
     ): Promise<void> {
@@ -224,7 +233,7 @@ export class Workload implements Writer {
                 await session?.close().catch(() => undefined);
                 session = undefined;
             }
-            await sleep(pause);
+            await sleep(pause());
         }
         // If a workload ends in a gap, the gap is at least this long.
         noteGap();

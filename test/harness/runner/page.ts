@@ -19,7 +19,8 @@ export interface WholeRun {
     readonly lists: readonly ListOutcome[];
 }
 
-const JOURNEYS = `Each [journey](../CONTRIBUTING.md#tests) runs on real pods over three zones, while a client writes one numbered row every 20 ms. After
+const JOURNEYS = `Each [journey](../CONTRIBUTING.md#tests) runs on real pods over three zones, while a client writes one numbered row every 20 ms, or every 200 ms in steps
+that stop no primary. After
 each step the client reads the rows of every member.
 
 - **kept, 1.2 s**: the step passed, no acknowledged write was lost or duplicated, and the longest time without an acknowledged write was

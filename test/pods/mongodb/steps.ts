@@ -65,6 +65,7 @@ export const fromOutside: Step = {
 
 export const staleMember: Step = {
     title: "after the recipe for a stale member, that member has no vote until it has copied the data",
+    isCalm: true,
     run: async (journey) => {
         const { name, namespace } = journey;
         const [primary, pod] = [await journey.leader(), `${(await journey.followers())[0]!}-0`];

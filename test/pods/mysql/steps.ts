@@ -40,6 +40,7 @@ export const scheduledEvents: Step = {
 
 export const missingRow: Step = {
     title: "a member that lacks a row is copied again",
+    isCalm: true,
     run: async (journey) => {
         const [primary, member] = [await journey.leader(), (await journey.followers())[0]!];
         const value = "SELECT value FROM app.lacking";

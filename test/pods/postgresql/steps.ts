@@ -10,6 +10,7 @@ const SEGMENTS = 12;
 
 export const lostSlot: Step = {
     title: "a replica whose slot has lost its WAL streams again after one copy",
+    isCalm: true,
     run: async (journey) => {
         const { namespace, subject } = journey;
         const [leader, replica] = [await journey.leader(), (await journey.followers())[0]!];

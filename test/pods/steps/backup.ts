@@ -78,6 +78,7 @@ export const restoreOf = ({ name }: Journey, { time }: Moment): Config => ({
 
 export const wholeArchive: Step = {
     title: "the archive has no gap, and the store's keys are in no object, argument, log or container of the database",
+    isCalm: true,
     run: async (journey) => {
         const { namespace, name, subject } = journey;
         await expectNoGap(journey);
@@ -122,6 +123,7 @@ const SEGMENTS = 12;
 /** The gap stays in the archive, so this step must come after those that expect none. */
 export const lostArchiveSlot: Step = {
     title: "the archive's slot loses its WAL: the gap is reported, Patroni recreates the slot, and the archive goes on",
+    isCalm: true,
     run: async (journey) => {
         const [database, leader] = [databaseOf(journey), await journey.leader()];
         const sql = (member: string, ...statements: string[]) =>
@@ -188,6 +190,7 @@ export const lostArchiveSlot: Step = {
 
 export const verified: Step = {
     title: "a verification restores a random time, and the status shows it",
+    isCalm: true,
     run: async (journey) => {
         const said = await databaseOf(journey).command("verifyNow");
         expect(await status(journey.namespace), said).toMatch(
@@ -198,6 +201,7 @@ export const verified: Step = {
 
 export const baseFromSecondary: Step = {
     title: "a base backup comes from the secondary that has caught up",
+    isCalm: true,
     run: async (journey) => {
         const [behind, current] = await journey.followers();
         // A locked member applies no more writes.
@@ -232,6 +236,7 @@ const RESTORED: Readonly<Record<string, { settings?: Config; ask: string; answer
 
 export const restored: Step = {
     title: "a restore to a time has exactly the rows of that time, with its own passwords, users and backups",
+    isCalm: true,
     run: async (journey) => {
         const { settings, ask, answer } = RESTORED[journey.subject.engine]!;
         const moment = await momentOf(journey);

@@ -11,6 +11,7 @@ import { viewerOf } from "./status.js";
 
 export const lookedAt: Step = {
     title: "status, list, logs and report show the cluster, and the role view is enough for status and logs",
+    isCalm: true,
     run: async (journey) => {
         const { name, namespace, subject } = journey;
         const [viewer, member] = [await viewerOf(namespace), journey.member("b")];
@@ -38,6 +39,7 @@ export const lookedAt: Step = {
 /** psql runs a last statement without a semicolon when its input ends. */
 export const pipedSql: Step = {
     title: "sql passes input and the exit code, and takes neither a cut input nor a cut output for a success",
+    isCalm: true,
     run: async ({ name }) => {
         const asAdmin = (text: string) => sqlAsAdmin(name, ["--dbname=app", "--command", text]);
         const count = async () =>

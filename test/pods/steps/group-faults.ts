@@ -72,6 +72,7 @@ export const lockedSuccessor: Step<FaultSubject> = {
 
 export const errantTransactions: Step<FaultSubject> = {
     title: "the status names transactions that only a replica has, and copy-anew replaces its data, also if that is broken",
+    isCalm: true,
     run: async (journey) => {
         const { namespace } = journey;
         const member = (await journey.followers()).at(-1)!;

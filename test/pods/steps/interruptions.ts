@@ -17,6 +17,7 @@ export const anotherJob = ({ config }: { config: Config }): Config => ({
 
 export const killedUpdate: Step = {
     title: "the next update continues one that was killed after it had created a StatefulSet",
+    isCalm: true,
     run: async (journey) => {
         const { namespace, stack, subject } = journey;
         const replicas = subject.scale.again;
@@ -62,6 +63,7 @@ export const interruptedDestroy: Step = {
 
 export const fullQuota: Step = {
     title: "an update names the quota that refuses its job's pod, and continues when that is lifted",
+    isCalm: true,
     run: async (journey) => {
         const { namespace } = journey;
         const refusals = ["events", "--field-selector=reason=FailedCreate"];

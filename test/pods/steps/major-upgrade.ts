@@ -56,6 +56,7 @@ async function expectShop(database: Database, shop: readonly string[]): Promise<
 
 export const refusedUpgrades: Step = {
     title: "an extension, a replication origin and a view that 18 cannot have are refused by their names, and no write fails",
+    isCalm: true,
     run: async (journey) => {
         const [database, pods] = [databaseOf(journey), await podsOf(journey)];
         const refusal = async (obstacle: string, remedy: string) => {

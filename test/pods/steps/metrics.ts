@@ -7,6 +7,7 @@ import { followRunbook } from "../../harness/pods/remedies.js";
 
 export const scraped: Step = {
     title: "Prometheus reads all targets, every query of the dashboard has data, and no alert fires",
+    isCalm: true,
     run: async ({ name, namespace }) => {
         const monitor = new Monitor(name);
         await monitor.start();
@@ -28,6 +29,7 @@ export const scraped: Step = {
 
 export const runbooks: Step = {
     title: "the commands in docs/alerts.md start a stopped receiver, and run the renewal of the certificates",
+    isCalm: true,
     run: async ({ name, namespace }) => {
         const receiver = `deployment/${name}-backup-receiver`;
         await namespace.kubectl("scale", receiver, "--replicas=0");

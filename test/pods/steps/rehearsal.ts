@@ -64,6 +64,7 @@ const RESTARTING = { settings: { max_connections: "120" } };
 
 export const interrupted: Step = {
     title: "nothing is created without --yes, the copy cannot reach the original, and Ctrl-C leaves nothing behind",
+    isCalm: true,
     members,
     // The copy is made although the original lets no other namespace in. The writer is in no namespace.
     run: (journey) =>
@@ -99,6 +100,7 @@ export const interrupted: Step = {
 
 export const changedAnswer: Step = {
     title: "a query whose answer changes is refused by its name, and that run removes what kill -9 has left",
+    isCalm: true,
     members,
     run: async (journey) => {
         const input = `CREATE TABLE orders AS SELECT id, timestamptz '2026-01-01Z' + id * interval '1 hour' AS placed

@@ -21,6 +21,7 @@ async function startRogue(name: string, port: number, engine: string): Promise<R
 /** MySQL tells most, because its clients send the password itself to a server that asks for it. */
 export const rogueMember: Step = {
     title: "the membership job and the agents send nothing to a rogue server that has the name of a member",
+    isCalm: true,
     run: async (journey) => {
         const { name, namespace } = journey;
         const [leader, away] = [await journey.leader(), (await journey.followers())[0]!];
@@ -66,6 +67,7 @@ const PROBES: Readonly<Record<string, string>> = {
 
 export const rogueTarget: Step = {
     title: "an exporter gives its password to no server that a caller names",
+    isCalm: true,
     run: async ({ name, namespace, subject: { engine } }) => {
         const rogue = await startRogue("rogue", PORT, engine);
         const monitor = new Monitor(name);

@@ -20,6 +20,7 @@ async function expectThreeMembers({ namespace }: Journey): Promise<void> {
 
 export const added: Step = {
     title: "members are added without a restart of the existing ones",
+    isCalm: true,
     unless: noRoom,
     run: async (journey) => {
         const before = await journey.namespace.members();
@@ -33,6 +34,7 @@ export const added: Step = {
 
 export const retired: Step = {
     title: "a member that leaves takes no data with it, and its claim is deleted",
+    isCalm: true,
     unless: noRoom,
     members: ({ scale }) => scale.out,
     run: async (journey) => {
@@ -43,6 +45,7 @@ export const retired: Step = {
 
 export const returned: Step = {
     title: "a member that returns after its retirement is seeded again",
+    isCalm: true,
     unless: noRoom,
     run: async (journey) => {
         const { again } = journey.subject.scale;

@@ -19,6 +19,7 @@ export const formed: Step = {
 
 export const unchanged: Step = {
     title: "an update without a change changes nothing, and a refresh finds no drift",
+    isCalm: true,
     run: async (journey) => {
         expect((await journey.up()).output).toMatch(/Resources:\n +\d+ unchanged\n/);
         const refreshed = await journey.stack.refresh("--expect-no-changes");

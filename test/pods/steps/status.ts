@@ -54,6 +54,7 @@ export async function followStatus(journey: Journey, problem: string, writes = "
 /** The alerts come from copies of the rules that wait for 40 s only. test/program/alerts.test.ts has every rule, with its real wait. */
 export const scaledToZero: Step = {
     title: "a member that is scaled to 0 raises its alerts, and the remedy of the status ends them",
+    isCalm: true,
     run: async (journey) => {
         const replica = (await journey.followers())[0]!;
         const monitor = new Monitor(journey.name);
@@ -70,6 +71,7 @@ export const scaledToZero: Step = {
 
 export const deletedClaim: Step = {
     title: "the status names a deleted claim, and its remedy brings the member back",
+    isCalm: true,
     run: async (journey) => {
         const replica = (await journey.followers())[0]!;
         const selector = `--selector=quorum.dev/member=${replica}`;
@@ -80,6 +82,7 @@ export const deletedClaim: Step = {
 
 export const lostNode: Step = {
     title: "a member whose node is lost starts on another one, as docs/day-2.md says",
+    isCalm: true,
     run: async (journey) => {
         const { name, namespace, config } = journey;
         const member = journey.member("c");

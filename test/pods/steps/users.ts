@@ -81,6 +81,7 @@ async function checkPooler({ name, namespace }: Journey, login: Login, deploymen
 
 export const changedUsers: Step = {
     title: "users are added, changed and removed without a restart, and keep no session that they may not have",
+    isCalm: true,
     run: async (journey) => {
         const { name, namespace } = journey;
         const [users, pods] = [journey.config["users"] as object, await podsOf(journey)];
@@ -122,6 +123,7 @@ export const changedUsers: Step = {
 
 export const confinedUsers: Step = {
     title: "`access.namespaces` lets a user's namespace in, and keeps out another one that has its Secret",
+    isCalm: true,
     // The writer is in no namespace.
     run: (journey) =>
         journey.withoutWriter(async () => {
