@@ -10,36 +10,40 @@ export interface List {
     readonly folders: readonly string[];
     /** Whether its files use the sandbox. They run one at a time then. */
     readonly isOnPods?: true;
-    /** Two lanes run side by side. The sandbox of the second is the twin, which reaches no package registry. */
-    readonly lane: 1 | 2;
+    /** Whether it must run in the first of the two lanes. The sandbox of the second is the twin, which reaches no package registry. */
+    readonly needsRegistry?: true;
 }
 
-const onPods = (lane: List["lane"], name: string, ...more: string[]): List => ({
+const onPods = (name: string, ...more: string[]): List => ({
     name,
     folders: [`test/pods/${name}`, ...more],
     isOnPods: true,
-    lane,
 });
 
 /** The lists of `make test ARGS=all`, the lowest level first. CONTRIBUTING.md says what each one tests. */
 export const LISTS: readonly List[] = [
-    { name: "unit", folders: ["test/unit", "sandbox/test/unit"], lane: 2 },
-    { name: "program", folders: ["test/program", "sandbox/test/{program,stand-ins}"], lane: 2 },
-    { name: "site", folders: ["test/site"], lane: 2 },
-    { name: "simulation", folders: ["test/simulation"], lane: 2 },
-    { name: "servers", folders: ["test/servers"], lane: 2 },
-    { name: "library", folders: ["test/library"], lane: 2 },
-    onPods(1, "postgresql"),
-    onPods(2, "mysql"),
-    onPods(2, "mongodb"),
-    onPods(2, "simulators"),
-    onPods(1, "releases"),
-    onPods(1, "platforms", "sandbox/test/cluster"),
-    onPods(1, "tutorials"),
+    { name: "unit", folders: ["test/unit", "sandbox/test/unit"] },
+    { name: "program", folders: ["test/program", "sandbox/test/{program,stand-ins}"] },
+    { name: "site", folders: ["test/site"] },
+    { name: "simulation", folders: ["test/simulation"] },
+    { name: "servers", folders: ["test/servers"] },
+    { name: "library", folders: ["test/library"] },
+    { ...onPods("postgresql"), needsRegistry: true },
+    onPods("mysql"),
+    onPods("mongodb"),
+    onPods("simulators"),
+    { ...onPods("releases"), needsRegistry: true },
+    { ...onPods("platforms", "sandbox/test/cluster"), needsRegistry: true },
+    { ...onPods("tutorials"), needsRegistry: true },
 ];
 
 /** Runs only in `make soak`. */
-export const SOAK: List = { name: "soak", folders: ["test/soak"], isOnPods: true, lane: 1 };
+export const SOAK: List = {
+    name: "soak",
+    folders: ["test/soak"],
+    isOnPods: true,
+    needsRegistry: true,
+};
 
 /** The lists of `make soak`. Those that have matrices or random cases run more of them there (harness/depth.ts). */
 export const SOAKED = ["program", "simulation", "servers", SOAK.name];

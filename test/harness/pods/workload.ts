@@ -200,15 +200,25 @@ export class Workload implements Writer {
     }
 
     private writeLoop(): Promise<void> {
-        return this.repeat(this.hosts.write, () => this.interval, this.writes, async (session) => {
-            const id = this.newId();
-            await session.write(id);
-            this.ids.push(id);
-        });
+        return this.repeat(
+            this.hosts.write,
+            () => this.interval,
+            this.writes,
+            async (session) => {
+                const id = this.newId();
+                await session.write(id);
+                this.ids.push(id);
+            },
+        );
     }
 
     private readLoop(): Promise<void> {
-        return this.repeat(this.hosts.read, () => CALM_INTERVAL, this.reads, (session) => session.read());
+        return this.repeat(
+            this.hosts.read,
+            () => CALM_INTERVAL,
+            this.reads,
+            (session) => session.read(),
+        );
     }
 
     /** Repeats a request until the workload stops. After a failure it connects again. */

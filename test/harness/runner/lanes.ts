@@ -18,23 +18,30 @@ export async function inLanes(
     const due = lists
         .map((list) => ({ ...list, files: filesOf(list).filter((file) => isChosen(file, list)) }))
         .filter(({ files }) => files.length > 0);
-    const lanes = [...Map.groupBy(due, ({ lane }) => lane)];
-    const outcomes = await Promise.all(
-        lanes.map(async ([number, own]) => {
-            const found: ListOutcome[] = [];
-            for (const { name, files, isOnPods } of own) {
-                const began = Date.now();
-                const isAlone = lanes.length === 1;
-                const sharing = {
-                    ...((isOnPods ?? !isAlone) && { workers: 1 }),
-                    isInTwin: isOnPods === true && number === 2 && !isAlone,
-                };
-                const ran = await step(name, () => vitest(files, { ...manner, ...sharing }));
-                found.push({ name, seconds: (Date.now() - began) / 1000, files: ran });
-            }
-            return found;
-        }),
-    );
-    const place = ({ name }: ListOutcome) => lists.findIndex((list) => list.name === name);
-    return outcomes.flat().sort((one, other) => place(one) - place(other));
+    const isAlone = due.length === 1;
+    const waiting = new Set(due);
+    const outcomes = new Map<string, ListOutcome>();
+    async function lane(isSecond: boolean, order: typeof due): Promise<void> {
+        for (const list of order) {
+            if (!waiting.delete(list)) continue;
+            const { name, files, isOnPods = false } = list;
+            const began = Date.now();
+            const sharing = {
+                ...((isOnPods || !isAlone) && { workers: 1 }),
+                isInTwin: isOnPods && isSecond,
+            };
+            const ran = await step(name, () => vitest(files, { ...manner, ...sharing }));
+            outcomes.set(name, { name, seconds: (Date.now() - began) / 1000, files: ran });
+        }
+    }
+    // The lanes work towards each other, so they end at about the same time.
+    const anywhere = due.filter(({ needsRegistry }) => !needsRegistry);
+    await Promise.all([
+        lane(false, [
+            ...due.filter(({ needsRegistry }) => needsRegistry),
+            ...anywhere.toReversed(),
+        ]),
+        lane(true, anywhere),
+    ]);
+    return due.map(({ name }) => outcomes.get(name)!);
 }
