@@ -13,6 +13,7 @@ import {
     readKubeconfig,
     reasonOf,
 } from "../components/running/client";
+import { whileBusy } from "../components/running/transport";
 import { Failure } from "./failure";
 
 /** An object as it is sent: times are text. */
@@ -198,7 +199,7 @@ export class Kubernetes {
 
     /** Resolves when the answer begins. Its body has no time limit. */
     public async stream(path: string, request: Request = {}): Promise<http.IncomingMessage> {
-        const response = await this.send(path, request).catch(this.noAnswer);
+        const response = await whileBusy(() => this.send(path, request)).catch(this.noAnswer);
         this.now = Date.parse(response.headers.date ?? "") || Date.now();
         if (response.statusCode! < 300) return response;
         const answer = await text(response);

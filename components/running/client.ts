@@ -1,11 +1,13 @@
-// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts. The command `quorum` reads its
-// kubeconfig here, too, so this file does not import Pulumi.
+// The program's own connection to Kubernetes, beside Pulumi's provider. It only reads, except in rerun.ts and stuck-pod.ts. The command
+// `quorum` reads its kubeconfig here, too, so this file does not import Pulumi.
 
 import type { KubeConfig, PromiseHttpLibrary } from "@kubernetes/client-node";
+import type { spawn } from "child_process";
 import { existsSync, readFileSync } from "fs";
 import { Agent, type RequestOptions } from "https";
 import { homedir } from "os";
 import * as path from "path";
+import { PassThrough } from "stream";
 import { createSecureContext } from "tls";
 import { parse, YAMLError } from "yaml";
 import { addToOptions, impersonationOf } from "./impersonation";
@@ -110,6 +112,7 @@ export async function readKubeconfig(settings: ClientSettings): Promise<KubeConf
         throw new Error(`the kubeconfig has no ${name ? `context "${name}"` : "current context"}`);
     }
     tellPlugin(config);
+    showPrompts(config);
     const contents = files.map(({ content }) => content);
     addToOptions(config, impersonationOf(config, contents));
     return config;
@@ -147,7 +150,7 @@ export async function connect(settings: ClientSettings): Promise<LoggedIn> {
  * @internal
  */
 export function forgetLogin(config: KubeConfig): void {
-    const { agentCache, authenticators } = config as unknown as Caches;
+    const { agentCache, authenticators } = config as unknown as Internals;
     agentCache.clear();
     for (const { tokenCache = {} } of authenticators) {
         for (const [user, credential] of Object.entries(tokenCache)) {
@@ -157,11 +160,34 @@ export function forgetLogin(config: KubeConfig): void {
 }
 
 /** Private fields of the client's KubeConfig. test/unit/running/client.test.ts fails if they change. */
-interface Caches {
+interface Internals {
     readonly agentCache: Map<string, Agent>;
     readonly authenticators: readonly {
         readonly tokenCache?: Record<string, { status: { expirationTimestamp?: string } } | null>;
+        execFn?: typeof spawn;
     }[];
+}
+
+/** A login program that ends within so many milliseconds has asked nothing. If it has failed, the error has its messages. */
+const PROMPT_DELAY = 2000;
+
+/**
+ * Shows what a waiting login program prints, for example the address and the code of a login in the browser. The client keeps that to
+ * itself (kubernetes-client/javascript#2044). The program gets no input, so a question there fails and does not wait for ever.
+ */
+function showPrompts(config: KubeConfig): void {
+    for (const authenticator of (config as unknown as Internals).authenticators) {
+        const { execFn } = authenticator;
+        if (!execFn) continue;
+        authenticator.execFn = ((...args: Parameters<typeof spawn>) => {
+            const child = execFn(...args);
+            const said = child.stderr!.pipe(new PassThrough());
+            const show = () => said.on("data", (text: Buffer) => process.stderr.write(text));
+            const timer = setTimeout(show, PROMPT_DELAY);
+            child.stdin!.end();
+            return child.on("close", () => clearTimeout(timer));
+        }) as typeof spawn;
+    }
 }
 
 /**

@@ -5,6 +5,7 @@ import type { RequestContext, ResponseContext } from "@kubernetes/client-node";
 import * as http from "node:http";
 import * as https from "node:https";
 import { buffer } from "node:stream/consumers";
+import { setTimeout } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 
 /**
@@ -26,7 +27,7 @@ export async function send(
     const { ResponseContext } = await import("@kubernetes/client-node");
     const signal = AbortSignal.timeout(TIMEOUT);
     try {
-        const response = await begin(login, request, signal);
+        const response = await whileBusy(() => begin(login, request, signal));
         const received = await buffer(response);
         const isPacked = response.headers["content-encoding"] === "gzip";
         const body = isPacked ? gunzipSync(received) : received;
@@ -41,6 +42,31 @@ export async function send(
         const { message, code } = cause as NodeJS.ErrnoException;
         const reason = `request to ${request.getUrl()} failed, reason: ${message || code}`;
         throw new Error(signal.aborted ? "no answer" : reason, { cause });
+    }
+}
+
+/** As often as kubectl repeats a request (client-go, rest/request.go). */
+const REPEATS = 10;
+/** The sum of all pauses, in seconds. It leaves time for the answer. */
+const BUSY_SECONDS = 20;
+
+/**
+ * Repeats a request while the API server answers 429 and says when to ask again. It does so under load, and while its cache fills after a
+ * restart. It has not carried such a request out. Resolves to the last answer.
+ *
+ * @internal
+ */
+export async function whileBusy(
+    request: () => Promise<http.IncomingMessage>,
+): Promise<http.IncomingMessage> {
+    for (let repeats = 0, waited = 0; ; repeats++) {
+        const response = await request();
+        const seconds = Number(response.headers["retry-after"]);
+        waited += seconds;
+        const mayRepeat = repeats < REPEATS && waited <= BUSY_SECONDS;
+        if (response.statusCode !== 429 || !mayRepeat) return response;
+        response.resume();
+        await setTimeout(seconds * 1000);
     }
 }
 

@@ -44,6 +44,8 @@ export class ApiServer {
             const body = typeof answer === "number" ? { message: `status ${answer}` } : answer;
             response.writeHead(typeof answer === "number" ? answer : 200, {
                 date: new Date(NOW).toUTCString(),
+                "content-type": "application/json",
+                ...(answer === 429 && { "retry-after": "0" }),
             });
             response.end(typeof body === "string" ? body : JSON.stringify(body));
         });

@@ -1,4 +1,5 @@
 // The connection to Kubernetes for reading what runs: the kubeconfig and the login.
+import { CoreV1Api } from "@kubernetes/client-node";
 import * as pulumi from "@pulumi/pulumi";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server } from "node:http";
@@ -6,7 +7,17 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { inspect } from "node:util";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import {
+    afterAll,
+    afterEach,
+    beforeAll,
+    beforeEach,
+    describe,
+    expect,
+    onTestFinished,
+    test,
+    vi,
+} from "vitest";
 import { stringify } from "yaml";
 import { Kubernetes } from "../../../cli/kubernetes.js";
 import { connect } from "../../../components/running/client.js";
@@ -17,6 +28,7 @@ import { describeProblems } from "../../../components/specification/problems.js"
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { lookAt } from "../../../components/running/running.js";
 import { valueIfKnown } from "../../../components/running/update.js";
+import { ApiServer } from "../cli/api-server.js";
 
 const folder = mkdtempSync(path.join(tmpdir(), "quorum-client-"));
 const asked: IncomingMessage[] = [];
@@ -84,6 +96,18 @@ describe("a login program", () => {
             new Set(["Bearer known"]),
         );
         expect(runs()).toBe("run\n");
+    });
+
+    test("shows its prompt while it waits for a person, and waits for no input", async () => {
+        const script = `read -r _; echo "enter the code 42" >&2; until [ -e "$0.done" ]; do sleep 0.1; done; echo '{"status":{}}'`;
+        const user = { exec: exec(script) };
+        const shown = vi.spyOn(process.stderr, "write").mockImplementation(() => {
+            write("login.done", "");
+            return true;
+        });
+        onTestFinished(() => shown.mockRestore());
+        await connect({ kubeconfig: JSON.stringify(kubeconfig("one", { user })) });
+        expect(shown.mock.calls.map(String)).toEqual(["enter the code 42\n"]);
     });
 
     test.each([
@@ -196,6 +220,30 @@ test("a kubeconfig may close a list at the indentation of its key, as for kubect
 test("a Kubernetes that cannot be reached is reported with the address and the reason", async () => {
     const closed = JSON.stringify(kubeconfig("one", { server: "http://localhost:1" }));
     await expect(lookAt({ kubeconfig: closed }, spec)).rejects.toThrow(/localhost:1.*ECONNREFUSED/);
+});
+
+describe.each<[string, (kubeconfig: string) => Promise<unknown>]>([
+    [
+        "the program",
+        async (kubeconfig) =>
+            (await connect({ kubeconfig })).makeApiClient(CoreV1Api).readNode({ name: "one" }),
+    ],
+    [
+        "the command",
+        async (kubeconfig) =>
+            (await Kubernetes.open({ kubeconfig })).find("nodes", { name: "one" }),
+    ],
+])("%s repeats a request after 429", (_, read) => {
+    test.each([
+        [2, 3, "answered"],
+        [Infinity, 11, expect.stringContaining("429")],
+    ])("%d times: %d requests", async (refusals, requests, outcome: unknown) => {
+        const api = await ApiServer.start();
+        let count = 0;
+        api.answer = () => (count++ < refusals ? 429 : {});
+        const ended = await read(api.kubeconfig).then(() => "answered", String);
+        expect([count, ended]).toEqual([requests, outcome]);
+    });
 });
 
 describe("KUBECONFIG with several files", () => {
