@@ -7,6 +7,7 @@ import { oneMemberSelector } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { claimAccess, memberAccess } from "../engines/shared";
 import { VERSION_ANNOTATION } from "../running/running";
+import { replacingStuckPod } from "../running/stuck-pod";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import type { Disk, Storage } from "./disk";
@@ -91,7 +92,7 @@ export class MemberResource extends pulumi.ComponentResource {
                 parent: this,
                 dependsOn: args.accepted.then<pulumi.Input<pulumi.Resource>[]>(() => dependsOn),
                 ...waiting(spec.membershipTimeout + MARGIN_SECONDS),
-                hooks: args.hooks,
+                hooks: replacingStuckPod(args.hooks, cluster.connection, metadata),
             },
         );
         this.registerOutputs();

@@ -6,6 +6,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { objectNames } from "../plan/names";
 import { homeOf, type Member } from "../plan/topology";
 import { homeAccess } from "../engines/shared";
+import { Connection } from "../running/connection";
+import { clientOf } from "../running/provider";
 import { Access } from "./access";
 import { type AccountToken, registerToken } from "./account";
 import { type Cluster, clusterOf } from "./cluster";
@@ -54,7 +56,8 @@ export class RemoteCluster extends pulumi.ComponentResource implements Place {
         const name = home.named(`${spec.name}-${zone}`);
         super("quorum:index:RemoteCluster", name, {}, pulumi.mergeOptions(onZone, { parent }));
         const names = objectNames(spec);
-        const parts = { ...home, parent: this, dependsOn: [], zone, adoptingProvider };
+        const connection = new Connection(clientOf(onZone.provider!));
+        const parts = { ...home, parent: this, dependsOn: [], zone, adoptingProvider, connection };
         const cluster = inNamespace(clusterOf(parts), holder);
         const { named, metadata, options } = cluster;
         const access = new Access(cluster);
