@@ -2,15 +2,15 @@
 
 import {
     LocalWorkspace,
+    PulumiCommand,
     Stack,
     StackNotFoundError,
     type ProjectSettings,
-    type PulumiCommand,
 } from "@pulumi/pulumi/automation";
 import { execFile } from "child_process";
 import { existsSync } from "fs";
 import { mkdtemp, rm } from "fs/promises";
-import { tmpdir } from "os";
+import { homedir, tmpdir } from "os";
 import { join } from "path";
 import { installedFolder } from "../components/installed";
 
@@ -39,6 +39,17 @@ function project(): ProjectSettings {
 }
 
 /**
+ * The CLI on PATH. npm's package `pulumi` is only a wrapper, which passes no signal on, so an aborted update would go on. The wrapper keeps
+ * the real CLI in a folder for its version (pulumi/pulumi, npm/lib/cache.js), and the question for the version makes it install that.
+ */
+async function realCli(): Promise<PulumiCommand> {
+    const onPath = await PulumiCommand.get();
+    const home = process.env["PULUMI_HOME"] || join(homedir(), ".pulumi");
+    const root = join(home, "versions", String(onPath.version));
+    return existsSync(join(root, "bin")) ? PulumiCommand.get({ root }) : onPath;
+}
+
+/**
  * Opens the workspace in a temporary folder until `work` has ended. The CLI runs the program in a process of its own. Pulumi's inline
  * programs share one process, in which an error of one stack fails the others, and a failed program never ends.
  */
@@ -58,7 +69,7 @@ export async function withWorkspace<T>(
                 ...(backend !== undefined && { PULUMI_BACKEND_URL: backend }),
             },
             ...(secretsProvider !== undefined && { secretsProvider }),
-            ...(pulumi && { pulumiCommand: pulumi }),
+            pulumiCommand: pulumi ?? (await realCli()),
         });
         // `pulumi stack select` would leave a file in PULUMI_HOME for each folder, and every command names its stack anyway.
         workspace.selectStack = async (name) => {
