@@ -142,6 +142,8 @@ export function archivePod(
             { ...cluster.labels(component), "quorum.dev/task": pod.role },
             {
                 "kubectl.kubernetes.io/default-container": PROGRAM,
+                // Amazon's webhook gives the token of the account's role to all other containers (aws/amazon-eks-pod-identity-webhook).
+                "eks.amazonaws.com/skip-containers": `${COPY_RCLONE.name},${tools.name}`,
             },
         ),
         spec: {

@@ -15,6 +15,7 @@ const BACKUP = {
 };
 
 interface Container {
+    readonly name: string;
     readonly image: string;
     readonly env: readonly { name: string; value?: string }[];
     readonly volumeMounts: readonly { name: string }[];
@@ -47,7 +48,7 @@ test("the add-on is added without a change of a member, and a second update chan
     expect(effectiveSteps(planBetween(added, again))).toEqual([]);
 });
 
-test("only the program's container has the token with which the store's Secret is read", () => {
+test("only the program's container has the token with which the store's Secret is read, and that of a role on EKS", () => {
     const containers = containersOf(
         added,
         "Deployment database-backup-receiver",
@@ -62,6 +63,10 @@ test("only the program's container has the token with which the store's Secret i
         "node",
     ]);
     expect(withToken).toEqual(containers.slice(-1));
+    const others = containers.slice(0, -1).map(({ name }) => name);
+    expect(
+        inputOf(added, "Deployment database-backup-receiver", "spec.template.metadata.annotations"),
+    ).toMatchObject({ "eks.amazonaws.com/skip-containers": others.join(",") });
     expect(inputOf(added, "Role database-backup-guest-role", "rules")).toEqual([
         { apiGroups: [""], resources: ["secrets"], resourceNames: ["store"], verbs: ["get"] },
     ]);
