@@ -14,6 +14,22 @@ import type { Engine } from "../../engines/engine";
 import { announced, changeOf, found, type Rule, type RulesOf } from "../rule";
 import type { AddOn } from "./addon";
 
+/** Without keys, rclone looks only for Amazon's credentials (backend/s3/s3.go), which Google does not accept. */
+const keylessStores = (input: unknown): Problem[] =>
+    ["backup", "origin"].flatMap((key) => {
+        const [endpoint, secret] = ["endpoint", "secret"].map((name) =>
+            at(input, [key, "store", name]),
+        );
+        const isGoogle =
+            typeof endpoint === "string" && /\.googleapis\.com(:\d+)?\/?$/.test(endpoint);
+        const reason =
+            "Google Cloud Storage takes no identity of pods or nodes for its S3 protocol. Create HMAC keys (gcloud storage hmac create), " +
+            "and name a Secret that has them as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+        return isGoogle && secret === undefined
+            ? [{ path: `${key}.store.secret`, value: undefined, reason }]
+            : [];
+    });
+
 function problems(input: unknown, isNamed: boolean): Problem[] {
     const part = at(input, ["backup"]);
     if (part === undefined) {
@@ -133,7 +149,7 @@ const changes: RulesOf<`backup.${keyof NonNullable<CompleteSpec["backup"]>}`> = 
 
 /** The add-on `backup`. */
 export const backup = {
-    problems,
+    problems: (input, isNamed) => [...problems(input, isNamed), ...keylessStores(input)],
     engineProblems,
     changes,
     removal:

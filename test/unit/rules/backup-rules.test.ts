@@ -11,6 +11,7 @@ import type { SpecError } from "../../../components/specification/problems.js";
 const store = { bucket: "backups", prefix: "prod", secret: "default/store" };
 const BACKUP = { addons: ["backup"], backup: { store } };
 const DUMPED = { engine: "cockroachdb", version: undefined };
+const GOOGLE = { bucket: "backups", endpoint: "https://storage.googleapis.com" };
 const server = { host: "old.example.com", secret: "default/old" };
 
 const spec = (over: object) =>
@@ -44,6 +45,11 @@ describe("a configuration is refused", () => {
     test.each<[object, RegExp]>([
         [{ addons: ["backup"] }, /^backup.store.bucket: the add-on backup needs a bucket/],
         [{ backup: { store } }, /^backup: belongs to the add-on backup/],
+        [{ ...BACKUP, backup: { store: GOOGLE } }, /^backup.store.secret: Google .* HMAC keys/],
+        [
+            { origin: { archive: "old", store: GOOGLE } },
+            /^origin.store.secret: Google .* HMAC keys/,
+        ],
         [
             { ...BACKUP, backup: { store: { bucket: "s3://backups" } } },
             /^backup.store.bucket: .* without s3:/,
