@@ -446,7 +446,8 @@ export const mysql: Engine = {
             reason: "is an account of Quorum, which has another password",
         },
     ],
-    versionForm: /^\d+\.\d+(\.\d+)?$/,
+    // A hotfix has a fourth number, as in 9.7.4.1 (docker-library/official-images, library/mysql).
+    versionForm: /^\d+(\.\d+){1,3}$/,
     minimumReplicas: 1,
     forcesFailover: true,
     maximumReplicas: (spec) => (isGroup(spec) ? LARGEST_GROUP : undefined),

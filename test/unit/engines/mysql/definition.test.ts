@@ -65,6 +65,10 @@ test("a client whose machine is lost holds its locks for two minutes, and not fo
     expect(idle! + interval! * probes!).toBe(120);
 });
 
+test("a hotfix with a fourth number has the vendor's image", () => {
+    expect(specOf({ version: "9.7.4.1" }).image).toBe("mysql:9.7.4.1");
+});
+
 test("a member can see that the whole database is being removed", () => {
     expect(mysql.homeAccess!(facts(specOf()))).toMatchObject([{ resource: "cronjobs" }]);
 });
