@@ -2,7 +2,7 @@
 //
 // A member whose agent is silent may or may not count. An answer is "yes" or "no" only if it holds in both cases.
 
-import { MAIN_ROLE } from "../../components/plan/topology";
+import { ANY_ZONE, LEAST_REDUNDANT, MAIN_ROLE } from "../../components/plan/topology";
 import { isFormed } from "../../components/pod/record";
 import { type Member, type Situation, stateText } from "./members";
 import type { Answer, Status } from "./status";
@@ -100,7 +100,8 @@ export function survivesLoss(situation: Situation, writes: Answer): Status["surv
     const isSure = groups.every(({ counting, quorum }) => counting.length > quorum);
     if (!isSure || writes.answer === "unknown")
         return unknown(groups.flatMap((each) => each.silent));
-    return yes([...groups.map(tally), ...groups.flatMap(sharedNodes)].join("; "));
+    const notes = [...groups.flatMap(sharedNodes), ...groups.flatMap(decisiveZones)];
+    return yes([...groups.map(tally), ...notes].join("; "));
 }
 
 function designedWeakness({ members }: Situation, groups: readonly Group[]): string | undefined {
@@ -123,4 +124,15 @@ function sharedNodes({ counting, quorum }: Group): string[] {
             counting.length - together.length < quorum ? ", whose loss stops writes" : "";
         return `${names(together)} share node ${node}${effect}`;
     });
+}
+
+/** With three zones, engines keep their copies in different zones, whatever the number of members in each. */
+function decisiveZones({ counting, quorum }: Group): string[] {
+    const zones = Map.groupBy(counting, ({ zone }) => zone);
+    if (zones.size >= LEAST_REDUNDANT || zones.has(ANY_ZONE)) return [];
+    return [...zones]
+        .filter(([, together]) => counting.length - together.length < quorum)
+        .map(
+            ([zone, together]) => `${names(together)} share zone ${zone}, whose loss stops writes`,
+        );
 }

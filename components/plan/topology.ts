@@ -50,6 +50,9 @@ export const ANY_ZONE = "any";
 export const zonesOf = ({ zones }: Pick<ClusterSpec, "zones">): readonly string[] =>
     zones.length === 0 ? [ANY_ZONE] : [...zones].sort();
 
+/** The smallest number of members, or of zones, that leaves a majority after the loss of any one. */
+export const LEAST_REDUNDANT = 3;
+
 /**
  * The number of join addresses of each member. Three survive the loss of any two; the engines' documentation recommends 3 to 5.
  */

@@ -20,6 +20,7 @@ import { originRule } from "./origin";
 import { awayRule, isDown } from "./reality";
 import { rehearsalRule } from "./rehearsal";
 import { roomRule } from "./room";
+import { zoneLossOf } from "./zones";
 import {
     announced,
     changeOf,
@@ -62,6 +63,7 @@ export function findChanges(
     const rules = new Set([
         ...ofAll,
         ...ofKeys,
+        zoneLossRule,
         failoverRule,
         newDisksRule,
         combinationRule,
@@ -162,6 +164,20 @@ const membersRule: Rule = (old, wanted, circumstances) =>
               roleChanges(role, old, wanted, circumstances),
           )
         : [];
+
+/** Other members, after which the cluster does not survive the loss of a zone. */
+const zoneLossRule: Rule = (old, wanted) => {
+    const path = old.replicas === wanted.replicas ? "zones" : "replicas";
+    return zoneLossOf(wanted).flatMap((reason) =>
+        found(changeOf(path, [old, wanted], { severity: "announced", reason })),
+    );
+};
+
+/** The layouts with one Kubernetes cluster differ only in the number of zones, which {@link membersRule} judges. */
+const layoutRule: Rule = (old, wanted, circumstances) =>
+    (homeOf(old) ?? homeOf(wanted)) === undefined
+        ? []
+        : identity("layout")(old, wanted, circumstances);
 
 /** Checks one role, because each role has a quorum of its own. */
 function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circumstances): Finding[] {
@@ -671,7 +687,7 @@ export const RULES: RulesOf<Key> = {
         ),
     ],
     engine: ["refused", identity("engine")],
-    layout: ["refused", identity("layout")],
+    layout: ["refused to or from cluster-per-zone", layoutRule],
     namespace: ["refused", namespaceRule],
     createNamespace: ["refused", identity("createNamespace")],
     platform: ["refused", identity("platform")],

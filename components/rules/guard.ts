@@ -30,6 +30,7 @@ import { awayRule, driftOf, nothingToAdopt, occupied, startOf } from "./reality"
 import { shortages } from "./room";
 import type { Circumstances, Compared, Finding, Side } from "./rule";
 import { firstUsers } from "./users";
+import { zoneLossOf } from "./zones";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
 export class ChangeRefusedError extends Refusal {
@@ -171,6 +172,7 @@ export function remarksOn(
         // For a new cluster, preview announces the chosen zones, the access from outside, users, the origin, dumps, and the Secrets that pods read.
         const texts = [
             ...(running && !isSet("zones") ? [describePlaces(wanted, running)] : []),
+            ...zoneLossOf(wanted),
             ...experimentsOf(wanted),
             ...openings(wanted),
             ...firstUsers(wanted),

@@ -160,6 +160,13 @@ test("members on one node are named", () => {
     });
 });
 
+test("a zone with the majority is named", () => {
+    const second = "orders-a-1";
+    expect(after(() => undefined, [A, second, B]).survivesLoss.reason).toMatch(
+        `${A}, ${second} share zone a, whose loss stops writes`,
+    );
+});
+
 test("each role needs its own quorum", () => {
     const masters = ["a", "b", "c"].map((zone) => `orders-master-${zone}-0`);
     const without = (count: number) =>

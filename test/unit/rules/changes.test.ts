@@ -33,6 +33,17 @@ const refused = (old: Partial<ClusterSpecInput>, wanted: Partial<ClusterSpecInpu
 const announced = (old: Partial<ClusterSpecInput>, wanted: Partial<ClusterSpecInput>) =>
     findChanges(spec(old), spec(wanted)).map(({ severity, reason }) => `${severity}: ${reason}`);
 
+test("one member can grow into three zones, and fewer zones are announced as a risk", () => {
+    const one = { zones: ["a"], replicas: 1 };
+    expect(announced(one, {})).toEqual([
+        "announced: orders-b-0 joins in zone b, and copies the data from the other members.",
+        "announced: orders-c-0 joins in zone c, and copies the data from the other members.",
+    ]);
+    expect(announced(one, { zones: ["a", "b"] }).at(-1)).toContain(
+        "zone a has 2 of the 3 members, so the loss of that zone can stop writes",
+    );
+});
+
 test("the order of the keys in a map is no change", () => {
     const withKeys = (...keys: string[]) => {
         const map = Object.fromEntries(keys.map((key) => [key, "200"]));
@@ -47,8 +58,9 @@ test("the order of the keys in a map is no change", () => {
 
 describe("an update that would harm the data is refused", () => {
     test("another layout", () => {
-        expect(refused({ zones: ["a"] }, { zones: ["a", "b"] })).toContain(
-            'quorum:layout "single-zone" -> "multi-zone": cannot change in a running cluster',
+        const perZone = { ...spec(), layout: "cluster-per-zone" } as const;
+        expect(refusals(findChanges(perZone, spec()), [])).toContainEqual(
+            expect.objectContaining({ path: "layout", old: "cluster-per-zone", new: "multi-zone" }),
         );
     });
     test("another namespace", () => {

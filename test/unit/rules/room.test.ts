@@ -46,6 +46,11 @@ function said(running: Running, input = orders): string[] {
     );
 }
 
+/** All that preview says about three members in one zone. */
+const ONE_ZONE = [
+    "info: orders: zone a has 3 of the 3 members, so the loss of that zone can stop writes. To survive it, the members need 3 zones (quorum:zones).",
+];
+
 const laptop = kubernetes([node("kind-control-plane")]);
 const withLabel = (name: string, zone: string, host = name) =>
     node(name, zone, { labels: { "kubernetes.io/hostname": host } });
@@ -104,6 +109,34 @@ describe("a configuration without zones", () => {
         // The first update did not complete.
         const record = { ...EMPTY_RECORD, zones: [], spread: "preferred" };
         expect(placed({ ...kubernetes(cloud), record })).toEqual(placed(laptop));
+    });
+
+    test.each<[string, number, string, number, string]>([
+        ["a b", 2, "a b c", 3, "a-0 b-0 c-0"],
+        ["a", 1, "a b c d", 3, "a-0 b-0 c-0"],
+        ["b c", 2, "a b c", 3, "a-0 b-0 c-0"],
+        ["a b", 3, "a b c", 5, "a-0 a-1 b-0 b-1 c-0"],
+        // With three zones, a-2 would have to leave.
+        ["a", 3, "a b c", 5, "a-0 a-1 a-2 b-0 b-1"],
+        ["a b", 3, "a b c", 3, "a-0 a-1 b-0"],
+    ])(
+        "in zones %s with %i members, and nodes in %s: %i members are %s",
+        (old, before, now, replicas, members) => {
+            const nodesIn = (zones: string) =>
+                kubernetes(zones.split(" ").map((zone) => node(zone, zone)));
+            const asked = { ...orders, replication: "async", replicas: before } as const;
+            const { spec } = acceptPlaced(asked, nodesIn(old), inConfiguration());
+            const running = { ...nodesIn(now), reached: { stack: "", asked, specification: spec } };
+            expect(placed(running, { ...asked, replicas }).members.replaceAll("orders-", "")).toBe(
+                members,
+            );
+        },
+    );
+
+    test("stays in one zone with layout single-zone, and preview says what that risks", () => {
+        expect(said(kubernetes(cloud), { ...orders, layout: "single-zone" })).toContain(
+            ONE_ZONE[0],
+        );
     });
 
     test("is refused if Kubernetes cannot be read", () => {
@@ -291,9 +324,9 @@ describe("a new cluster without a place is refused", () => {
     test("but not if nodes are added on demand, or if it is allowed", () => {
         const input = { ...orders, zones: ["a"] };
         const few = [node("x", "a")];
-        expect(said(kubernetes(few, { addsNodes: true }), input)).toEqual([]);
+        expect(said(kubernetes(few, { addsNodes: true }), input)).toEqual(ONE_ZONE);
         const allowChanges = ["room:orders-a-1,orders-a-2"];
-        expect(said(kubernetes(few), { ...input, allowChanges })).toEqual([]);
+        expect(said(kubernetes(few), { ...input, allowChanges })).toEqual(ONE_ZONE);
     });
 });
 
@@ -303,7 +336,7 @@ test("a class that creates disks in any zone is accepted if the members have no 
     const [one] = cloud;
     expect(
         said(kubernetes([one!], { classes }), { ...orders, zones: ["a"], spread: "preferred" }),
-    ).toEqual([]);
+    ).toEqual(ONE_ZONE);
 });
 
 test("a joining member needs a place too, and a growing disk needs a class that allows it", () => {
