@@ -1,10 +1,11 @@
 // Keeps secrets out of `quorum report`. Pure.
 
+import { PLAN_ANNOTATION } from "../components/pod/plans";
 import type { Resource } from "./kubernetes";
 
 const HIDDEN = "[hidden]";
 
-/** Keys whose values people choose freely. Variables have the plans of jobs, and so the settings. */
+/** Keys whose values people choose freely. Plans have the settings, and older releases had their plans in variables. */
 const PRIVATE_KEYS = /^(env|licence|query|kubeconfig|.*last-applied-configuration)$/;
 
 /** Objects as JSON, with each text passed through `hide`. Of settings, only the names stay. */
@@ -12,7 +13,7 @@ export function asJson(objects: unknown, hide: (text: string) => string): string
     const replace = (key: string, value: unknown): unknown => {
         if (key === "managedFields") return undefined;
         if (key === "settings") return Object.keys(value ?? {});
-        if (PRIVATE_KEYS.test(key)) return HIDDEN;
+        if (PRIVATE_KEYS.test(key) || key === PLAN_ANNOTATION) return HIDDEN;
         return typeof value === "string" ? hide(value) : value;
     };
     return JSON.stringify(objects, replace, 2);

@@ -3,7 +3,7 @@
 import type { PodFacts } from "../plan/facts";
 import { objectNames } from "../plan/names";
 import type { CertificatesPlan, WantedCertificate } from "../pod/plans";
-import { asVariable, running } from "./containers";
+import { running } from "./containers";
 import type { ContainerPlan, Engine } from "./engine";
 import { clusterEnvironment } from "./shared";
 
@@ -60,7 +60,8 @@ export function membersCertificates(
 export const certifying = (facts: PodFacts, plan: CertificatesPlan): ContainerPlan => ({
     ...running(facts, "certificates", "make"),
     name: "certificates",
-    env: { ...clusterEnvironment(facts), QUORUM_PLAN: asVariable(plan) },
+    env: clusterEnvironment(facts),
+    plan: JSON.stringify(plan),
     api: true,
     resources: { cpu: "10m", memory: "96Mi" },
 });

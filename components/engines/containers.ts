@@ -86,7 +86,8 @@ export function memberContainers(engine: Engine, facts: PodFacts, self: Member):
             name: AGENT_CONTAINER,
             // So it starts before the server, and is stopped only after the server, which may wait for minutes until its turn.
             isSidecar: true,
-            env: { ...clusterEnvironment(facts), QUORUM_PLAN: asVariable(plan) },
+            env: clusterEnvironment(facts),
+            plan: JSON.stringify(plan),
             ports: [METRICS],
             api: true,
             credentials: true,
@@ -128,7 +129,8 @@ export function jobContainers(
         ...running(facts, "jobs", name),
         ...scratch,
         name,
-        env: { ...clusterEnvironment(facts), QUORUM_PLAN: asVariable({ ...plan, own }) },
+        env: clusterEnvironment(facts),
+        plan: JSON.stringify({ ...plan, own }),
         api: name !== "kine",
         // The job for new passwords reads the Secret itself.
         credentials: name !== "rotation",

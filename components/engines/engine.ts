@@ -95,6 +95,10 @@ export interface ContainerPlan {
     readonly image?: string;
     /** Mounts this program at {@link PATHS.program}, with the engine's driver. */
     readonly program?: ProgramName;
+    /** The program's plan as JSON (pod/plans.ts), mounted below {@link PATHS.plan}. One container of a pod can have one. */
+    readonly plan?: string;
+    /** The set of files that has the plan, if that can be long. Default: the plan is an annotation of the pod. */
+    readonly planIn?: "users";
     /** Whether the container starts before the pod's others, and is stopped after them. Default: false. */
     readonly isSidecar?: boolean;
     readonly command: readonly string[];

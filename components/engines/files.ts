@@ -4,8 +4,10 @@
 import { existsSync, readdirSync } from "fs";
 import * as path from "path";
 import type { JobFacts } from "../plan/facts";
+import { PLAN_FILE } from "../pod/plans";
 import { bundleOf, hashOf, readText } from "./bundle";
 import type { Engine, ProgramName } from "./engine";
+import { usersContainers } from "./users";
 
 export interface FileSet {
     /** The name of the ConfigMap: `CLUSTER-KIND-HASH`. */
@@ -14,10 +16,10 @@ export interface FileSet {
     readonly data: Readonly<Record<string, string>>;
 }
 
-/** `driver` is left out for an engine without one, and `backup` where no pod backs up or restores. */
+/** `driver` is left out for an engine without one, `backup` where no pod backs up or restores, and `users` without users and databases. */
 export type FileSets = Readonly<
     Record<"scripts" | "configuration" | Exclude<ProgramName, "backup">, FileSet> &
-        Partial<Record<"driver" | "backup", FileSet>>
+        Partial<Record<"driver" | "backup" | "users", FileSet>>
 >;
 
 const POD = path.resolve(__dirname, "../pod");
@@ -39,6 +41,7 @@ export function fileSetsOf(engine: Engine, facts: JobFacts): FileSets {
     };
     const program = (name: ProgramName) => bundled(name, name, sourceOf(engine, name));
     const [scripts, configuration] = [scriptsOf(engine), engine.configuration(facts)];
+    const users = engine.choices.users && usersContainers(engine, facts, "users")[0];
     return {
         scripts: set("scripts", scripts, JSON.stringify(scripts)),
         configuration: set("configuration", configuration, JSON.stringify(configuration)),
@@ -47,6 +50,7 @@ export function fileSetsOf(engine: Engine, facts: JobFacts): FileSets {
         certificates: program("certificates"),
         ...(engine.driver && { driver: bundled("driver", engine.driver, engine.driver) }),
         ...((spec.backup ?? spec.origin) && { backup: program("backup") }),
+        ...(users?.planIn && { users: set("users", { [PLAN_FILE]: users.plan! }, users.plan!) }),
     };
 }
 

@@ -3,7 +3,7 @@
 import type { JobFacts } from "../plan/facts";
 import type { Member } from "../plan/topology";
 import { hashOf } from "../engines/bundle";
-import type { Engine } from "../engines/engine";
+import type { ContainerPlan, Engine } from "../engines/engine";
 import { type FileSets, fileSetsOf } from "../engines/files";
 import { podTemplate } from "./member-pod";
 
@@ -20,6 +20,10 @@ export interface Files {
 
 /** Hash of a pod or of a job's plan, for annotations. */
 export const planHash = (plan: unknown): string => hashOf(JSON.stringify(plan)).slice(0, 16);
+
+/** Hash of what the program of a job gets: its variables and its plan. */
+export const inputHash = ([program]: readonly ContainerPlan[]): string =>
+    planHash([program!.env, program!.plan]);
 
 /** An example of a member, for the hash of a role's pods. */
 const ANY_MEMBER = { name: "member", zone: "zone", index: 0, id: 1 };

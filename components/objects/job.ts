@@ -14,6 +14,7 @@ import {
     LOGS_ON_ERROR,
     LOST_NODE,
     placement,
+    planAnnotation,
     podMetadata,
     podSecurity,
     reachingRemotes,
@@ -91,7 +92,10 @@ function jobPod(cluster: Cluster, job: JobPod): k8s.types.input.core.v1.PodTempl
               }
             : each;
     return {
-        metadata: podMetadata(spec, labels(job.component), job.annotations),
+        metadata: podMetadata(spec, labels(job.component), {
+            ...job.annotations,
+            ...planAnnotation(containers),
+        }),
         spec: {
             restartPolicy: "Never",
             ...(account && { serviceAccountName: account.name }),

@@ -8,10 +8,12 @@ import { at } from "../specification/input";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import { ownerIn } from "../plan/names";
+import { PLAN_ANNOTATION } from "../pod/plans";
 import { rerunJob } from "../running/rerun";
 import { POD_ANNOTATION } from "../plan/description";
 import type { Running } from "../running/running";
 import { knowsHooks, revealed, valueIfKnown } from "../running/update";
+import { memberContainers } from "../engines/containers";
 import { membersOf } from "../rules/accept";
 import type { Guard } from "../rules/guard";
 import type { Cluster } from "./cluster";
@@ -19,6 +21,7 @@ import { hasRun, ofUpdate } from "./job";
 import { MANAGER_ANNOTATION } from "./leftovers";
 import type { MemberResource } from "./member";
 import { membershipHash, membershipPlan } from "./membership";
+import { planAnnotation } from "./pod";
 
 type Job = k8s.batch.v1.Job;
 
@@ -136,7 +139,7 @@ export async function checkStoredPods(
 }
 
 /** Refuses a transform that makes a StatefulSet another member, gives it another disk, or lets all members restart at once. */
-function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void {
+function checkIdentity({ engine, facts, spec }: Cluster, member: string, inputs: Inputs): void {
     const volumes = (at(inputs, ["spec", "template", "spec", "volumes"]) ??
         []) as readonly object[];
     const data = volumes.find((volume) => at(volume, ["name"]) === "data");
@@ -162,6 +165,15 @@ function checkIdentity({ spec }: Cluster, member: string, inputs: Inputs): void 
     if (changed.length > 0) {
         throw new Refusal(
             `${spec.name}: a transform changes the ${changed.join(" and ")} of member ${member}, which can lose its data. Take that out.`,
+        );
+    }
+    const self = facts.members.find(({ name }) => name === member)!;
+    const plan = planAnnotation(memberContainers(engine, facts, self))[PLAN_ANNOTATION];
+    const found = at(inputs, ["spec", "template", "metadata", "annotations", PLAN_ANNOTATION]);
+    // A preview may not know the pod, and has the previous one in its place.
+    if (found !== plan && !pulumi.runtime.isDryRun()) {
+        throw new Refusal(
+            `${spec.name}: a transform or ignoreChanges changes the annotation ${PLAN_ANNOTATION} of the pod of member ${member}, whose agent needs it. Keep that annotation.`,
         );
     }
 }
@@ -200,11 +212,11 @@ export class MembershipWatch {
         );
         if (!running || changed.length === 0)
             return { started: Promise.resolve(), ended: Promise.resolve() };
-        const variables = {
+        const triggers = {
             ...ofUpdate("plan", membershipHash(cluster)),
-            QUORUM_PLAN: membershipPlan(cluster, running),
+            [PLAN_ANNOTATION]: membershipPlan(cluster, running),
         };
-        const ended = hasRun(job, variables).then((isDone) => {
+        const ended = hasRun(job, triggers).then((isDone) => {
             if (isDone) return;
             throw new Refusal(
                 `${spec.name}: ${changed.join(", ")} cannot join or leave without the membership job, so this update deletes nothing. ${WHOLE_UPDATE}`,

@@ -11,6 +11,7 @@ import {
     containersOf,
     inZones,
     placement,
+    planAnnotation,
     podMetadata,
     podSecurity,
     type PodSource,
@@ -36,8 +37,11 @@ export function podTemplate(pod: MemberPod): k8s.types.input.core.v1.PodTemplate
         metadata: podMetadata(
             spec,
             { ...memberLabels(spec, member), ...plan.labels },
-            // Without this annotation, kubectl prints each time which container it has chosen.
-            { "kubectl.kubernetes.io/default-container": engine.container },
+            {
+                // Without this annotation, kubectl prints each time which container it has chosen.
+                "kubectl.kubernetes.io/default-container": engine.container,
+                ...planAnnotation(plans),
+            },
         ),
         spec: {
             serviceAccountName: account,

@@ -18,7 +18,7 @@ import { carriedOver, forgottenBy, repairsOf } from "../rules/reality";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { deletesClaims } from "./disk";
-import { planHash } from "./files";
+import { inputHash } from "./files";
 import { ofUpdate, registerJob } from "./job";
 import { registerUpgradeCheck } from "./upgrade-check";
 import { uidOf } from "./identity";
@@ -109,11 +109,11 @@ export const membershipAccess = (cluster: Definition): AccessRule[] => [
 
 /** Hash of the membership job's plan. The cluster record has the hash of the newest job. */
 export const membershipHash = (cluster: Definition): string =>
-    planHash(membershipContainers(cluster)[0]!.env);
+    inputHash(membershipContainers(cluster));
 
-/** The variable with the whole plan. Unlike the hash, it names the members that an interrupted update has left. */
+/** The whole plan. Unlike the hash, it names the members that an interrupted update has left. */
 export const membershipPlan = (cluster: Cluster, running: Running): string =>
-    membershipContainers(cluster, forgottenBy(running, cluster.spec))[0]!.env!["QUORUM_PLAN"]!;
+    membershipContainers(cluster, forgottenBy(running, cluster.spec))[0]!.plan!;
 
 /**
  * Whether the previous job is known to have a usable image for the vendor's tools. Pulumi gives an ignored value to the next job, too.

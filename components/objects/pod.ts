@@ -7,6 +7,7 @@ import type { PodSpec } from "../specification/spec";
 import type { PodFacts } from "../plan/facts";
 import { objectNames, ZONE_LABEL } from "../plan/names";
 import { PATHS } from "../pod/paths";
+import { PLAN_ANNOTATION, PLAN_FILE } from "../pod/plans";
 import type { ContainerPlan, Engine, Probe } from "../engines/engine";
 import type { FileSet, FileSets } from "../engines/files";
 import { certificateFiles } from "../engines/certificates";
@@ -188,19 +189,30 @@ export function probe(plan: Probe): k8s.types.input.core.v1.Probe {
 }
 
 /** The sets of files that a container mounts, each with the name of its volume and of its path. */
-function setsOf({ files: { sets } }: PodSource, { image, program, configuration }: ContainerPlan) {
+function setsOf(
+    { files: { sets } }: PodSource,
+    { image, program, configuration, planIn }: ContainerPlan,
+) {
     const mounted = {
         scripts: image === undefined && sets.scripts,
         configuration: configuration && sets.configuration,
         program: program && sets[program],
         driver: program && program !== "certificates" && sets.driver,
+        plan: planIn && sets[planIn],
     };
     return Object.entries(mounted).filter(([, set]) => set) as [keyof typeof mounted, FileSet][];
 }
 
+const isAnnotated = ({ plan, planIn }: ContainerPlan): boolean => plan !== undefined && !planIn;
+
+/** The annotation with the plan of a pod's program, if the pod needs one. */
+export const planAnnotation = (plans: readonly ContainerPlan[]): Record<string, string> =>
+    Object.fromEntries(plans.filter(isAnnotated).map(({ plan }) => [PLAN_ANNOTATION, plan!]));
+
 function mounts(source: PodSource, plan: ContainerPlan): VolumeMount[] {
     return [
         ...setsOf(source, plan).map(([name]) => ({ name, mountPath: PATHS[name], readOnly: true })),
+        ...(isAnnotated(plan) ? [{ name: "plan", mountPath: PATHS.plan, readOnly: true }] : []),
         ...(plan.credentials
             ? [{ name: "credentials", mountPath: PATHS.credentials, readOnly: true }]
             : []),
@@ -246,6 +258,7 @@ export function volumes(source: PodSource, plans: readonly ContainerPlan[]): Vol
     );
     return [
         ...[...sets].map(([name, set]) => ({ name, configMap: { name: set.name } })),
+        ...(plans.some(isAnnotated) ? [{ name: "plan", downwardAPI: { items: [PLAN_ITEM] } }] : []),
         ...(plans.some((plan) => plan.credentials)
             ? [{ name: "credentials", ...credentialsVolume(names.credentials, engine) }]
             : []),
@@ -276,6 +289,11 @@ export function volumes(source: PodSource, plans: readonly ContainerPlan[]): Vol
         })),
     ];
 }
+
+const PLAN_ITEM = {
+    path: PLAN_FILE,
+    fieldRef: { fieldPath: `metadata.annotations['${PLAN_ANNOTATION}']` },
+};
 
 /** Files for a client of the API server. Only containers that use the API mount them. */
 const API_SOURCES: k8s.types.input.core.v1.VolumeProjection[] = [

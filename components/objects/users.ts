@@ -5,18 +5,17 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { objectNames } from "../plan/names";
-import { databasesOf, mainDatabase, receiversOf, userSecret, usersOf } from "../plan/users";
+import { mainDatabase, receiversOf, userSecret, usersOf } from "../plan/users";
 import { ENDING } from "../pod/jobs/passwords";
-import type { UsersPlan } from "../pod/plans";
-import { jobContainers } from "../engines/containers";
 import { recordAccess } from "../engines/shared";
+import { usersContainers } from "../engines/users";
 import { progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
 import { unknownText, valueIfKnown } from "../running/update";
 import { type Account, registerAccount } from "./account";
 import { bindingAfter, bindingOf, type BindingOutputs, registerBinding } from "./binding";
 import type { Cluster } from "./cluster";
-import { planHash } from "./files";
+import { inputHash, planHash } from "./files";
 import { uidOf } from "./identity";
 import { ofUpdate, registerJob } from "./job";
 import { registerPassword } from "./password";
@@ -46,19 +45,10 @@ function hasJob({ engine, spec }: Cluster, running: Running | undefined): boolea
 const FIELDS = { users: "users", "user-passwords": "userPasswords" } as const;
 type Command = keyof typeof FIELDS;
 
-function containersOf({ engine, facts, spec }: Cluster, command: Command) {
-    const plan: Omit<UsersPlan, "own"> = {
-        timeout: spec.membershipTimeout,
-        users: usersOf(spec).map(({ name, access, rights }) => ({ name, access, rights })),
-        databases: databasesOf(spec),
-    };
-    return jobContainers(engine, facts, command, engine.choices.users!.job(facts), plan);
-}
-
 /** The hashes of the jobs' input, for the cluster record; empty without the jobs. A rotation changes only the second one. */
 export function usersHashes(cluster: Cluster, running: Running | undefined) {
     if (!hasJob(cluster, running)) return { users: "", userPasswords: "" };
-    const users = planHash(containersOf(cluster, "users")[0]!.env);
+    const users = inputHash(usersContainers(cluster.engine, cluster.facts, "users"));
     return { users, userPasswords: planHash([users, cluster.spec.credentials]) };
 }
 
@@ -149,13 +139,13 @@ export class Users extends pulumi.ComponentResource {
     }
 
     private registerJob(cluster: Cluster, command: Command, env = {}): k8s.batch.v1.Job {
-        const { spec, connection, labels } = cluster;
+        const { engine, facts, spec, connection, labels } = cluster;
         const { running, record } = this.args;
         const field = FIELDS[command];
         return registerJob(cluster, {
             name: `${spec.name}-${command}`,
             component: command,
-            containers: containersOf(cluster, command),
+            containers: usersContainers(engine, facts, command),
             env: {
                 ...ofUpdate(field, usersHashes(cluster, running)[field]),
                 RECORD_UID: record,

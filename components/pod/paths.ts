@@ -7,6 +7,8 @@ export const PATHS = {
     configuration: "/quorum/configuration",
     /** The program, in containers of `agentImage`. */
     program: "/quorum/program",
+    /** The folder with the program's plan (plans.ts). */
+    plan: "/quorum/plan",
     /** The database's driver, where Node.js looks for the program's packages. */
     driver: "/quorum/node_modules",
     /** In memory. The program and the container of the database's image exchange requests there (runner.ts, agent/hooks.ts). */

@@ -1,7 +1,12 @@
-// What the Pulumi program tells the programs in pods. Both sides compile against these types. A plan is JSON in the environment variable
-// QUORUM_PLAN. Its part `own` has the engine's type.
+// What the Pulumi program tells the programs in pods. Both sides compile against these types. A plan is a mounted file of JSON,
+// because Linux starts no program with a variable of more than 128 KiB. Its part `own` has the engine's type.
 
 import type { AccessLevel, Right } from "../specification/rights";
+
+export const PLAN_FILE = "plan.json";
+
+/** The annotation of a pod from which the kubelet writes that file. So a plan is created, replaced and deleted together with its pod. */
+export const PLAN_ANNOTATION = "quorum.dev/program-plan";
 
 /** The variables QUORUM_CLUSTER, QUORUM_NAMESPACE and so on. Shell scripts read them, too. */
 export interface ClusterNames {

@@ -5,7 +5,7 @@ import { objectNames } from "../plan/names";
 import { Kubernetes, type Login, overHttps, ownServer, type Transport } from "./kubernetes";
 import { keepSecret, log, type Log } from "./log";
 import { PATHS, type Paths } from "./paths";
-import type { ClusterNames } from "./plans";
+import { type ClusterNames, PLAN_FILE } from "./plans";
 import { commandIn, runProcess } from "./process";
 import { RecordClient } from "./record";
 import { Runner } from "./runner";
@@ -54,6 +54,11 @@ export class Pod {
         this.home = home ? open(home) : this.local;
         this.remotes = new Map(Object.entries(remotes).map(([zone, each]) => [zone, open(each)]));
         this.records = new RecordClient(this.home, this.names.record);
+    }
+
+    /** The program's plan (plans.ts). */
+    public readPlan(): unknown {
+        return JSON.parse(readFileSync(`${this.paths.plan}/${PLAN_FILE}`, "utf8"));
     }
 
     /** The host name of a member. It is valid in every Kubernetes cluster of the database. */

@@ -1,7 +1,7 @@
 // An imitation of nodes, for a real API server: it reports members as ready and jobs as complete, and runs nothing. Tests with it show
 // what Pulumi and the program do, and nothing about a database.
 import { setTimeout } from "node:timers/promises";
-import type { MembershipPlan } from "../../components/pod/plans.js";
+import { type MembershipPlan, PLAN_ANNOTATION } from "../../components/pod/plans.js";
 import { annotationsOf } from "../../components/pod/record.js";
 import { type ControlPlane, startControlPlane } from "../../sandbox/cluster/bare-control-plane.js";
 import type { TreeObject } from "../../sandbox/pulumi/property-tree.js";
@@ -17,12 +17,8 @@ interface Item {
         readonly annotations?: Readonly<Record<string, string>>;
     };
     readonly spec?: {
-        readonly template: {
-            readonly spec: {
-                readonly containers: readonly {
-                    env: readonly { name: string; value?: string }[];
-                }[];
-            };
+        readonly template: Pick<Item, "metadata"> & {
+            readonly spec: { readonly containers: readonly object[] };
         };
         readonly resources: { readonly requests: TreeObject };
     };
@@ -267,8 +263,7 @@ export class ScriptedCluster {
             );
         }
         if (component !== "membership") return true;
-        const { env } = spec!.template.spec.containers[0]!;
-        const plan = env.find((each) => each.name === "QUORUM_PLAN")!.value!;
+        const plan = spec!.template.metadata.annotations![PLAN_ANNOTATION]!;
         const { members } = JSON.parse(plan) as MembershipPlan;
         const everywhere = [this, ...this.remotes].map((each) =>
             each.names("statefulsets", namespace),

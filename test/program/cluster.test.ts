@@ -381,7 +381,7 @@ describe("an update of a running cluster", () => {
 ~  update kubernetes:discovery.k8s.io/v1:EndpointSlice database-write
        update metadata.annotations["quorum.dev/pods"]
 +- replace kubernetes:batch/v1:Job database-membership-upgrade
-       update spec.template.spec.containers[0].env[7].value (replaces)
+       update spec.template.spec.containers[0].env[6].value (replaces)
        update spec.template.spec.initContainers[0].image (replaces)
 ${["b", "c", "a"]
     .map(

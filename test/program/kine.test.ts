@@ -303,7 +303,7 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
     expect(secret["endpoint"]).toBe(
         `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0&idle_in_transaction_session_timeout=8s`,
     );
-    const job = inputOf(result, "Job database-kine-database", `${CONTAINER}.env`);
+    const job = inputOf(result, "Job database-kine-database", "spec.template.metadata");
     expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
     const pod = inputOf(result, "Deployment database-kine", "spec.template.spec") as PropertyMap;
     expect(valueAt(pod, "containers[0].args")).toContain("--ca-file=/etc/kine/database/ca.crt");

@@ -66,6 +66,12 @@ test("a transform reaches every member, and the component gives access to each",
     expect(withoutSecrets(first.outputs["details"] as never)).toHaveLength(3);
 });
 
+test("a transform that drops the agent's plan changes no member", async () => {
+    const result = await run({ annotate: "true" }, { previous: first });
+    expect(errorsOf(result).join()).toContain("changes the annotation quorum.dev/program-plan");
+    expect(result.steps.filter(({ step }) => step === "update")).toEqual([]);
+});
+
 describe("messages name the keys that the caller uses", () => {
     test("arguments in a program, with the name of the cluster", async () => {
         const refused = await run({ size: "1Gi" }, { previous: first, preview: true });

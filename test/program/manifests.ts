@@ -27,7 +27,7 @@ const OTHER_MEMBERS =
 export const withoutHashes = (text: string): string =>
     text
         .replace(
-            /(-(?:scripts|configuration|agent|jobs|certificates|backup|driver)-)[\da-f]{10}\b/g,
+            /(-(?:scripts|configuration|agent|jobs|certificates|backup|driver|users)-)[\da-f]{10}\b/g,
             "$1HASH",
         )
         .replace(/("quorum\.dev\/pod":"|"pods=)\w+/g, "$1HASH");

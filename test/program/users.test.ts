@@ -35,6 +35,18 @@ test("a new user changes no member, and runs no other job", () => {
     ]);
 });
 
+test("both jobs mount the list of users, which is neither a variable nor an annotation", () => {
+    const { inputs } = result.resources.find(({ name }) => /^database-users-\w+$/.test(name))!;
+    expect(at(inputs, ["data", "plan.json"])).toContain('"name":"bi_team"');
+    for (const job of ["Job database-users", "Job database-user-passwords"]) {
+        expect(JSON.stringify(inputOf(result, job, "spec"))).not.toContain("bi_team");
+        expect(inputOf(result, job, "spec.template.spec.volumes")).toContainEqual({
+            name: "plan",
+            configMap: { name: at(inputs, ["metadata", "name"]) },
+        });
+    }
+});
+
 test("a user's Secret is delivered after the job, which waits for the members", () => {
     const [secret, job, member] = [
         DELIVERED,

@@ -5,11 +5,11 @@ import { objectNames } from "../../plan/names";
 import { allowsExporters } from "../../plan/users";
 import { METRICS_PORT } from "../../pod/metrics";
 import { PATHS } from "../../pod/paths";
-import { asVariable, METRICS, running } from "../../engines/containers";
+import { METRICS, running } from "../../engines/containers";
 import { type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER } from "../../engines/engine";
 import { clusterEnvironment } from "../../engines/shared";
 import type { Cluster } from "../../objects/cluster";
-import { containersOf, volumes } from "../../objects/pod";
+import { containersOf, planAnnotation, volumes } from "../../objects/pod";
 import { addOnOf, type Instances, registerInstances } from "../instances";
 import { TARGET_LABEL } from "./exporters";
 
@@ -35,10 +35,8 @@ export function registerKineExporter(
     const plan: ContainerPlan = {
         ...running(facts, "jobs", "kine-exporter"),
         name: "exporter",
-        env: {
-            ...clusterEnvironment(facts),
-            QUORUM_PLAN: asVariable({ database: KINE_DATABASE, user: KINE_USER }),
-        },
+        env: clusterEnvironment(facts),
+        plan: JSON.stringify({ database: KINE_DATABASE, user: KINE_USER }),
         ports: [METRICS],
         secrets: { [PATHS.kinePassword]: secret },
         resources: RESOURCES,
@@ -67,6 +65,7 @@ export function registerKineExporter(
                 { name: authority.name, configMap: { name: objectNames(spec).certificates } },
             ],
             ...instances,
+            annotations: { ...instances.annotations, ...planAnnotation([plan]) },
         },
     );
 }

@@ -31,13 +31,9 @@ const SHUTDOWN_SECONDS = 30;
  */
 const HANDLER_SECONDS = 10;
 
-/** The member that the environment describes. */
+/** The member that the plan describes. */
 export const openMember = <Own>(pod: Pod): Member<Own> =>
-    new Member(
-        pod,
-        JSON.parse(variable("QUORUM_PLAN")) as AgentPlan<Own>,
-        variable("QUORUM_POD_IP"),
-    );
+    new Member(pod, pod.readPlan() as AgentPlan<Own>, variable("QUORUM_POD_IP"));
 
 export function runAgent({ verbs, commands }: Agent): void {
     runCommand({

@@ -79,7 +79,7 @@ export function runJobs(jobs: Jobs): void {
         }),
         ...(kineRevisions && {
             "kine-exporter": (pod: Pod) => {
-                const account = JSON.parse(variable("QUORUM_PLAN")) as KineAccount;
+                const account = pod.readPlan() as KineAccount;
                 return exportRevisions(pod, () => kineRevisions(pod, account, kinePassword(pod)));
             },
         }),

@@ -4,16 +4,16 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { Refused } from "../log";
 import type { ClusterNames, Update } from "../plans";
-import { type Pod, variable } from "../pod";
+import type { Pod } from "../pod";
 import { Job } from "./job";
 
-/** The job that the environment describes. */
+/** The job that the plan describes. */
 export async function startJob<Plan extends { readonly timeout: number }>(
     pod: Pod,
 ): Promise<Job<Plan>> {
     const update = updateOf(process.env["QUORUM_UPDATE"]);
     await checkDomain(pod.cluster, await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
-    return new Job(pod, JSON.parse(variable("QUORUM_PLAN")) as Plan, update);
+    return new Job(pod, pod.readPlan() as Plan, update);
 }
 
 function updateOf(text = ""): Update | undefined {

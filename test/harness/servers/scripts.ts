@@ -14,7 +14,7 @@ import {
 import { clusterEnvironment } from "../../../components/engines/shared.js";
 import { objectNames } from "../../../components/plan/names.js";
 import { PATHS } from "../../../components/pod/paths.js";
-import type { KinePlan, UpgradeCheckPlan } from "../../../components/pod/plans.js";
+import { type KinePlan, PLAN_FILE, type UpgradeCheckPlan } from "../../../components/pod/plans.js";
 import { annotationsOf } from "../../../components/pod/record.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { node } from "../../../sandbox/images/node.js";
@@ -55,7 +55,12 @@ export class Scripts {
 
     /** Starts a container: in the image of Node.js if it has a program, and otherwise in the engine's, with the client pod's variables. */
     public async start(
-        { command, env, program }: Pick<ContainerPlan, "command" | "env" | "program">,
+        {
+            command,
+            env,
+            program,
+            plan,
+        }: Pick<ContainerPlan, "command" | "env" | "program" | "plan">,
         mounts: Mounts = {},
     ): Promise<Container> {
         const { bench, engine, address } = this.cluster;
@@ -67,6 +72,7 @@ export class Scripts {
                 ...this.mounts,
                 ...api.mounts,
                 ...(program && this.cluster.programMounts(program)),
+                ...(plan !== undefined && { [PATHS.plan]: bench.newFolder({ [PLAN_FILE]: plan }) }),
                 ...mounts,
             },
             env: {

@@ -5,7 +5,7 @@ import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect } from "vitest";
-import type { CertificatesPlan } from "../../../components/pod/plans.js";
+import { type CertificatesPlan, PLAN_ANNOTATION } from "../../../components/pod/plans.js";
 import type { Journey, Step } from "../../harness/pods/journey.js";
 import { apply, eventually } from "../../harness/pods/kubernetes.js";
 import { isAllowed, type Login, runAs } from "../../harness/pods/logins.js";
@@ -74,7 +74,7 @@ async function serialNumbers({ namespace, subject }: Journey, login: Login): Pro
 }
 
 interface Job {
-    spec: { template: { spec: { containers: { env: { name: string; value: string }[] }[] } } };
+    spec: { template: { metadata: { annotations: Record<string, string> } } };
 }
 
 /** Runs the weekly job now, and with a longer lifetime of certificates. The present one has less than a third of that left. */
@@ -82,9 +82,9 @@ async function renew({ name, namespace }: Journey): Promise<void> {
     const creation = ["create", "job", "renewal", `--from=cronjob/${name}-certificates`];
     const text = await namespace.kubectl(...creation, "--dry-run=client", "--output=json");
     const job = JSON.parse(text) as Job;
-    const { env } = job.spec.template.spec.containers[0]!;
-    const plan = env.find((each) => each.name === "QUORUM_PLAN")!;
-    plan.value = JSON.stringify({ ...(JSON.parse(plan.value) as CertificatesPlan), days: 2000 });
+    const { annotations } = job.spec.template.metadata;
+    const plan = JSON.parse(annotations[PLAN_ANNOTATION]!) as CertificatesPlan;
+    annotations[PLAN_ANNOTATION] = JSON.stringify({ ...plan, days: 2000 });
     await apply({ ...job, metadata: { name: "renewal", namespace: namespace.name } });
 }
 

@@ -147,6 +147,7 @@ Job database-certificates-job:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"node"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]},{"file":"client.root","subject":{"organization":"quorum","commonName":"root"},"usages":["client"]}],"ofMembers":{"areReloaded":false}}'
         labels:
           app.kubernetes.io/component: certificates
           sidecar.istio.io/inject: "false"
@@ -170,8 +171,6 @@ Job database-certificates-job:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"node"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]},{"file":"client.root","subject":{"organization":"quorum","commonName":"root"},"usages":["client"]}],"ofMembers":{"areReloaded":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -204,6 +203,9 @@ Job database-certificates-job:
               - mountPath: /quorum/program
                 name: program
                 readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
+                readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
@@ -232,6 +234,12 @@ Job database-certificates-job:
           - configMap:
               name: orders-certificates-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: api
             projected:
               sources:
@@ -266,6 +274,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-b-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"caches":{}}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -289,14 +298,12 @@ Job database-membership:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-b-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"caches":{}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=bb05612897779240
+                value: plan=7bd4c592d3a691b9
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -319,6 +326,9 @@ Job database-membership:
             volumeMounts:
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -411,6 +421,12 @@ Job database-membership:
           - configMap:
               name: orders-scripts-HASH
             name: scripts
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288
@@ -476,6 +492,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"series":"26.2"}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -499,8 +516,6 @@ Job database-membership-upgrade:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":300,"mayBeAway":[],"own":{"series":"26.2"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -526,6 +541,9 @@ Job database-membership-upgrade:
             volumeMounts:
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -618,6 +636,12 @@ Job database-membership-upgrade:
           - configMap:
               name: orders-scripts-HASH
             name: scripts
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288
@@ -940,6 +964,7 @@ StatefulSet database-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: cockroach
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"command":["env","--chdir=/quorum/data","/cockroach/cockroach","start","--certs-dir=/run/quorum/certificates","--store=/quorum/data/store","--listen-addr=0.0.0.0:26257","--advertise-addr=orders-a-0.orders.svc.cluster.local:26257","--http-addr=0.0.0.0:8080","--join=orders-a-0.orders.svc.cluster.local:26257,orders-b-0.orders.svc.cluster.local:26257,orders-c-0.orders.svc.cluster.local:26257","--locality=zone=a","--logtostderr=INFO","--cache=1024MiB","--max-sql-memory=1024MiB"],"store":"/quorum/data/store","deadSeconds":300}}'
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1075,8 +1100,6 @@ StatefulSet database-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"command":["env","--chdir=/quorum/data","/cockroach/cockroach","start","--certs-dir=/run/quorum/certificates","--store=/quorum/data/store","--listen-addr=0.0.0.0:26257","--advertise-addr=orders-a-0.orders.svc.cluster.local:26257","--http-addr=0.0.0.0:8080","--join=orders-a-0.orders.svc.cluster.local:26257,orders-b-0.orders.svc.cluster.local:26257,orders-c-0.orders.svc.cluster.local:26257","--locality=zone=a","--logtostderr=INFO","--cache=1024MiB","--max-sql-memory=1024MiB"],"store":"/quorum/data/store","deadSeconds":300}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1114,6 +1137,9 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1156,6 +1182,12 @@ StatefulSet database-a-0:
           - configMap:
               name: orders-agent-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288

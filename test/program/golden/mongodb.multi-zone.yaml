@@ -25,6 +25,7 @@ CronJob database-certificates:
             annotations:
               consul.hashicorp.com/connect-inject: "false"
               linkerd.io/inject: disabled
+              quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
             labels:
               app.kubernetes.io/component: certificates
               sidecar.istio.io/inject: "false"
@@ -48,8 +49,6 @@ CronJob database-certificates:
                     value: orders.svc.cluster.local
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: QUORUM_PLAN
-                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -82,6 +81,9 @@ CronJob database-certificates:
                   - mountPath: /quorum/program
                     name: program
                     readOnly: true
+                  - mountPath: /quorum/plan
+                    name: plan
+                    readOnly: true
                   - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                     name: api
                     readOnly: true
@@ -111,6 +113,12 @@ CronJob database-certificates:
                   name: orders-certificates-HASH
                   optional: true
                 name: program
+              - downwardAPI:
+                  items:
+                    - fieldRef:
+                        fieldPath: metadata.annotations['quorum.dev/program-plan']
+                      path: plan.json
+                name: plan
               - name: api
                 projected:
                   sources:
@@ -289,6 +297,7 @@ Job database-certificates-job:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
         labels:
           app.kubernetes.io/component: certificates
           sidecar.istio.io/inject: "false"
@@ -312,8 +321,6 @@ Job database-certificates-job:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -346,6 +353,9 @@ Job database-certificates-job:
               - mountPath: /quorum/program
                 name: program
                 readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
+                readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
@@ -374,6 +384,12 @@ Job database-certificates-job:
           - configMap:
               name: orders-certificates-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: api
             projected:
               sources:
@@ -408,6 +424,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"members":[{"name":"orders-a-0","zone":"a","votes":1},{"name":"orders-b-0","zone":"b","votes":1},{"name":"orders-c-0","zone":"c","votes":1}]}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -431,14 +448,12 @@ Job database-membership:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"members":[{"name":"orders-a-0","zone":"a","votes":1},{"name":"orders-b-0","zone":"b","votes":1},{"name":"orders-c-0","zone":"c","votes":1}]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=0b6fb8a85a635497
+                value: plan=b9020853fb919b56
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -464,6 +479,9 @@ Job database-membership:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -502,6 +520,12 @@ Job database-membership:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -569,6 +593,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"series":"8.0","sources":["8.0","7.0"]}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -592,8 +617,6 @@ Job database-membership-upgrade:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":300,"mayBeAway":[],"own":{"series":"8.0","sources":["8.0","7.0"]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -622,6 +645,9 @@ Job database-membership-upgrade:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -660,6 +686,12 @@ Job database-membership-upgrade:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -999,6 +1031,7 @@ StatefulSet database-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: mongodb
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{}}'
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1139,8 +1172,6 @@ StatefulSet database-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1181,6 +1212,9 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1226,6 +1260,12 @@ StatefulSet database-a-0:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288

@@ -25,6 +25,7 @@ CronJob database-certificates:
             annotations:
               consul.hashicorp.com/connect-inject: "false"
               linkerd.io/inject: disabled
+              quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
             labels:
               app.kubernetes.io/component: certificates
               sidecar.istio.io/inject: "false"
@@ -48,8 +49,6 @@ CronJob database-certificates:
                     value: orders.svc.cluster.local
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: QUORUM_PLAN
-                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -82,6 +81,9 @@ CronJob database-certificates:
                   - mountPath: /quorum/program
                     name: program
                     readOnly: true
+                  - mountPath: /quorum/plan
+                    name: plan
+                    readOnly: true
                   - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                     name: api
                     readOnly: true
@@ -111,6 +113,12 @@ CronJob database-certificates:
                   name: orders-certificates-HASH
                   optional: true
                 name: program
+              - downwardAPI:
+                  items:
+                    - fieldRef:
+                        fieldPath: metadata.annotations['quorum.dev/program-plan']
+                      path: plan.json
+                name: plan
               - name: api
                 projected:
                   sources:
@@ -299,6 +307,7 @@ Job database-certificates-job:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
         labels:
           app.kubernetes.io/component: certificates
           sidecar.istio.io/inject: "false"
@@ -322,8 +331,6 @@ Job database-certificates-job:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -356,6 +363,9 @@ Job database-certificates-job:
               - mountPath: /quorum/program
                 name: program
                 readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
+                readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
@@ -384,6 +394,12 @@ Job database-certificates-job:
           - configMap:
               name: orders-certificates-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: api
             projected:
               sources:
@@ -418,6 +434,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -441,14 +458,12 @@ Job database-membership:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=326a3d2d3c1b77ca
+                value: plan=ff99d597787ebcde
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -474,6 +489,9 @@ Job database-membership:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -512,6 +530,12 @@ Job database-membership:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -591,6 +615,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -614,8 +639,6 @@ Job database-membership-upgrade:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":300,"mayBeAway":[],"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"}}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -644,6 +667,9 @@ Job database-membership-upgrade:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -738,6 +764,12 @@ Job database-membership-upgrade:
           - configMap:
               name: orders-configuration-HASH
             name: configuration
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -1101,6 +1133,7 @@ StatefulSet database-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: mysql
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/var/lib/mysql","graceSeconds":300,"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"},"serverId":3935160227,"run":"/run/mysqld"}}'
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1221,8 +1254,6 @@ StatefulSet database-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/var/lib/mysql","graceSeconds":300,"own":{"isGroup":true,"settings":{"values":{},"optionFile":"my-01ba4719c80b6fe9.cnf"},"serverId":3935160227,"run":"/run/mysqld"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1263,6 +1294,9 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1315,6 +1349,12 @@ StatefulSet database-a-0:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288

@@ -25,6 +25,7 @@ CronJob database-certificates:
             annotations:
               consul.hashicorp.com/connect-inject: "false"
               linkerd.io/inject: disabled
+              quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
             labels:
               app.kubernetes.io/component: certificates
               sidecar.istio.io/inject: "false"
@@ -48,8 +49,6 @@ CronJob database-certificates:
                     value: orders.svc.cluster.local
                   - name: QUORUM_DATABASE
                     value: app
-                  - name: QUORUM_PLAN
-                    value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
                   - name: QUORUM_POD_IP
                     valueFrom:
                       fieldRef:
@@ -82,6 +81,9 @@ CronJob database-certificates:
                   - mountPath: /quorum/program
                     name: program
                     readOnly: true
+                  - mountPath: /quorum/plan
+                    name: plan
+                    readOnly: true
                   - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                     name: api
                     readOnly: true
@@ -111,6 +113,12 @@ CronJob database-certificates:
                   name: orders-certificates-HASH
                   optional: true
                 name: program
+              - downwardAPI:
+                  items:
+                    - fieldRef:
+                        fieldPath: metadata.annotations['quorum.dev/program-plan']
+                      path: plan.json
+                name: plan
               - name: api
                 projected:
                   sources:
@@ -313,6 +321,7 @@ Job database-certificates-job:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
         labels:
           app.kubernetes.io/component: certificates
           sidecar.istio.io/inject: "false"
@@ -336,8 +345,6 @@ Job database-certificates-job:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"EC","days":365,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -370,6 +377,9 @@ Job database-certificates-job:
               - mountPath: /quorum/program
                 name: program
                 readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
+                readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
@@ -398,6 +408,12 @@ Job database-certificates-job:
           - configMap:
               name: orders-certificates-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: api
             projected:
               sources:
@@ -432,6 +448,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"patroni":{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"quorum_durability":{"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1},"slots":{"quorum_archive":null},"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}},"hasOrigin":false}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -455,14 +472,12 @@ Job database-membership:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"patroni":{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"quorum_durability":{"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1},"slots":{"quorum_archive":null},"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}},"hasOrigin":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=bc91d0e49c25ed19
+                value: plan=1fbe3b1d1f475509
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -488,6 +503,9 @@ Job database-membership:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -526,6 +544,12 @@ Job database-membership:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -609,6 +633,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"major":18,"mayLack":[]}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -632,8 +657,6 @@ Job database-membership-upgrade:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":300,"mayBeAway":[],"own":{"major":18,"mayLack":[]}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -662,6 +685,9 @@ Job database-membership-upgrade:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -760,6 +786,12 @@ Job database-membership-upgrade:
           - configMap:
               name: orders-scripts-HASH
             name: scripts
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288
@@ -1195,6 +1227,7 @@ StatefulSet database-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: postgresql
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"home":"/run/quorum","sockets":"/run/postgresql"}}'
         labels:
           app.kubernetes.io/component: member
           cluster-name: orders
@@ -1347,8 +1380,6 @@ StatefulSet database-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"home":"/run/quorum","sockets":"/run/postgresql"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1389,6 +1420,9 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/node_modules
                 name: driver
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1438,6 +1472,12 @@ StatefulSet database-a-0:
           - configMap:
               name: orders-driver-HASH
             name: driver
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             projected:
               defaultMode: 288

@@ -145,6 +145,7 @@ Job database-certificates-job:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":false}}'
         labels:
           app.kubernetes.io/component: certificates
           sidecar.istio.io/inject: "false"
@@ -168,8 +169,6 @@ Job database-certificates-job:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":180,"secret":"orders-certificates","keySecret":"orders-ca","authority":"orders","keys":"RSA","days":3650,"certificates":[{"file":"node","subject":{"organization":"quorum","commonName":"orders"},"usages":["server","client"],"names":["*.orders.svc.cluster.local","orders","orders.orders","orders.orders.svc","localhost","127.0.0.1"]}],"ofMembers":{"areReloaded":false}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -202,6 +201,9 @@ Job database-certificates-job:
               - mountPath: /quorum/program
                 name: program
                 readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
+                readOnly: true
               - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
                 name: api
                 readOnly: true
@@ -230,6 +232,12 @@ Job database-certificates-job:
           - configMap:
               name: orders-certificates-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: api
             projected:
               sources:
@@ -264,6 +272,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-master-a-0","orders-master-b-0","orders-master-c-0","orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-master-a-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"placement":"quorum.region.a:1,quorum.region.b:1,quorum.region.c:1"}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -287,14 +296,12 @@ Job database-membership:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-master-a-0","orders-master-b-0","orders-master-c-0","orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-master-a-0","primary":"","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"placement":"quorum.region.a:1,quorum.region.b:1,quorum.region.c:1"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=46013ce6a96eb46c
+                value: plan=3485f8a9df783f85
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -317,6 +324,9 @@ Job database-membership:
             volumeMounts:
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -407,6 +417,12 @@ Job database-membership:
           - configMap:
               name: orders-scripts-HASH
             name: scripts
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288
@@ -464,6 +480,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"release":"2026.1.0.1"}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -487,8 +504,6 @@ Job database-membership-upgrade:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"timeout":300,"mayBeAway":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"release":"2026.1.0.1"}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -514,6 +529,9 @@ Job database-membership-upgrade:
             volumeMounts:
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -604,6 +622,12 @@ Job database-membership-upgrade:
           - configMap:
               name: orders-scripts-HASH
             name: scripts
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288
@@ -1061,6 +1085,9 @@ StatefulSet database-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: yugabytedb
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=2415919104","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--tserver_master_addrs=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--pgsql_proxy_bind_address=0.0.0.0:5433","--ysql_enable_auth=true","--ysql_hba_conf_csv=hostssl
+            all yugabyte all md5
+            clientcert=verify-ca","--start_cql_proxy=false","--start_redis_proxy=false","--yb_enable_read_committed_isolation=true","--ysql_sequence_cache_minval=1"],"hasZonePerCopy":true}}'
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-a-0
@@ -1202,10 +1229,6 @@ StatefulSet database-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=2415919104","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--tserver_master_addrs=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--pgsql_proxy_bind_address=0.0.0.0:5433","--ysql_enable_auth=true","--ysql_hba_conf_csv=hostssl
-                  all yugabyte all md5
-                  clientcert=verify-ca","--start_cql_proxy=false","--start_redis_proxy=false","--yb_enable_read_committed_isolation=true","--ysql_sequence_cache_minval=1"],"hasZonePerCopy":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1243,6 +1266,9 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1283,6 +1309,12 @@ StatefulSet database-a-0:
           - configMap:
               name: orders-agent-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288
@@ -1352,6 +1384,7 @@ StatefulSet database-master-a-0:
           consul.hashicorp.com/connect-inject: "false"
           kubectl.kubernetes.io/default-container: yugabytedb
           linkerd.io/inject: disabled
+          quorum.dev/program-plan: '{"member":"orders-master-a-0","role":"master","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=1825361100","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--master_addresses=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--replication_factor=3"],"hasZonePerCopy":true}}'
         labels:
           app.kubernetes.io/component: member
           quorum.dev/member: orders-master-a-0
@@ -1486,8 +1519,6 @@ StatefulSet database-master-a-0:
                 value: orders.svc.cluster.local
               - name: QUORUM_DATABASE
                 value: app
-              - name: QUORUM_PLAN
-                value: '{"member":"orders-master-a-0","role":"master","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"flags":["--fs_data_dirs=/quorum/data","--webserver_interface=0.0.0.0","--placement_cloud=quorum","--placement_region=region","--placement_zone=a","--memory_limit_hard_bytes=1825361100","--use_node_to_node_encryption=true","--use_client_to_server_encryption=true","--allow_insecure_connections=false","--use_node_hostname_for_local_tserver=true","--logtostderr=true","--callhome_enabled=false","--master_addresses=orders-master-a-0.orders.svc.cluster.local:7100,orders-master-b-0.orders.svc.cluster.local:7100,orders-master-c-0.orders.svc.cluster.local:7100","--replication_factor=3"],"hasZonePerCopy":true}}'
               - name: QUORUM_POD_IP
                 valueFrom:
                   fieldRef:
@@ -1525,6 +1556,9 @@ StatefulSet database-master-a-0:
                 readOnly: true
               - mountPath: /quorum/program
                 name: program
+                readOnly: true
+              - mountPath: /quorum/plan
+                name: plan
                 readOnly: true
               - mountPath: /quorum/credentials
                 name: credentials
@@ -1565,6 +1599,12 @@ StatefulSet database-master-a-0:
           - configMap:
               name: orders-agent-HASH
             name: program
+          - downwardAPI:
+              items:
+                - fieldRef:
+                    fieldPath: metadata.annotations['quorum.dev/program-plan']
+                  path: plan.json
+            name: plan
           - name: credentials
             secret:
               defaultMode: 288

@@ -212,11 +212,12 @@ test("a report has objects and logs, but no password and no value of a setting",
         metadata: metadata("orders-reached"),
         data: { "specification.json": JSON.stringify({ settings }) },
     };
-    const env = [{ name: "QUORUM_PLAN", value: "hunter2" }];
+    const env = [{ name: "QUORUM_TASK", value: "hunter2" }];
+    const withPlan = { annotations: { "quorum.dev/program-plan": "hunter2" } };
     api.scene.more.jobs = [
         {
             metadata: metadata("orders-membership-1"),
-            spec: { template: { spec: { containers: [{ env }] } } },
+            spec: { template: { metadata: withPlan, spec: { containers: [{ env }] } } },
         },
     ];
     const log = [
