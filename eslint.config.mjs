@@ -66,7 +66,7 @@ const commandLoadsNoDefinitions = {
             {
                 patterns: [
                     {
-                        regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/client$|specification/nearest$)",
+                        regex: "^@pulumi/|/automation/|/components/(?!plan/|pod/|running/(client|transport)$|specification/nearest$)",
                         message: "The command quorum loads neither Pulumi nor an engine.",
                     },
                     {

@@ -45,27 +45,27 @@ export async function deleteStuckPod(
     namespace: string,
     name: string,
 ): Promise<string | undefined> {
-    const { AppsV1Api, CoreV1Api } = await import("@kubernetes/client-node");
+    const { AppsV1Api, CoreV1Api, V1DeleteOptions } = await import("@kubernetes/client-node");
     const [pods, pod] = [config.makeApiClient(CoreV1Api), { namespace, name: podOf(name) }];
     // The pod is read first, so that it cannot be newer than the StatefulSet.
-    const { metadata: { labels, uid, deletionTimestamp } = {}, status } =
-        await pods.readNamespacedPod(pod);
+    const { metadata, status } = await pods.readNamespacedPod(pod);
     const isReady = status?.conditions?.some(
         ({ type, status }) => type === "Ready" && status === "True",
     );
-    if (isReady || deletionTimestamp) return undefined;
+    if (isReady || metadata?.deletionTimestamp) return undefined;
     const set = await config
         .makeApiClient(AppsV1Api)
         .readNamespacedStatefulSet({ namespace, name });
-    const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+    const strategy = set.spec?.updateStrategy;
     // A transform may have told Kubernetes to leave the pod alone.
-    const isWanted = type === "RollingUpdate" && !rollingUpdate?.partition;
+    const isWanted = strategy?.type === "RollingUpdate" && !strategy.rollingUpdate?.partition;
     const isOutdated =
         set.status?.observedGeneration === set.metadata?.generation &&
-        set.status?.updateRevision !== labels?.["controller-revision-hash"];
+        set.status?.updateRevision !== metadata?.labels?.["controller-revision-hash"];
     if (!isWanted || !isOutdated) return undefined;
     const fact = `Kubernetes has not replaced the outdated pod of ${name}, which is not ready`;
-    return pods.deleteNamespacedPod({ ...pod, body: { preconditions: { uid } } }).then(
+    const body = Object.assign(new V1DeleteOptions(), { preconditions: { uid: metadata?.uid } });
+    return pods.deleteNamespacedPod({ ...pod, body }).then(
         () => `${fact}. So this update has deleted it.`,
         (error: unknown) => {
             if ((error as { code?: number }).code !== 403) throw error;
