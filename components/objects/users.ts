@@ -5,7 +5,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { objectNames } from "../plan/names";
-import { mainDatabase, receiversOf, userSecret, usersOf } from "../plan/users";
+import { databasesOf, mainDatabase, receiversOf, userSecret, usersOf } from "../plan/users";
 import { ENDING } from "../pod/jobs/passwords";
 import { recordAccess } from "../engines/shared";
 import { usersContainers } from "../engines/users";
@@ -21,6 +21,9 @@ import { ofUpdate, registerJob } from "./job";
 import { registerPassword } from "./password";
 
 const COMPONENT = "users";
+
+/** The time that a job gets for each user and each database. 300 of both have taken 6 minutes on a busy machine. */
+const SECONDS_EACH = 3;
 
 /** The keys that need the job. */
 const KEYS = ["users", "databases", "logicalDecoding"] as const;
@@ -151,7 +154,9 @@ export class Users extends pulumi.ComponentResource {
                 RECORD_UID: record,
                 ...env,
             },
-            seconds: spec.membershipTimeout,
+            seconds:
+                spec.membershipTimeout +
+                SECONDS_EACH * (usersOf(spec).length + databasesOf(spec).length),
             // The program repeats its steps by itself, and prints why it gives up.
             retries: 0,
             account: this.account,

@@ -1,9 +1,16 @@
 // Acceptance of a specification: the general rules, then the engine's own. All problems are reported at once.
 
 import { at, keysOf, putBack, sorted, without } from "../specification/input";
+import { sizeProblems, storedProblems } from "../specification/limits";
 import { whyWithout } from "../specification/misplaced";
 import { OTHER_TOOLS } from "../specification/other-tools";
-import { plainProblems, type Problem, SpecError, toProblems } from "../specification/problems";
+import {
+    MAX_PROBLEMS,
+    plainProblems,
+    type Problem,
+    SpecError,
+    toProblems,
+} from "../specification/problems";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries } from "../specification/series";
 import {
@@ -67,8 +74,9 @@ export function acceptSpec(
     wording = inConfiguration(),
 ): AcceptedSpec {
     const unplain = plainProblems(input);
-    if (unplain.length > 0) {
-        throw new SpecError([...unplain, ...beside], wording);
+    const unreadable = unplain.length > 0 ? unplain : sizeProblems(input);
+    if (unreadable.length > 0) {
+        throw new SpecError([...unreadable, ...beside], wording);
     }
     const { spec, problems } = parseSpec(input);
     const readable = spec ?? parseSpec(withoutProblems(input, problems)).spec;
@@ -90,17 +98,24 @@ export function acceptSpec(
         found.push(...ofEngine.filter((problem) => !isKnown(problem) && mayBeSaid(problem)));
     }
     if (found.length > 0 || !spec || !engine || !plan) {
-        const said = found.filter((problem) => !isNeedless(problem, input));
+        const said = firstOf(found.values().filter((problem) => !isNeedless(problem, input)));
         throw new SpecError(aboutDefaultName(said, wording), wording);
     }
+    const complete = completeSpec(spec, engine);
+    const unstorable = storedProblems(input, complete);
+    if (unstorable.length > 0) throw new SpecError(unstorable, wording);
     return {
-        spec: completeSpec(spec, engine),
+        spec: complete,
         input: input as ClusterSpecInput,
         engine,
         plan,
         wording,
     };
 }
+
+/** As many problems as a message lists, and one more. The others are not even described, which would take long. */
+const firstOf = (problems: IteratorObject<Problem>): Problem[] =>
+    problems.take(MAX_PROBLEMS + 1).toArray();
 
 /**
  * Whether the message about a missing key can be dropped, because all keys beside it are those of other tools. For example, if
@@ -133,11 +148,12 @@ function aboutDefaultName(problems: readonly Problem[], { nameOf }: Wording): re
 /** Checks everything that does not depend on the engine, and fills in the defaults. */
 function parseSpec(input: unknown): { spec?: ClusterSpec; problems: Problem[] } {
     const result = specSchema.safeParse(sorted(input));
-    const problems = result.success
-        ? []
-        : result.error.issues.flatMap((issue) => toProblems(specSchema, issue, input, OTHER_TOOLS));
+    const issues = (result.error?.issues ?? []).values();
+    const problems = firstOf(
+        issues.flatMap((issue) => toProblems(specSchema, issue, input, OTHER_TOOLS)),
+    );
     // Rules over several keys check everything that could be read, so that one message has all problems.
-    problems.push(...crossChecks(input));
+    problems.push(...firstOf(crossChecks(input).values()));
     return !result.success || problems.length > 0
         ? { problems }
         : { spec: withDerived(result.data), problems };
@@ -236,9 +252,7 @@ function engineProblems(parsed: ClusterSpec, engine: Engine, plan: Plan): Proble
         ...PLATFORMS[spec.platform].planProblems(spec, plan),
     ];
     // One problem for each key is enough.
-    return found.filter(
-        ({ path }, position) => !found.slice(0, position).some((earlier) => earlier.path === path),
-    );
+    return [...Map.groupBy(found, ({ path }) => path).values()].map(([first]) => first!);
 }
 
 /** Refuses versions that have no image. Without this rule, the only sign would be a pod that does not start. */

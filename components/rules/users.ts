@@ -41,24 +41,30 @@ function nameProblems(path: string, name: string, engine: Engine): Problem[] {
         : [{ path: `${path}.${name}`, value: name, reason: `${reason}: choose another name` }];
 }
 
-function unknownDatabase(path: string, name: string, spec: CompleteSpec): Problem[] {
-    const known = databaseNames(spec);
-    const reason = `is no database of this cluster, which has ${list(known)}: add it to quorum:databases`;
-    return known.includes(name) ? [] : [{ path, value: name, reason }];
+/** The most databases that a message names. */
+const MAX_NAMED = 10;
+
+function unknownDatabase(path: string, name: string, known: ReadonlySet<string>): Problem[] {
+    if (known.has(name)) return [];
+    const named = list(known.values().take(MAX_NAMED).toArray());
+    const more = known.size > MAX_NAMED ? ` and ${known.size - MAX_NAMED} more` : "";
+    const reason = `is no database of this cluster, which has ${named}${more}: add it to quorum:databases`;
+    return [{ path, value: name, reason }];
 }
 
 /** The problems of these keys. An engine without them has refused them already. */
 export function usersProblems(spec: CompleteSpec, engine: Engine): Problem[] {
+    const databases = new Set(databaseNames(spec));
     return [
         ...(engine.choices.databases ? databasesProblems(spec, engine) : []),
         ...Object.entries((engine.choices.users && spec.users) ?? {}).flatMap(([name, user]) =>
-            userProblems({ name, ...user }, spec, engine),
+            userProblems({ name, ...user }, spec, engine, databases),
         ),
         ...Object.entries(spec.logicalDecoding?.slots ?? {}).flatMap(([name, { database }]) => [
             ...(name.startsWith(OWN_PREFIX)
                 ? nameProblems("logicalDecoding.slots", name, engine)
                 : []),
-            ...unknownDatabase(`logicalDecoding.slots.${name}.database`, database, spec),
+            ...unknownDatabase(`logicalDecoding.slots.${name}.database`, database, databases),
         ]),
         ...(["databases", "users", "logicalDecoding"] as const)
             .filter((key) => spec.origin?.server && spec[key])
@@ -85,7 +91,12 @@ const databasesProblems = (spec: CompleteSpec, engine: Engine): Problem[] =>
             : []),
     ]);
 
-function userProblems(user: User, spec: CompleteSpec, engine: Engine): Problem[] {
+function userProblems(
+    user: User,
+    spec: CompleteSpec,
+    engine: Engine,
+    databases: ReadonlySet<string>,
+): Problem[] {
     const { name, access, rights, namespaces } = user;
     const path = `users.${name}`;
     const problems = nameProblems("users", name, engine);
@@ -99,7 +110,7 @@ function userProblems(user: User, spec: CompleteSpec, engine: Engine): Problem[]
         refuse(".access", undefined, `the user could do nothing. For example: ${example}`);
     }
     for (const database of Object.keys(access)) {
-        problems.push(...unknownDatabase(`${path}.access.${database}`, database, spec));
+        problems.push(...unknownDatabase(`${path}.access.${database}`, database, databases));
     }
     const known = engine.choices.users!.rights;
     if (rights.some((right) => !known.includes(right))) {

@@ -11,6 +11,15 @@ export function at(input: unknown, path: readonly PropertyKey[]): unknown {
     );
 }
 
+/** An unchecked input and every value in it, each with the keys that lead to it. */
+export function partsOf(
+    value: unknown,
+    keys: readonly string[] = [],
+): { keys: readonly string[]; value: unknown }[] {
+    const entries = typeof value === "object" ? Object.entries(value ?? {}) : [];
+    return [{ keys, value }, ...entries.flatMap(([key, part]) => partsOf(part, [...keys, key]))];
+}
+
 /**
  * A copy with the keys of every object in alphabetical order, as in a stack's configuration and state. So a program that writes its keys
  * in another order changes nothing, and restarts no member.

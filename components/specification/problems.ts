@@ -27,22 +27,33 @@ export class SpecError extends Refusal {
     }
 }
 
+/** The most problems that a message lists. */
+export const MAX_PROBLEMS = 50;
+
 /** The message of a refusal, with one line for each problem: key, value and reason. */
 export function describeProblems(
     problems: readonly Problem[],
     { source, say } = inConfiguration(),
 ): string {
-    const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    const lines = problems.map(({ path, value, reason }) =>
-        value === undefined
-            ? say(`  quorum:${path} is missing: ${reason}`)
-            : `${say(`  ${path === "" ? "the whole specification" : `quorum:${path}`}`)} = ${show(value, path)}: ${say(reason)}`,
-    );
+    const { length } = problems;
+    const count =
+        length === 1
+            ? "1 problem"
+            : `${length > MAX_PROBLEMS ? `more than ${MAX_PROBLEMS}` : length} problems`;
+    const lines = problems.slice(0, MAX_PROBLEMS).map(({ path, value, reason }) => {
+        const key = say(path === "" ? "the whole specification" : `quorum:${cut(path)}`);
+        const found = value === undefined ? "is missing" : `= ${show(value, path)}`;
+        return `  ${key} ${found}: ${cut(say(reason), MAX_REASON)}`;
+    });
     return [`${source} has ${count}; nothing was changed.`, ...lines].join("\n");
 }
 
-/** Longest value in a message. A longer one is cut off. */
+/** Longest key or value in a message, and longest reason. A reason can repeat a part of the input. */
 const MAX_SHOWN = 300;
+const MAX_REASON = 2000;
+
+const cut = (text: string, most = MAX_SHOWN): string =>
+    text.length > most ? `${text.slice(0, most)}...` : text;
 
 /** Formats any value as it was written. */
 function show(value: unknown, path: string): string {
@@ -71,10 +82,7 @@ function show(value: unknown, path: string): string {
     } catch {
         // The value contains itself, or one of its parts has a `toJSON` that fails.
     }
-    if (text === undefined) {
-        return "an object";
-    }
-    return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}...` : text;
+    return cut(text ?? "an object");
 }
 
 /**
@@ -88,7 +96,7 @@ export function toProblems(
     words: OtherWords = { called: {}, without: {} },
 ): Problem[] {
     if (issue.code === "unrecognized_keys") {
-        return issue.keys.map((key) => {
+        return issue.keys.slice(0, MAX_PROBLEMS + 1).map((key) => {
             const path = [...issue.path, key];
             const value = at(input, path);
             return { path: path.join("."), value, reason: unknownKey(schema, path, value, words) };
@@ -161,6 +169,9 @@ const WORDS: Readonly<Record<string, string>> = {
     boolean: "true or false",
 };
 
+/** No key of a specification is half as deep. */
+const MAX_DEPTH = 12;
+
 /** Finds values that are not plain data. A specification with such values cannot be checked any further. */
 export function plainProblems(
     value: unknown,
@@ -176,6 +187,9 @@ export function plainProblems(
     }
     if (above.includes(value)) {
         return refuse("contains itself");
+    }
+    if (path.length > MAX_DEPTH) {
+        return refuse("is nested deeper than any key of a specification");
     }
     const kind: unknown = Object.getPrototypeOf(value);
     if (!Array.isArray(value) && kind !== Object.prototype && kind !== null) {

@@ -49,7 +49,12 @@ const wordsIn = (note = ""): string[] | undefined =>
 const withoutAny = (words: readonly string[], beginning: string): string[] =>
     words.filter((word) => !word.startsWith(beginning));
 
-const listOf = (names: readonly string[]): string => names.join(", ") || "none";
+/** The most names in one line of the log. */
+const MAX_NAMED = 20;
+
+const listOf = (names: readonly string[]): string =>
+    (names.slice(0, MAX_NAMED).join(", ") || "none") +
+    (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
 
 export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void> {
     const { users, databases } = job.plan;
@@ -257,6 +262,8 @@ class Accounts {
                 throw error;
             }
         });
+        // Thousands of users take longer than the job waits for a primary.
+        job.movesOn();
         if (ended) return ended.result;
         throw new Refused(
             `${what}: ${cause}. No data was deleted; run pulumi up again when that is fixed.`,

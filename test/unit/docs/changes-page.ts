@@ -1,4 +1,5 @@
 // The text of docs/configuration.md and docs/changes.md, made from the schema and the change rules.
+import { LIMITS } from "../../../components/specification/limits.js";
 import { OVERRIDES } from "../../../components/specification/allowances.js";
 import { describeKeys } from "../../../scripts/describe-keys.js";
 
@@ -104,6 +105,14 @@ Only \`engine\` is required. If the configuration is refused, one message lists 
 of *announced* changes.
 
 Programs that use the [library](library.md) pass the same keys as arguments, and editors show these texts there.
+
+## Size
+
+A larger specification is refused before anything is changed.
+
+- A list or a map has at most ${LIMITS.entries} entries, and \`settings\` at most ${LIMITS.settings}.
+- A key with all that is below it, such as \`pod\`, has at most ${LIMITS.keyKib} KiB as JSON. That does not apply to \`users\` and \`databases\`.
+- The stored specification has at most ${LIMITS.storedKib} KiB. That is enough for [2,000 tenants](users.md#many-tenants).
 
 ## Which Kubernetes
 

@@ -160,6 +160,22 @@ test("a later job ends nothing that runs under the name of a removed user, until
     }
 });
 
+test("a job for many users waits for a new primary also after its first time limit, and names only some", async () => {
+    const scene = new Scene({ members: [A, B] });
+    const users = Array.from({ length: 50 }, (_, at) => ({
+        name: `u${at}`,
+        access: {},
+        rights: [],
+    }));
+    const job = scene.job<UsersPlan>({ timeout: 300, own: {}, users, databases: [] });
+    const verbs: UsersVerbs = {
+        ...new Server().verbs,
+        grant: () => scene.clock.sleep(10),
+        isWritable: () => Promise.resolve(job.age < 400 || job.age > 420),
+    };
+    expect((await scene.ending(giveRights(job, verbs))).output).toContain("u19 and 30 more.");
+});
+
 test("more access ends no session", async () => {
     const server = new Server();
     await run(server, { bi: ["app"] });
