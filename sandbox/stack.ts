@@ -18,7 +18,7 @@ import { SANDBOX_STORE } from "./cluster/object-store.js";
 import { CLOUD_ZONES, FIRST, kubeconfigOf } from "./cluster/plan.js";
 import { run } from "./command.js";
 import { SandboxError } from "./failure.js";
-import { addonFor, ADDONS, HELPER_IMAGES, imageFor } from "./images/index.js";
+import { addonFor, ADDONS, HELPER_IMAGES, imageFor, isSimulator } from "./images/index.js";
 import { cloudDirectory, programDirectory, stateDirectory } from "./places.js";
 import { identify } from "./process-identity.js";
 import { preparePulumi, type PreparedPulumi } from "./pulumi/home.js";
@@ -175,6 +175,8 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
     } else if (result["quorum:image"] === undefined && typeof engine === "string") {
         const image = imageFor(engine);
         if (image !== undefined) result["quorum:image"] = image;
+        // A simulator can imitate an older version than the engine's default.
+        if (image && isSimulator(image)) result["quorum:version"] ??= image.split(":").at(-1);
     }
     if (wishes.addon !== undefined) result["quorum:addons"] = [wishes.addon];
     if (wishes.platform === "gke" && result["quorum:platform"] !== "gke") {

@@ -78,7 +78,7 @@ const READINESS_PERIOD_SECONDS = 5;
  * 8.0 is the release series with the longest support (until October 2029). Support of a minor series ends when the next series comes
  * out, so no minor series can be a pinned default.
  */
-const DEFAULT_VERSION = "8.0.26"; // renovate: mongo
+const DEFAULT_VERSION = "8.0.40"; // renovate: mongo
 
 /**
  * Release series, each with the older feature compatibility versions whose data its servers accept

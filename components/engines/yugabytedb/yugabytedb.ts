@@ -83,7 +83,7 @@ const READINESS_SECONDS = 30;
 /** How long a console may be silent before its process is restarted. The masters count a tserver as dead after the same time. */
 const LIVENESS_SECONDS = 60;
 
-const DEFAULT_VERSION = "2026.1.0.1-b1"; // renovate: yugabytedb/yugabyte
+const DEFAULT_VERSION = "2026.1.3.3-b3"; // renovate: yugabytedb/yugabyte
 /** The oldest supported series: the first with PostgreSQL 15. Older data needs a special procedure (YSQL major upgrade). */
 const FIRST_SERIES = "2025.1";
 

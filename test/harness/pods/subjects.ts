@@ -120,7 +120,7 @@ export const yugabytedb: Subject = {
     engine: "yugabytedb",
     container: "yugabytedb",
     image: "localhost/yugabytedb-simulator:2026.1.0.1-b1",
-    config: { resources: { cpu: "50m", memory: "1Gi" } },
+    config: { version: "2026.1.0.1-b1", resources: { cpu: "50m", memory: "1Gi" } },
     client: yugabytedbClient("yuga"),
     failsOver: true,
     scale: { out: 5, again: 5 },

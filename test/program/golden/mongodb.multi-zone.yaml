@@ -187,7 +187,7 @@ CronJob database-client:
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
-                image: mongo:8.0.26
+                image: mongo:8.0.40
                 imagePullPolicy: IfNotPresent
                 name: client
                 resources:
@@ -1008,7 +1008,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: HASH
-      quorum.dev/version: 8.0.26
+      quorum.dev/version: 8.0.40
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1082,7 +1082,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: mongo:8.0.26
+            image: mongo:8.0.40
             imagePullPolicy: IfNotPresent
             lifecycle:
               preStop:

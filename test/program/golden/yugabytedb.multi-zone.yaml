@@ -53,7 +53,7 @@ CronJob database-client:
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
-                image: yugabytedb/yugabyte:2026.1.0.1-b1
+                image: yugabytedb/yugabyte:2026.1.3.3-b3
                 imagePullPolicy: IfNotPresent
                 name: client
                 resources:
@@ -363,7 +363,7 @@ Job database-membership:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: yugabytedb/yugabyte:2026.1.3.3-b3
             imagePullPolicy: IfNotPresent
             name: yugabytedb
             resources:
@@ -480,7 +480,7 @@ Job database-membership-upgrade:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
-          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"release":"2026.1.0.1"}}'
+          quorum.dev/program-plan: '{"timeout":300,"mayBeAway":[],"own":{"masters":["orders-master-a-0","orders-master-b-0","orders-master-c-0"],"release":"2026.1.3.3"}}'
         labels:
           app.kubernetes.io/component: upgrade-check
           sidecar.istio.io/inject: "false"
@@ -568,7 +568,7 @@ Job database-membership-upgrade:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: yugabytedb/yugabyte:2026.1.3.3-b3
             imagePullPolicy: IfNotPresent
             name: yugabytedb
             resources:
@@ -1062,7 +1062,7 @@ StatefulSet database-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: HASH
-      quorum.dev/version: 2026.1.0.1-b1
+      quorum.dev/version: 2026.1.3.3-b3
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-a-0
@@ -1138,7 +1138,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: yugabytedb/yugabyte:2026.1.3.3-b3
             imagePullPolicy: IfNotPresent
             lifecycle:
               preStop:
@@ -1361,7 +1361,7 @@ StatefulSet database-master-a-0:
     annotations:
       pulumi.com/patchForce: "true"
       quorum.dev/pod: HASH
-      quorum.dev/version: 2026.1.0.1-b1
+      quorum.dev/version: 2026.1.3.3-b3
     labels:
       app.kubernetes.io/component: member
       quorum.dev/member: orders-master-a-0
@@ -1435,7 +1435,7 @@ StatefulSet database-master-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: yugabytedb/yugabyte:2026.1.0.1-b1
+            image: yugabytedb/yugabyte:2026.1.3.3-b3
             imagePullPolicy: IfNotPresent
             lifecycle:
               preStop:

@@ -429,10 +429,10 @@ describe("an image", () => {
         ["postgresql", "localhost/postgresql:18", undefined],
         ["postgresql", "ghcr.io/zalando/spilo-18:4.1-p2", "17"],
         ["postgresql", "registry.example/postgres:18.1", "18.1"],
-        ["mongodb", "localhost/mongodb-simulator:8.0.26-r1", undefined],
+        ["mongodb", "localhost/mongodb-simulator:8.0.40-r1", undefined],
         ["cockroachdb", "mirror/cockroach:v26.2.2", undefined],
         ["kaiwudb", "localhost/kaiwudb-simulator:3.2.2", undefined],
-        ["yugabytedb", "localhost/yugabytedb-simulator:2026.1.0.1-b1-r1", undefined],
+        ["yugabytedb", "localhost/yugabytedb-simulator:2026.1.3.3-b3-r1", undefined],
     ])("of %s may be %s with version %s", (engine, image, version) =>
         expect(refusals({ ...good, engine, image, ...(version && { version }) })).toEqual([]),
     );

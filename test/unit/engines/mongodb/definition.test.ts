@@ -116,7 +116,7 @@ describe("versions", () => {
             {
                 path: "version",
                 value: "6.0.1",
-                reason: "must be MongoDB 7.0, 8.0, 8.2, 8.3, for example 8.0.26",
+                reason: "must be MongoDB 7.0, 8.0, 8.2, 8.3, for example 8.0.40",
             },
         ]);
     });
