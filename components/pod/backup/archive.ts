@@ -1,6 +1,9 @@
 // One archive in the store: reads and writes its objects, and checks each one that it reads. catalogue.ts has the layout.
 
+import { Writable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
 import {
     type Base,
     dataOf,
@@ -12,10 +15,11 @@ import {
     type Place,
     stemOf,
 } from "./catalogue";
-import { Damaged, Digest, sealed, unsealed, WRONG_CHECKSUM } from "./checksums";
+import { Damaged, Digest, WRONG_CHECKSUM } from "./checksums";
 import type { Cut, Position } from "./database";
 import { messageOf } from "../log";
 import type { Files } from "./files";
+import { recordIn, textOfRecord } from "./formats";
 import type { Content, Store } from "./store";
 import {
     type BaseIndex,
@@ -97,6 +101,11 @@ export class Archive {
             bases.push({ ...manifest, id });
         }
         return bases;
+    }
+
+    /** Called before the first write. @throws NewerFormat */
+    public async refuseNewer(): Promise<void> {
+        await Promise.all([WRITER, INDEX.bases].map((path) => this.readRecord(path, [])));
     }
 
     /** `undefined` if it is missing or damaged. */
@@ -243,23 +252,25 @@ export class Archive {
 
     /** Passes an object to `use`, from its local `file` if there is one. The checksum decides whether a failure of `use` is damage. */
     private async readChecked<T>(
-        object: { path: string; sha256: string; name?: string; file?: string },
+        object: Pick<Piece, "path" | "sha256" | "isOfFormat1"> & { name?: string; file?: string },
         use: (content: Content) => Promise<T>,
         key = this.store.checksumKey(),
     ): Promise<T> {
         const { path, sha256, name, file } = object;
+        const hasOnlyGzip = object.isOfFormat1 && (await key) === undefined;
+        const check = hasOnlyGzip ? (content: Content) => checkGzip(path, content) : discard;
         const pass = async <Result>(each: (content: Content) => Promise<Result>) => {
             const digest = new Digest(await key, name);
             const result = await (file !== undefined && this.files.exists(file)
                 ? each(digest.of(this.files.read(file)))
                 : this.store.read(path, (content) => each(digest.of(content))));
-            if (digest.sha256() !== sha256) throw new Damaged(path, WRONG_CHECKSUM);
+            if (!hasOnlyGzip && digest.sha256() !== sha256) throw new Damaged(path, WRONG_CHECKSUM);
             return result;
         };
         try {
             return await pass(use);
         } catch (error) {
-            if (!(error instanceof Damaged) && use !== discard) await pass(discard);
+            if (!(error instanceof Damaged) && use !== discard) await pass(check);
             throw error;
         }
     }
@@ -267,7 +278,7 @@ export class Archive {
     private async readRecord<T>(path: string, damage: Damage[]): Promise<T | undefined> {
         try {
             const content = await this.store.read(path, text);
-            return unsealed(path, content, await this.store.checksumKey()) as T;
+            return recordIn(this.store.url, path, content, await this.store.checksumKey()) as T;
         } catch (error) {
             if (!(error instanceof Damaged)) throw error;
             damage.push(error);
@@ -276,7 +287,7 @@ export class Archive {
     }
 
     private async putRecord(path: string, record: object): Promise<void> {
-        const content = Buffer.from(sealed(path, record, await this.store.checksumKey()));
+        const content = Buffer.from(textOfRecord(path, record, await this.store.checksumKey()));
         return this.store.putStream(path, content, content.length);
     }
 
@@ -291,6 +302,15 @@ export class Archive {
 async function discard(content: Content): Promise<void> {
     const chunks = content[Symbol.asyncIterator]();
     while (!(await chunks.next()).done);
+}
+
+/** @throws Damaged */
+async function checkGzip(path: string, content: Content): Promise<void> {
+    const nowhere = new Writable({ write: (_, __, done) => done() });
+    await pipeline(content, createGunzip(), nowhere).catch((error: unknown) => {
+        const { code } = error as NodeJS.ErrnoException;
+        throw code?.startsWith("Z_") ? new Damaged(path, WRONG_CHECKSUM) : error;
+    });
 }
 
 /** A piece that is larger than a batch is alone in its own. */

@@ -94,7 +94,7 @@ export async function addToArchive(
     const { pod, now } = context;
     const archive = ownArchive(context);
     const clock = await reserveId(context)
-        .then((id) => store(archive, id))
+        .then((id) => archive.refuseNewer().then(() => store(archive, id)))
         .catch(async (error: unknown) => {
             await writeStatus(context, "base", {
                 failure: { since: now(), reason: messageOf(error) },

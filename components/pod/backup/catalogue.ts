@@ -7,7 +7,7 @@
 //   index/bases.json, index/log.json          the base backups, and the last piece. Without them, a deleted end would leave no trace
 //   index/writer.json, index/next.json        the receiver that may write, and its newest upload (writer.ts). A restore reads neither
 //
-// An engine without a log has dumps in place of base backups (dumps/main.ts).
+// An engine without a log has dumps in place of base backups (dumps/main.ts). formats.ts has the earlier layout.
 //
 // A chain is a part of the log without a gap: each piece begins where a piece with the previous number ends. Only the indexes change
 // their content. After a lost answer of the store, two pieces may have one number. That does no harm, because replaying a part of the log
@@ -37,11 +37,15 @@ export interface Piece extends Place {
     /** The size and the checksum with which it was written. */
     readonly bytes: number;
     readonly sha256: string;
+    /** Then `bytes` is its size in the listing, and `sha256` is empty. */
+    readonly isOfFormat1?: true;
 }
 
 export interface Manifest extends DataKind {
+    /** No index names it, and it has no `namespace`, `position`, `fileBytes` or `modified`. */
+    readonly isOfFormat1?: true;
     /** The namespace of the cluster. Staging and production often have one name. */
-    readonly namespace: string;
+    readonly namespace?: string;
     /** No commit in the base is later than this time. */
     readonly time: Time;
     /** The base has every write that was acknowledged until this time. */
@@ -54,7 +58,7 @@ export interface Manifest extends DataKind {
     /** The part of those bytes that the database has stored by itself. */
     readonly fileBytes?: number;
     /** The store's time of `data.tar.gz`. While that stays the same, the audit does not read it. */
-    readonly modified: Time;
+    readonly modified?: Time;
     /** The bytes of the unpacked data. */
     readonly size: number;
     /** The first piece that continues the base. Left out if the log was not being archived. */
@@ -83,14 +87,19 @@ export const piecePath = (piece: Omit<Piece, "path">): string =>
 export const inOrder = (a: Place, b: Place): number =>
     a.chain - b.chain || a.number - b.number || a.until - b.until;
 
+const PIECE = /^log\/(\d+)\/(\d+)-(\d+)-(?:([1-9]\d*)-(\w+)|[0-9a-f]{8})\.gz$/;
+
 /** The pieces among these objects, sorted. */
-export function piecesIn(objects: readonly Pick<Piece, "path">[]): Piece[] {
+export function piecesIn(objects: readonly { path: string; bytes?: number }[]): Piece[] {
     return objects
-        .flatMap(({ path }) => {
-            const found = /^log\/(\d+)\/(\d+)-(\d+)-([1-9]\d*)-(\w+)\.gz$/.exec(path);
+        .flatMap(({ path, bytes: listed = 0 }): Piece[] => {
+            const found = PIECE.exec(path);
             if (!found) return [];
             const [chain = 0, number = 0, until = 0, bytes = 0] = found.slice(1, 5).map(Number);
-            return [{ path, chain, number, until, bytes, sha256: found[5]! }];
+            const [place, sha256] = [{ path, chain, number, until }, found[5]];
+            return sha256 === undefined
+                ? [{ ...place, bytes: listed, sha256: "", isOfFormat1: true }]
+                : [{ ...place, bytes, sha256 }];
         })
         .sort(inOrder);
 }

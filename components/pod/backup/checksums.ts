@@ -55,7 +55,7 @@ export function sealed(path: string, content: object, key?: Buffer): string {
 }
 
 /** Reads what {@link sealed} has written. @throws Damaged */
-export function unsealed(path: string, text: string, key?: Buffer): unknown {
+export function unsealed(path: string, text: string, key?: Buffer): object {
     if (text === "") throw new Damaged(path, "is missing or empty");
     try {
         const content = { ...(JSON.parse(text) as object), checksum: undefined };

@@ -54,7 +54,7 @@ export interface Replay {
     readonly folder: string;
     /** The names of the parts in it, in their order. */
     readonly files: readonly string[];
-    /** Where the copy ends, and where the log ends. */
+    /** Where the copy ends, or an earlier position for a copy of format 1; and where the log ends. */
     readonly from: Position;
     readonly position: Position;
     /** No later commit is replayed. Default: all are. */

@@ -9,6 +9,7 @@ import { Cluster } from "./cluster";
 import type { Database } from "./database";
 import type { Opened } from "./opened";
 import { readTextIfAny, writeShared } from "../shared-files";
+import { NewerFormat } from "../formats";
 import { Refused } from "../log";
 import { archiveAt, type DatabaseContext, ownCluster, type TaskContext } from "./context";
 import { restore, restoredIn, roomFor } from "./restore";
@@ -121,7 +122,8 @@ export function refuseOtherKind(
             : [`its application's database is ${found.database}: set quorum:database to that`]),
         ...Object.entries(database.storedSettings).flatMap(([name, standard]) => {
             const [theirs, ours] = [found, own].map((kind) => kind.settings[name] ?? standard);
-            return meaningOf(theirs!) === meaningOf(ours!)
+            const isKnown = found.recordedSettings?.includes(name) ?? true;
+            return !isKnown || meaningOf(theirs!) === meaningOf(ours!)
                 ? []
                 : `it needs quorum:settings.${name} ${theirs! || '""'}`;
         }),
@@ -223,11 +225,12 @@ export async function findArchive(
 }
 
 function describeArchive(survey: Survey | Refused): string {
+    if (survey instanceof NewerFormat) return "written by a newer Quorum";
     if (survey instanceof Refused) return "with another key";
     const [ranges, base] = [rangesOf(survey), survey.bases.at(-1)];
     if (!base) return "damaged";
     const window = formatRange({ from: ranges[0]!.from, to: ranges.at(-1)!.to });
-    return `of namespace ${base.namespace}, ${window}`;
+    return base.namespace === undefined ? window : `of namespace ${base.namespace}, ${window}`;
 }
 
 async function fromCluster(context: DatabaseContext, reference: Reference): Promise<Opened> {

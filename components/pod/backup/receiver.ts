@@ -133,11 +133,15 @@ export class Receiver {
             void this.keepAuditing();
         }
         this.refuseOlderRelease();
+        const listed = this.survey!.pieces.at(-1)?.chain ?? 0;
+        // Receivers of earlier releases do not check who the writer is. Their chain would hide this one.
+        if (this.head && listed > this.head.piece.chain)
+            throw new Gap("a receiver of an earlier release has begun the log again");
         const mark = await database.mark(cluster, cluster.writeHost);
         if (!mark.isPrimary) throw new Error("the database has no primary");
         if (!this.head) {
             const previous = Math.max(this.ends.at(-1)?.chain ?? 0, this.announced?.chain ?? 0);
-            const chain = Math.max(mark.time, previous + 1);
+            const chain = Math.max(mark.time, previous + 1, listed + 1);
             await this.store({ chain, number: 0, until: mark.time }, mark.position);
             this.log(`the log in ${this.archive.store.url} begins here`);
         } else if (this.isStoreAway) {
@@ -211,6 +215,11 @@ export class Receiver {
         const goesOn = end && position !== undefined && end.chain >= (announced?.chain ?? 0);
         this.head = goesOn ? { piece: end, position } : undefined;
         this.ends = end ? [...recorded.filter(({ chain }) => chain < end.chain), end] : [];
+        // An archive of format 1 has no index. Beside a piece of a later format, that would be damage.
+        if (goesOn && !survey.evidence.logIndex) {
+            const { chain, number, until, path } = end;
+            await this.archive.putLogIndex({ ends: [{ chain, number, until, path }], position });
+        }
         this.survey = survey;
         // A base backup finds the end of the log in the index, so an empty piece renews that now.
         this.isStoreAway = true;

@@ -2,9 +2,10 @@
 
 import type { Archive } from "./archive";
 import { Auditor } from "./audit";
-import { bytesOf, formatBytes, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
+import { bytesOf, formatBytes, type Piece, rangesOf, timeAt, type Way, wayTo } from "./catalogue";
 import { Damaged } from "./checksums";
 import type { Replay } from "./database";
+import { refuseFork } from "./formats";
 import type { Opened } from "./opened";
 import { messageOf, Refused } from "../log";
 import {
@@ -74,23 +75,28 @@ async function fetchLog(
     const folder = context.files.emptied(`${context.folder}/log`);
     const files = new Set<string>();
     const starts = new Map<number, string[]>();
+    // A base backup of format 1 does not know its position. It has at least all that came before its first piece.
+    let start = way.base.position;
     let position: string | undefined;
+    let furthest: Piece | undefined;
     for await (const { piece, read } of archive.fetchPieces(way.pieces)) {
         const { from, to, parts } = await read(folder);
+        start ??= from;
         // Every position includes MySQL's empty one. So a piece must also not begin before the previous one.
-        const goesBack = starts.get(piece.number - 1)?.every((start) => !includes(from, start));
+        const goesBack = starts.get(piece.number - 1)?.every((earlier) => !includes(from, earlier));
         starts
             .set(piece.number, [...(starts.get(piece.number) ?? []), from])
             .delete(piece.number - 2);
-        if (goesBack === true || !includes(position ?? way.base.position!, from)) {
+        if (goesBack === true || !includes(position ?? start, from)) {
             const before =
                 position === undefined ? `base backup ${way.base.id}` : "the piece before it";
             throw new Damaged(piece.path, `does not continue ${before}`);
         }
-        if (position === undefined || includes(to, position)) position = to;
+        if (position === undefined || includes(to, position)) [position, furthest] = [to, piece];
+        else if (!includes(position, to)) refuseFork([furthest!, piece], way.pieces);
         for (const { name } of parts) files.add(name);
     }
-    return { folder, files: [...files], from: way.base.position!, position: position! };
+    return { folder, files: [...files], from: start!, position: position! };
 }
 
 /** The answers of the user's query that count as a failure. */

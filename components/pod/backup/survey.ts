@@ -15,6 +15,7 @@ import {
     type Way,
 } from "./catalogue";
 import type { Database, Position } from "./database";
+import { withOverlap } from "./formats";
 import type { Time } from "./time";
 
 /** An object in a listing of the store. */
@@ -70,13 +71,18 @@ export interface Survey extends Catalogue {
 }
 
 export function surveyOf(evidence: Evidence): Survey {
-    const { manifests, baseIndex, logIndex } = evidence;
+    const { baseIndex, logIndex } = evidence;
     const objects = evidence.objects.filter(({ isForeign }) => !isForeign);
     const listed = piecesIn(objects);
+    const manifests = evidence.manifests.map((base) => withOverlap(base, listed));
+    const unindexed = manifests.filter(({ isOfFormat1 }) => isOfFormat1);
     const sizes = new Map(objects.map(({ path, bytes }) => [path, bytes]));
     const needsIndex: Record<string, boolean> = {
-        [INDEX.bases]: objects.some(({ path }) => path.endsWith("/manifest.json")),
-        [INDEX.log]: manifests.some(({ log }) => log) || listed.some(({ number }) => number > 0),
+        [INDEX.bases]:
+            objects.filter(({ path }) => path.endsWith("/manifest.json")).length > unindexed.length,
+        [INDEX.log]:
+            manifests.some(({ log, isOfFormat1 }) => log && !isOfFormat1) ||
+            listed.some(({ number, isOfFormat1 }) => number > 0 && !isOfFormat1),
     };
     const found = [
         ...evidence.damage.filter(({ path }) => needsIndex[path] ?? sizes.has(path)),
@@ -118,13 +124,14 @@ const wrongSize = (sizes: Sizes, path: string, bytes: number): Damage[] =>
         : [{ path, reason: `has ${sizes.get(path)!} bytes in place of ${bytes}` }];
 
 function damageOfBase({ id, bytes, fileBytes }: Base, objects: readonly Stored[], sizes: Sizes) {
-    const data = wrongSize(sizes, dataOf(id), bytes - (fileBytes ?? 0));
-    if (fileBytes === undefined) return data;
     const folder = filesOf(id);
     const sum = objects
         .filter(({ path }) => path.startsWith(`${folder}/`))
         .reduce((all, object) => all + object.bytes, 0);
-    return [...data, ...wrongSize(new Map([[folder, sum]]), folder, fileBytes)];
+    return [
+        ...wrongSize(sizes, dataOf(id), bytes - (fileBytes ?? sum)),
+        ...wrongSize(new Map([[folder, sum]]), folder, fileBytes ?? sum),
+    ];
 }
 
 /** The missing pieces between the oldest base backup of each chain and that chain's end. */

@@ -25,6 +25,8 @@ export interface DataKind {
     readonly database: string;
     /** The part of quorum:settings that the stored data depends on. */
     readonly settings: Readonly<Record<string, string>>;
+    /** The names of the settings whose values are known. Default: all are. */
+    readonly recordedSettings?: readonly string[];
 }
 
 export interface BackupTask {

@@ -7,6 +7,7 @@
 // So the new receiver lists every piece that counts. At most one more piece of the previous receiver can arrive, and that was announced.
 
 import { randomUUID } from "node:crypto";
+import { NewerFormat } from "../formats";
 import type { Announcement, Archive } from "./archive";
 import type { Piece } from "./catalogue";
 
@@ -20,6 +21,7 @@ export class Writer {
 
     /** Replaces the previous writer, and resolves to its last announcement. */
     public async takeOver(): Promise<Announcement | undefined> {
+        await this.archive.refuseNewer();
         await this.archive.putWriter(this.id);
         return this.archive.announcement();
     }
@@ -34,7 +36,9 @@ export class Writer {
 
     /** @throws Replaced */
     public async check(): Promise<void> {
-        const id = await this.archive.writer();
+        const id = await this.archive.writer().catch((error: unknown) => {
+            throw error instanceof NewerFormat ? new Replaced(error.message) : error;
+        });
         // Something else has deleted or damaged the object.
         if (id === undefined) return this.archive.putWriter(this.id);
         if (id !== this.id) throw new Replaced("another receiver has taken the archive over");

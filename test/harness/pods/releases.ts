@@ -10,14 +10,11 @@ export interface Release {
     readonly commit: string;
     /** The keys that only this release has, and needs in the sandbox. */
     readonly config: Config;
-    /** Why the present code cannot restore its archives. */
-    readonly unreadArchive?: string;
 }
 
 export const FORMAT_1: Release = {
     commit: "9ab8aee",
     config: { toolsImage: imageFor("postgresql") },
-    unreadArchive: "the present code cannot read an archive of format 1",
 };
 
 export const FORMAT_2: Release = { commit: "3e68b2e0", config: {} };

@@ -3,7 +3,7 @@
 import { expect } from "vitest";
 import { REPORT_SECONDS } from "../../../components/pod/report.js";
 import { SANDBOX_STORE } from "../../../sandbox/index.js";
-import { allIn } from "../../harness/pods/command.js";
+import { allIn, status } from "../../harness/pods/command.js";
 import { journey, type Step } from "../../harness/pods/journey.js";
 import { eventually, isReady } from "../../harness/pods/kubernetes.js";
 import { checkOut, type Release } from "../../harness/pods/releases.js";
@@ -56,15 +56,16 @@ export function updateFrom(release: Release, engine: Subject, first: readonly St
             expect(databaseOf(cluster).objects()).toContainEqual(
                 expect.stringMatching(/manifest\.json$/),
             );
+            expect(await status(cluster.namespace)).toContain("made by an older Quorum");
             early = await momentOf(cluster);
         },
     };
     const restored: Step = {
         title: "the present code restores a time that the release has archived",
-        unless: () => release.unreadArchive,
         run: async (cluster) => {
             const moment = early ?? (await momentOf(cluster));
             await databaseOf(cluster).archived();
+            expect(await status(cluster.namespace)).not.toMatch(/older Quorum|^(Damage|Last gap)/m);
             await withCopy(cluster, restoreOf(cluster, moment), moment, (_, output) => {
                 expect(output).toContain("every write that the log has until");
                 return Promise.resolve();

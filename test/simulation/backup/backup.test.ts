@@ -57,6 +57,24 @@ simulation.holds(
     scenario("damagedBase", 30),
 );
 
+simulation.holds(
+    "an archive of format 1 goes on without a gap, however often its update is killed",
+    {
+        ...scenario("killedUpdate", 40),
+        reaches: { kills: 1 },
+    },
+);
+
+simulation.holds(
+    "so it does if a receiver and a job of format 1 still run after the update",
+    scenario("overlappingUpdate", 150),
+);
+
+simulation.holds("it is restored exactly if log is lost while both still run", {
+    ...scenario("lossyUpdate", 300),
+    reaches: { gaps: 0.3 },
+});
+
 const RECEIVER = "pod/backup/receiver.ts";
 
 const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof model }[] = [
@@ -121,7 +139,7 @@ const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof
     {
         defect: "a receiver does not notice another one",
         change: ["pod/backup/writer.ts", "id !== this.id", "false"],
-        found: /not restored|lacks the acknowledged write|hides a gap|does not catch up/,
+        found: /not restored|lacks the acknowledged write|has the lost write|hides a gap|does not catch up/,
         by: "twoReceivers",
     },
     {
@@ -143,7 +161,7 @@ const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof
     {
         defect: "two base backups get one id",
         change: ["pod/backup/base.ts", "own < free &&", "false &&"],
-        found: /2 base backups in place of 3|not restored/,
+        found: /2 base backups in place of 3|not restored|archive is damaged/,
         by: "twoBases",
     },
     {
@@ -151,6 +169,30 @@ const DEFECTS: { defect: string; change: Defect; found: RegExp; by: keyof typeof
         change: ["pod/backup/expiry.ts", " && !isIndexStale", ""],
         found: /damage does not end/,
         by: "twoBases",
+    },
+    {
+        defect: "an archive of format 1 gets a new piece before its index",
+        change: [RECEIVER, "goesOn && !survey.evidence.logIndex", "false"],
+        found: /the end is not restored/,
+        by: "killedUpdate",
+    },
+    {
+        defect: "a base backup of format 1 ignores the newer receiver's pieces before it",
+        change: ["pod/backup/formats.ts", "numbers.has(first - 1)", "false"],
+        found: /not restored|lacks the acknowledged write/,
+        by: "overlappingUpdate",
+    },
+    {
+        defect: "the receiver stays in a chain that an earlier release has hidden",
+        change: [RECEIVER, "listed > this.head.piece.chain", "false"],
+        found: /does not catch up|not restored|lacks the acknowledged write/,
+        by: "lossyUpdate",
+    },
+    {
+        defect: "a restore mixes the histories of two receivers of different formats",
+        change: ["pod/backup/formats.ts", "lost.length === 1", "false"],
+        found: /not restored|lacks the acknowledged write|has the lost write/,
+        by: "lossyUpdate",
     },
     {
         defect: "no checksum is compared",

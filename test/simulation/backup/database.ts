@@ -27,6 +27,8 @@ interface Write {
 }
 
 export class Members {
+    /** Whether the members drop their log as soon as a receiver has released it. Real ones keep some of it. */
+    public dropsAtOnce = true;
     /** Whether the writer makes pauses in which the archive gets only empty pieces. */
     public hasPauses = true;
     private readonly all: Write[] = [];
@@ -163,7 +165,8 @@ export class Members {
             const end = (from = writes.at(-1) ?? from);
             const release = () =>
                 process.request("the release of the log", 0.1, () => {
-                    if (term === this.term) this.kept = Math.max(this.kept, end.index);
+                    if (term === this.term && this.dropsAtOnce)
+                        this.kept = Math.max(this.kept, end.index);
                 });
             const parts = writes.map(({ id }) => ({ name: `${id}`, at: 0, content: [] }));
             return { parts, to: `${end.id}`, release };

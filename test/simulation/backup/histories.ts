@@ -77,8 +77,11 @@ class Course {
     public readonly world: World;
     public readonly restores: Restores;
 
-    public constructor(private readonly history: History) {
-        this.world = new World(history);
+    public constructor(
+        private readonly history: History,
+        isOfFormat1 = false,
+    ) {
+        this.world = new World(history, isOfFormat1);
         this.restores = new Restores(this.world);
         this.world.onStatus = () => history.random.chance(0.08) && this.restores.sample();
     }
@@ -160,13 +163,67 @@ export const lostAnswers = (history: History) =>
     randomFaults(history, { ...MUTE_STORE, ...LOSSY_FAILOVER }, true);
 
 /** An archive with one base backup, of a database that is written to all the time. */
-async function steady(history: History): Promise<Course> {
-    const course = new Course(history);
+async function steady(history: History, isOfFormat1 = false): Promise<Course> {
+    const course = new Course(history, isOfFormat1);
     course.world.members.hasPauses = false;
     await course.catchUp(120);
     await lasting(course.world, 0, 60);
     return course;
 }
+
+/** An archive of format 1 gets a new receiver. `during` runs from then on, and in the end all of format 1 has expired. */
+async function update(history: History, mayHaveGap: boolean, during: (world: World) => unknown) {
+    const course = await steady(history, true);
+    const { world, restores } = course;
+    restores.areInstantsExact = false;
+    await restores.all();
+    const { objects } = world.releaseBucket!;
+    await during(world);
+    await course.catchUp(300);
+    await course.end(mayHaveGap);
+    for (const pause of [0, KEPT / SECOND]) {
+        await history.clock.sleep(pause);
+        await world.run("base", takeBase);
+    }
+    const data = [...objects.keys()].filter((path) => path.endsWith("/data.tar.gz"));
+    if (data.some((path) => world.bucket.objects.has(path))) history.fail("format 1 stays");
+}
+
+/** The status of each moment counts, because a restore may come before the next receiver. */
+export const killedUpdate = (history: History) =>
+    update(history, false, async (world) => {
+        const restores = new Restores(world);
+        world.releaseBucket = undefined;
+        world.receiver.kill("by the update");
+        world.mortality = 0.1;
+        for (let left = 12; left > 0; left--) {
+            await history.clock.sleep(5);
+            await restores.all();
+        }
+        world.mortality = 0;
+    });
+
+/** The release's receiver runs on, and its job takes a base backup meanwhile. */
+const overlap = (history: History, fault?: Fault) =>
+    update(history, fault !== undefined, async (world) => {
+        const { random } = history;
+        world.members.dropsAtOnce = false;
+        world.members.hasPauses = true;
+        const base = world.run("old base", (context) =>
+            lasting(world, 0, 90).then(() => takeBase(context)),
+        );
+        world.releaseBucket = undefined;
+        await Promise.all([
+            base,
+            world.replaceReceiver(random.oneOf([0, 90])!),
+            lasting(world, 0, 60).then(() => fault?.(world)),
+        ]);
+    });
+
+export const overlappingUpdate = (history: History) => overlap(history);
+
+export const lossyUpdate = (history: History) =>
+    overlap(history, history.random.oneOf(Object.values({ ...LOSSY_FAILOVER, ...PURGE })));
 
 const hasAlarm = (world: World, alarm: RegExp) => world.alarms.some((each) => alarm.test(each));
 

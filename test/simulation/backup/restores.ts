@@ -9,6 +9,8 @@ import { KEPT, ORIGIN, type World } from "./world.js";
 export class Restores {
     /** Whether objects were harmed, and the status need not know that yet. A restore may be refused then, and still must not be wrong. */
     public mayBeRefused = false;
+    /** A base backup of format 1 that no log continues has only what its replica had. */
+    public areInstantsExact = true;
     /** Ranges that the status has shown. Expiry must keep their newer times. */
     private readonly shown: Range[] = [];
 
@@ -30,6 +32,7 @@ export class Restores {
     public async all(): Promise<void> {
         const { ranges } = this.world.status.receiver!;
         for (const { from, to } of ranges) {
+            if (from === to && !this.areInstantsExact) continue;
             for (const time of new Set([from, to, this.world.history.random.between(from, to)]))
                 await this.check({ from, to }, time);
         }

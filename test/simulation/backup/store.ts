@@ -3,6 +3,7 @@ import type { Files } from "../../../components/pod/backup/files.js";
 import type { Header } from "../../../components/pod/backup/pieces.js";
 import type { Content, Store } from "../../../components/pod/backup/store.js";
 import { type Time, timeOn } from "../../../components/pod/backup/time.js";
+import { inFormat1 } from "../../unit/pod/backup/format-1.js";
 import type { History } from "../driver/history.js";
 import type { Process } from "./process.js";
 
@@ -63,7 +64,18 @@ export class Bucket {
     /** `failing`: some requests fail, before or after their effect. `mute`: many uploads of pieces succeed, and get no answer. */
     public state: "well" | "away" | "slow" | "failing" | "mute" = "well";
 
-    public constructor(private readonly history: History) {}
+    /** `copy` gets each change, in format 1. So the processes of this bucket act as those of that release, which see no later format. */
+    public constructor(
+        private readonly history: History,
+        private readonly copy?: Bucket,
+    ) {}
+
+    private change(path: string, content?: Buffer): void {
+        if (content) this.objects.set(path, { content, modified: timeOn(this.history.clock) });
+        else this.objects.delete(path);
+        const older = inFormat1(path, content);
+        if (older) this.copy?.change(...older);
+    }
 
     /** The bucket as one process reaches it. */
     public storeFor(process: Process, disk: Disk, url: string): Store {
@@ -72,7 +84,7 @@ export class Bucket {
         const put = (path: string, content: Buffer) =>
             send(`the upload of ${path}`, () => {
                 if (/^log\/\d+\/0*1-/.test(path)) this.chains.add(path.split("/")[1]!);
-                objects.set(path, { content, modified: timeOn(this.history.clock) });
+                this.change(path, content);
             });
         const unused = () => Promise.reject(new TypeError("the model lacks this request"));
         return {
@@ -99,7 +111,7 @@ export class Bucket {
                 // A request may fail between two objects.
                 const half = paths.length >> 1;
                 for (const some of [paths.slice(half), paths.slice(0, half)])
-                    await send("a deletion", () => some.map((path) => objects.delete(path)));
+                    await send("a deletion", () => some.forEach((path) => this.change(path)));
                 this.history.count("expired objects", paths.length);
             },
         };

@@ -50,12 +50,19 @@ export class World {
     public isApiAway = false;
     /** Runs after the receiver has written its status. */
     public onStatus: () => unknown = () => undefined;
+    /** While this is set, new processes are those of a release with format 1. */
+    public releaseBucket: Bucket | undefined;
+    private readonly buckets = new Map<Process, Bucket | undefined>();
     private oldReceiver: Process | undefined;
     private readonly api = new TestApi();
 
-    public constructor(public readonly history: History) {
+    public constructor(
+        public readonly history: History,
+        isOfFormat1 = false,
+    ) {
         this.members = new Members(history);
         this.bucket = new Bucket(history);
+        if (isOfFormat1) this.releaseBucket = new Bucket(history, this.bucket);
         const specification = JSON.stringify({ layout: "multi-zone", names: {} });
         this.api.setRecord({ members: MEMBERS });
         this.api.put("configmaps", "orders-reached", {
@@ -107,13 +114,14 @@ export class World {
             process.request(`${request.method} ${request.name}`, 0.05, () =>
                 this.answer(process, request),
             );
+        const bucket = this.buckets.get(process) ?? this.bucket;
         const tools = () => Promise.reject(new TypeError("the model has no tools"));
         return {
             pod: new Pod({ cluster: CLUSTER, paths: PATHS, clock, log, local, tools }),
             task: TASK,
             recordId: "uid",
             now: () => timeOn(clock),
-            storeAt: (store, folder) => this.bucket.storeFor(process, files, urlOf(store, folder)),
+            storeAt: (store, folder) => bucket.storeFor(process, files, urlOf(store, folder)),
             files,
             folder: "/work",
             runner: { isLost: false } as unknown as Runner,
@@ -122,7 +130,9 @@ export class World {
     }
 
     private start(name: string): Process {
-        return new Process(this.history, name, () => this.mortality);
+        const process = new Process(this.history, name, () => this.mortality);
+        this.buckets.set(process, this.releaseBucket);
+        return process;
     }
 
     private answer(process: Process, request: Request) {

@@ -5,6 +5,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { Archive } from "../../../../components/pod/backup/archive.js";
+import { sealed } from "../../../../components/pod/backup/checksums.js";
 import type { Replay } from "../../../../components/pod/backup/database.js";
 import type { Dump, Dumper } from "../../../../components/pod/backup/dumps/dumper.js";
 import { checkOrigin, loadOrigin } from "../../../../components/pod/backup/dumps/origin.js";
@@ -12,15 +13,18 @@ import { type Files, LOCAL_FILES } from "../../../../components/pod/backup/files
 import { fromArchive } from "../../../../components/pod/backup/origin.js";
 import type { Store } from "../../../../components/pod/backup/store.js";
 import { originStatus } from "../../../../components/pod/backup/task.js";
-import { DAY } from "../../../../components/pod/backup/time.js";
+import { DAY, formatTime } from "../../../../components/pod/backup/time.js";
+import { Writer } from "../../../../components/pod/backup/writer.js";
 import { failureLine } from "../../../../components/pod/process.js";
 import { Scene } from "../scene.js";
 import { contextOf } from "./context.js";
+import { inFormat1 } from "./format-1.js";
 
 const KIND = { engine: "postgresql", version: "18.1", database: "app", settings: {} };
 const ORIGIN = { from: "archive", store: { bucket: "backups" }, archive: "shop" } as const;
 const FOLDER = "shop/uid/";
 
+const idOf = (time: number) => formatTime(time).replaceAll(":", "");
 const rowsIn = (data: string) => readFileSync(`${data}/rows`, "utf8");
 
 class Bucket {
@@ -39,6 +43,19 @@ class Bucket {
     };
 
     public constructor(private readonly key?: Buffer) {}
+
+    public get archive(): Archive {
+        return new Archive(this.storeAt(FOLDER.slice(0, -1)), this.files);
+    }
+
+    public toFormat1(): this {
+        const older = [...this.objects].flatMap(([path, content]) => {
+            const [name, bytes] = inFormat1(path.slice(FOLDER.length), content) ?? [];
+            return bytes ? [[FOLDER + name!, bytes] as const] : [];
+        });
+        this.objects = new Map(older);
+        return this;
+    }
 
     private storeAt(folder: string): Store {
         const below = (start: string) =>
@@ -66,7 +83,7 @@ class Bucket {
 
     /** Stores the rows `a` to `d`, one in each second. There are base backups after `a` and after `b`, or else dumps. */
     public async fill(hasLog: boolean): Promise<this> {
-        const archive = new Archive(this.storeAt(FOLDER.slice(0, -1)), this.files);
+        const { archive } = this;
         const data = this.scene.folder("original");
         for (const [number, to] of ["a", "ab", "abc", "abcd"].entries()) {
             const time = (number + 1) * 1_000_000;
@@ -81,9 +98,9 @@ class Bucket {
             }
             if (number > 1) continue;
             writeFileSync(`${data}/rows`, to);
-            await archive.putManifest(to, {
+            await archive.putManifest(idOf(time), {
                 ...{ ...KIND, namespace: "sales", time, since: time },
-                ...(await archive.putData(to, data)),
+                ...(await archive.putData(idOf(time), data)),
                 ...(hasLog && { position: to, log: { chain: 1, first: number + 1 } }),
             });
         }
@@ -91,7 +108,7 @@ class Bucket {
     }
 
     /** Resolves to the restored rows, or to the job's last line. */
-    public async restore(hasLog: boolean): Promise<string> {
+    public async restore(hasLog: boolean, time?: string): Promise<string> {
         const scene = new Scene();
         scene.api.put("configmaps", originStatus(scene.pod.cluster).name);
         let rows = "";
@@ -111,7 +128,7 @@ class Bucket {
         });
         const dumper = { load: ({ folder }: Dump) => open(folder) } as unknown as Dumper;
         const work = hasLog
-            ? fromArchive(context, { ...ORIGIN, trustOwners: false })
+            ? fromArchive(context, { ...ORIGIN, time, trustOwners: false })
             : checkOrigin(context).then(() => loadOrigin(context, dumper));
         return work.then(() => rows, failureLine);
     }
@@ -127,13 +144,13 @@ const HARMS: Record<string, (content: Buffer, sibling: Buffer) => Buffer | undef
 };
 
 /** The part of a path by which a refusal names the object. */
-const nameOf = (path: string) => path.slice(FOLDER.length).replace(/-.*/, "");
-const kindOf = (path: string) => nameOf(path).replace(/\/\w+/, "");
+const nameOf = (path: string) => path.slice(FOLDER.length).replace(/(?<=^log.*?)-.*/, "");
+const kindOf = (path: string) => nameOf(path).replace(/\/[\w-]+/, "");
 
 describe.each([
     // The older base backup and the log reach the same end. The newer one needs the last two pieces.
     { subject: "a log", hasLog: true, all: "abcd", objects: 10, needed: /^index|^log.*[23]$/ },
-    { subject: "dumps", hasLog: false, all: "ab", objects: 5, needed: /^index|^base\/ab\// },
+    { subject: "dumps", hasLog: false, all: "ab", objects: 5, needed: /^index|^base\/.*2Z\// },
 ])("an archive with $subject", ({ hasLog, all, objects, needed }) => {
     describe.each(["no key", "a key"])("with %s for its checksums", (key) => {
         test.each(Object.entries(HARMS))("each object in turn is %s", async (_, harm) => {
@@ -155,6 +172,53 @@ describe.each([
             }
         });
     });
+});
+
+describe("an archive of format 1", () => {
+    test.each([
+        { subject: "a log", hasLog: true, all: "abcd", last: /^log.*3$/ },
+        { subject: "dumps", hasLog: false, all: "ab", last: /2Z\/data/ },
+    ])("with $subject is restored, and refused if its end is harmed", async (each) => {
+        const bucket = (await new Bucket().fill(each.hasLog)).toFormat1();
+        expect(await bucket.restore(each.hasLog)).toBe(each.all);
+        const [path, content] = [...bucket.objects].find(([name]) => each.last.test(nameOf(name)))!;
+        for (const harm of ["emptied", "changed by one byte"]) {
+            bucket.objects.set(path, HARMS[harm]!(content, content)!);
+            expect(await bucket.restore(each.hasLog), harm).toMatch(
+                new RegExp(`^REFUSED: .*${nameOf(path)}.* quorum:origin\\.time`),
+            );
+        }
+    });
+
+    test.each(["base", "log"])("lends no object in %s/ to an encrypted one", async (folder) => {
+        const bucket = await new Bucket(Buffer.from("key")).fill(true);
+        const older = (await new Bucket().fill(true)).toFormat1();
+        const isPlanted = ([path]: [string, Buffer]) => path.startsWith(FOLDER + folder);
+        const own = [...bucket.objects].filter((object) => !isPlanted(object));
+        bucket.objects = new Map([...own, ...[...older.objects].filter(isPlanted)]);
+        const time = formatTime(3_000_000);
+        expect(await bucket.restore(true, time)).toMatch(/^REFUSED: .*does not match its checksum/);
+    });
+});
+
+test("an archive with any record of a newer format is not restored, and not taken over", async () => {
+    const bucket = await new Bucket().fill(true);
+    await new Writer(bucket.archive).takeOver();
+    const whole = bucket.objects;
+    for (const [path, content] of [...whole].filter(([each]) => each.endsWith(".json"))) {
+        const record = { ...(JSON.parse(content.toString()) as object), checksum: undefined };
+        expect(record).toMatchObject({ format: 2 });
+        const text = sealed(path.slice(FOLDER.length), { ...record, format: 3 });
+        const newer = new Map(whole).set(path, Buffer.from(text));
+        bucket.objects = new Map(newer);
+        const outcome = path.endsWith("writer.json")
+            ? new Writer(bucket.archive).takeOver().catch(failureLine)
+            : bucket.restore(true);
+        expect(await outcome).toContain(
+            `REFUSED: ${path} was written by a newer Quorum: it has format 3, and this release reads up to 2. Use the release`,
+        );
+        expect(bucket.objects).toEqual(newer);
+    }
 });
 
 test("a piece under the name of a later time is refused", async () => {

@@ -8,6 +8,7 @@ import { formatTime, MINUTE, SECOND, timeOn } from "../../../../pod/backup/time"
 import type { Clock } from "../../../../pod/wait";
 import { CODES } from "../answers";
 import { OWNER_ROLES, RESTORED } from "../plans";
+import { isDump, loadDump } from "./dump";
 import { lastEntry } from "./oplog";
 import { type Collection, type PrivateServer, TOLERANT } from "./private-server";
 import { replayed } from "./replay";
@@ -23,9 +24,7 @@ const FALSE: Partial<Record<string, string>> = { false: "f", null: "NULL" };
 
 export async function open(context: BackupContext, data: string, log?: Replay): Promise<Opened> {
     const { runner, kind } = context;
-    const server = await replayed(context, data, log);
-    await awaitClock(context.clock, server);
-    await leaveReplicaSet(server);
+    const server = await (isDump(data) ? loadDump(context, data) : recovered(context, data, log));
     return {
         check: () => check(server),
         notes: () => notesOf(server),
@@ -44,6 +43,13 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
         },
         stop: () => server.stop(),
     };
+}
+
+async function recovered(context: BackupContext, data: string, log: Replay | undefined) {
+    const server = await replayed(context, data, log);
+    await awaitClock(context.clock, server);
+    await leaveReplicaSet(server);
+    return server;
 }
 
 /**

@@ -2,18 +2,12 @@
 
 import { readdirSync } from "node:fs";
 import { majorOf } from "../../../../specification/series";
-import { readText } from "../../../../pod/shared-files";
 import { main } from "../../../../pod/backup/main";
 import { markOf, serverAt, SYSTEM } from "./clients";
 import { migrationOf } from "./migration";
 import { receive } from "./receive";
-import { open } from "./recover";
-import { includes, parseHistory, parseLsn, pointOf, positionOf } from "./wal";
-
-/** The part of pg_basebackup's manifest that says where the copy ends. */
-interface BackupManifest {
-    readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
-}
+import { endOfCopy, open } from "./recover";
+import { includes, parseHistory, pointOf, positionOf } from "./wal";
 
 main((context) => {
     const { runner, kind } = context;
@@ -43,14 +37,10 @@ main((context) => {
                     "the server has a tablespace, which no backup or copy includes: move its objects to pg_default, and DROP TABLESPACE",
                 );
             }
-            const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
-            const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
+            const { timeline, byte } = endOfCopy(data);
             const system = await server.ask("quorum", `SELECT ${SYSTEM}`);
-            const history = parseHistory(
-                end.Timeline,
-                await server.historyOf(system, end.Timeline),
-            );
-            return positionOf({ system, history, byte: parseLsn(end["End-LSN"]) });
+            const history = parseHistory(timeline, await server.historyOf(system, timeline));
+            return positionOf({ system, history, byte });
         },
         open: (data, replay) => open(context, data, replay),
         migration: migrationOf(context),

@@ -35,7 +35,7 @@ export async function receive(
     const primary = () => serverAt(runner, cluster, cluster.writeHost);
     let from = wal.pointOf(position);
     const server = await primary();
-    const { timeline, history, file } = await continuing(server, from);
+    const { system, timeline, history, file } = await continuing(server, from);
     await dropLostSlots(runner, cluster);
     // pg_receivewal begins after the last complete file in its folder.
     const first = wal.segmentOf(from.byte);
@@ -73,7 +73,7 @@ export async function receive(
                 return end >= confirmed;
             });
             const to = {
-                system: from.system,
+                system,
                 history,
                 byte: Math.max(from.byte, Math.min(end, confirmed)),
             };
@@ -95,7 +95,7 @@ export async function receive(
 async function continuing(server: Server, from: wal.Point) {
     const query = `SELECT ${CURRENT_TIMELINE}, pg_current_wal_flush_lsn(), ${SYSTEM}`;
     const [number, lsn, system = ""] = (await server.ask("quorum", query)).split("|");
-    if (system !== from.system) throw new Gap("a major upgrade has begun a new WAL");
+    if (system !== (from.system ?? system)) throw new Gap("a major upgrade has begun a new WAL");
     const timeline = Number(number);
     if (timeline < from.history.at(-1)![0]) throw new Error("a former primary still answers");
     const file = await server.historyOf(system, timeline);
@@ -103,7 +103,7 @@ async function continuing(server: Server, from: wal.Point) {
     if (!wal.includes({ system, history, byte: wal.parseLsn(lsn!) }, from)) {
         throw new Gap("a failover has lost writes that the archive has. They stay in the archive");
     }
-    return { timeline, history, file };
+    return { system, timeline, history, file };
 }
 
 function partsOf(from: wal.Point, to: wal.Point, folder: string, history: string): Part[] {

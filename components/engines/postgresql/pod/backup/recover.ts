@@ -110,7 +110,8 @@ export async function open(context: BackupContext, data: string, replay?: Replay
             : "current",
         recovery_target_action: "promote",
     };
-    const stop = replay?.until === undefined ? undefined : stopFor(walOf(replay), replay.until);
+    const stop =
+        replay?.until === undefined ? undefined : stopFor(walOf(data, replay), replay.until);
     const target = replay?.until !== undefined && targetOf(replay.until, stop);
     let server = await startServer(context, data, { ...recovery, ...target }, programs);
     if (/recovery ended before configured recovery target/.test(server.errors())) {
@@ -185,13 +186,24 @@ const askNames =
         ) as string[];
     };
 
-function walOf({ folder, from, position }: Replay): Wal {
+/** The part of pg_basebackup's manifest that says where the copy ends. */
+interface BackupManifest {
+    readonly "WAL-Ranges": readonly { readonly Timeline: number; readonly "End-LSN": string }[];
+}
+
+export function endOfCopy(data: string): { timeline: number; byte: number } {
+    const manifest = JSON.parse(readText(`${data}/backup_manifest`)) as BackupManifest;
+    const end = manifest["WAL-Ranges"].reduce((a, b) => (a.Timeline > b.Timeline ? a : b));
+    return { timeline: end.Timeline, byte: wal.parseLsn(end["End-LSN"]) };
+}
+
+function walOf(data: string, { folder, position }: Replay): Wal {
     const { history, byte } = wal.pointOf(position);
     const read = (segment: number) => {
         const file = `${folder}/${wal.segmentName(wal.timelineOf(history, segment), segment)}`;
         return fs.existsSync(file) ? readBytes(file) : Buffer.alloc(wal.SEGMENT);
     };
-    return { from: wal.pointOf(from).byte, to: byte, read };
+    return { from: endOfCopy(data).byte, to: byte, read };
 }
 
 /** Without a stop the WAL looks damaged. The server then finds out whether the damage comes before the time. */

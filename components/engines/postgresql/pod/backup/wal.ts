@@ -10,7 +10,7 @@ export type Timeline = readonly [number: number, begin: number];
 
 /** A byte of the WAL, with the timelines that lead to it. */
 export interface Point {
-    /** The system identifier. A major upgrade changes it, and the timelines begin again. */
+    /** The system identifier. A major upgrade changes it, and the timelines begin again. An archive of format 1 lacks it. */
     readonly system?: string | undefined;
     readonly history: readonly Timeline[];
     readonly byte: number;
@@ -35,7 +35,7 @@ export const positionOf = ({ system, history, byte }: Point): Position =>
 export const pointOf = (position: Position): Point => JSON.parse(position) as Point;
 
 export function includes(all: Point, part: Point): boolean {
-    if (all.system !== part.system) return false;
+    if (all.system && part.system && all.system !== part.system) return false;
     const [number, begin] = part.history.at(-1)!;
     const at = all.history.findIndex((timeline) => timeline[0] === number && timeline[1] === begin);
     return at !== -1 && part.byte <= Math.min(all.byte, all.history[at + 1]?.[1] ?? Infinity);
