@@ -4,7 +4,7 @@ import { Failure } from "../../cli/failure";
 import { type Kubernetes, unless } from "../../cli/kubernetes";
 import { diskSizesOf } from "../../components/plan/disks";
 import { clusterLabels, objectNames } from "../../components/plan/names";
-import { messageOf } from "../../components/pod/log";
+import { messageOf, Refused } from "../../components/pod/log";
 import { type AcceptedSpec, reviveSpec } from "../../components/rules/accept";
 import { findChanges, planned, refusals } from "../../components/rules/changes";
 import { ChangeRefusedError } from "../../components/rules/guard";
@@ -43,6 +43,7 @@ export async function pendingChange(
     const unfit = whyNoRehearsal(asked.spec, asked.engine);
     if (unfit.length > 0) throw refuse(unfit);
     const running = await lookAt(settings, asked.spec).catch((error: unknown) => {
+        if (error instanceof Refused) throw refuse([error.message]);
         throw new Failure(
             `${asked.spec.name} cannot be read from Kubernetes: ${messageOf(error)}. Check the network and the login.`,
         );

@@ -135,6 +135,8 @@ function stateByPod(snapshot: Snapshot, member: Objects, isNodeLost: boolean): S
         return isStarting(snapshot, member, STALE_SECONDS) ? { state: "starting" } : silent;
     }
     if (pod?.metadata.deletionTimestamp) return { state: "stopping" };
+    // The pod of an older release does not name the database's container.
+    if (!container && conditionOf(pod, "Ready")?.status === "True") return silent;
     if (!statefulSet) return { state: "down", reason: "it has no StatefulSet" };
     if (statefulSet.spec?.replicas === 0) return { state: "down", reason: "it is scaled to 0" };
     if (container?.state?.terminated ?? container?.lastState?.terminated) {

@@ -6,6 +6,7 @@ import { STALE_SECONDS } from "../../components/pod/report";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
 import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
 import { lastEndOf, missingSecret, outageOf } from "./outages";
+import { otherRelease } from "./release";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
 import { componentOf, conditionOf, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
@@ -44,6 +45,7 @@ export function problemsOf(situation: Situation): Problem[] {
         ]),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
+        isUpdating(situation) ? undefined : otherRelease(situation),
         ...members.map((member) => fillingDisk(situation, member)),
         ...running.map(cordoned),
     ];
@@ -77,10 +79,12 @@ function undescribed(situation: Situation): Problem {
             remedy: "To bring it back: pulumi config set quorum:adopt true; pulumi up",
         };
     }
-    return {
-        what: `ConfigMap ${reports} is missing or damaged, so the members' state is unknown`,
-        remedy: `Recreate it: ${REFRESH}`,
-    };
+    return (
+        otherRelease(situation) ?? {
+            what: `ConfigMap ${reports} is missing or damaged, so the members' state is unknown`,
+            remedy: `Recreate it: ${REFRESH}`,
+        }
+    );
 }
 
 function missingObjects(situation: Situation): Problem[] {

@@ -2,7 +2,7 @@
 // other defaults, they apply to new clusters only.
 
 import { isDeepStrictEqual } from "util";
-import { type ClusterSpecInput, SPEC_KEYS } from "../specification/spec";
+import type { ClusterSpecInput } from "../specification/spec";
 import type { Running } from "../running/running";
 
 type Values = Readonly<Record<string, unknown>>;
@@ -41,10 +41,7 @@ export function withOriginalDefaults(
     }
     const { backup, kine, monitoring, pooler, image, version, ...others } = specification;
     const addons = (wanted["addons"] ?? []) as readonly string[];
-    // An earlier release may have stored a key that no longer exists, such as `toolsImage`.
-    const current = Object.entries(others).filter(
-        ([key]) => SPEC_KEYS.includes(key) && !LISTS.includes(key),
-    );
+    const current = Object.entries(others).filter(([key]) => !LISTS.includes(key));
     return fill(wanted, asked, {
         ...Object.fromEntries(current),
         ...(addons.includes("backup") && { backup }),

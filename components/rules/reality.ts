@@ -338,7 +338,8 @@ export function driftOf(running: Running, wanted: Side): string[] {
                   "the cluster record was deleted: the next update recreates it, and its job fills it from the members.",
               ]
             : []),
-        ...(running.hasLockObject === false
+        // Releases without a lock have named no holder either.
+        ...(running.hasLockObject === false && running.lastHolder !== undefined
             ? [
                   `ConfigMap ${objectNames(wanted).lock} is gone, which keeps other stacks out: pulumi up --refresh recreates it.`,
               ]

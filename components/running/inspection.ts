@@ -1,6 +1,8 @@
 // The look of a component at Kubernetes, and why there may be none.
 
 import * as pulumi from "@pulumi/pulumi";
+import { Refused } from "../pod/log";
+import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import { type ClientSettings, hasKubeconfig } from "./client";
 import { lookAt, type Running } from "./running";
@@ -50,7 +52,11 @@ export async function inspect(
             settings,
             isLater: false,
         }),
-        (error: unknown) => ({ failure: (error as Error).message, settings, isLater: false }),
+        (error: unknown) => {
+            if (error instanceof Refused)
+                throw new Refusal(`${spec.name}: ${error.message}. Nothing was changed.`);
+            return { failure: (error as Error).message, settings, isLater: false };
+        },
     );
 }
 

@@ -12,9 +12,8 @@ import type {
     V1ResourceQuota,
     V1StatefulSet,
 } from "@kubernetes/client-node";
-import * as pulumi from "@pulumi/pulumi";
 import { POD_ANNOTATION } from "../plan/description";
-import { at, sorted } from "../specification/input";
+import { at } from "../specification/input";
 import { parseQuantity } from "../specification/quantity";
 import type { CompleteSpec } from "../specification/spec";
 import {
@@ -33,11 +32,14 @@ import { prometheusOf } from "../plan/monitoring";
 import { foreignReadsOf, fullName } from "../plan/reads";
 import { readStatus, type Status } from "../pod/backup/status";
 import { backupNames, followerStatus } from "../pod/backup/task";
+import { Refused } from "../pod/log";
+import type { Reached } from "../pod/reached";
 import { type ClusterRecord, recordOf } from "../pod/record";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory, readKinds } from "./inventory";
 import { pulumisFields } from "./objects";
+import { reachedIn } from "./reached";
 import { readRehearsals, type Rehearsals } from "./rehearsals";
 import { missingRights, refusedSecrets } from "./rights";
 import { sharedInUpdate } from "./update";
@@ -133,16 +135,6 @@ export interface Quota {
     readonly left: Readonly<Partial<Record<Counted, number>>>;
 }
 
-/** The result of the last update that completed the database. An add-on of that update may have failed. It is stored in a ConfigMap. */
-export interface Reached {
-    /** The stack that ran the update: `project/stack`. */
-    readonly stack: string;
-    /** The specification as the user wrote it. */
-    readonly asked: unknown;
-    /** The specification with all defaults of that time. */
-    readonly specification: unknown;
-}
-
 /** The StatefulSet of one member. */
 export interface RunningMember {
     readonly name: string;
@@ -195,6 +187,7 @@ export const VERSION_ANNOTATION = "quorum.dev/version";
  * only once.
  *
  * @throws Error with a short reason if Kubernetes does not answer, or refuses the login.
+ * @throws Refused if this release cannot read the result of the last update.
  */
 export async function lookAt(
     settings: ClientSettings,
@@ -207,7 +200,7 @@ export async function lookAt(
     return readRunning(first, spec)
         .catch(() => readRunning(own(), spec))
         .catch((error: unknown) => {
-            throw new Error(reasonOf(error));
+            throw error instanceof Refused ? error : new Error(reasonOf(error));
         });
 }
 
@@ -305,7 +298,7 @@ async function readRunning(
         ].map(({ metadata }) => metadata!.uid!),
         ...(home.metadata?.deletionTimestamp !== undefined && { isEnding: true }),
         ...(slice && { record: recordIn(slice) }),
-        ...(kept?.data && { reached: readReached(kept.data) }),
+        ...(kept?.data && { reached: reachedIn(reached, kept.data) }),
         ...(rehearsals && { rehearsals: readRehearsals(rehearsals.data) }),
         ...(status && { backup: readStatus(status.data ?? {}) }),
         ...(follower && { isCutOver: progress.done !== undefined }),
@@ -508,20 +501,3 @@ function recordIn({ metadata, endpoints }: V1EndpointSlice): ClusterRecord {
         endpoints,
     });
 }
-
-/** The data of the ConfigMap that stores {@link Reached}. */
-export const writeReached = ({ stack, asked, specification }: Reached) => ({
-    stack,
-    "asked.json": jsonInOrder(asked),
-    "specification.json": jsonInOrder(specification),
-});
-
-/** The same values must always give the same text. A default that was filled in may be at another position the next time. */
-const jsonInOrder = (input: unknown) =>
-    pulumi.output({ input }).apply(({ input }) => JSON.stringify(sorted(input), undefined, 2));
-
-const readReached = (data: Readonly<Record<string, string>>): Reached => ({
-    stack: data["stack"] ?? "",
-    asked: JSON.parse(data["asked.json"] ?? "{}"),
-    specification: JSON.parse(data["specification.json"] ?? "{}"),
-});

@@ -48,12 +48,8 @@ test("an update deletes no files while a member has a pod that the state does no
     );
 });
 
-const withScripts = { ...specification, agentImage: undefined, toolsImage: "curl" };
+const withScripts = { ...specification, agentImage: undefined };
 const OLD: Running = { ...RUNNING, reached: { ...reached, specification: withScripts } };
-
-test("a cluster can be updated whose stored specification has a key that no longer exists", async () => {
-    await expect(up(OLD, first)).resolves.toMatchObject({ exitCode: 0 });
-});
 
 test("the membership job keeps the image of its tools only from a completed update with agents", async () => {
     const ignored = async (running: Running) =>

@@ -4,6 +4,7 @@
 import { objectNames } from "../../plan/names";
 import { decoded, type Kubernetes } from "../kubernetes";
 import type { Pod } from "../pod";
+import { readReached } from "../reached";
 import { type ClusterRecord, recordOf } from "../record";
 import type { Report } from "../report";
 import type { Reference } from "./task";
@@ -49,7 +50,7 @@ export class Cluster {
     /** The specification that the last update has reached. */
     public async specification(): Promise<Specification> {
         const { data } = await this.kubernetes.getOrLast("configmaps", this.names.reached);
-        return JSON.parse(data!["specification.json"]!) as Specification;
+        return readReached(this.names.reached, data ?? {}).specification as Specification;
     }
 
     public async memberHosts(): Promise<string[]> {

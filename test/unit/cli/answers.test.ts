@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Status } from "../../../cli/status/status.js";
-import { A, after, ago, B, C, type Scene, type TestMember } from "./scene.js";
+import { A, after, ago, B, C, metadata, type Scene, type TestMember } from "./scene.js";
 
 const answers = ({ acceptsWrites, survivesLoss, verdict }: Status) => [
     acceptsWrites.answer,
@@ -196,6 +196,16 @@ test("members in other Kubernetes clusters are judged by their reports alone", (
     const { survivesLoss, problems } = after((s) => [remote(s), silence(s.of(B))]);
     expect(survivesLoss.answer).toBe("unknown");
     expect(problems[0]!.remedy).toContain("in the Kubernetes cluster of zone b");
+});
+
+test("a cluster of a release without reports is no outage, and needs pulumi up", () => {
+    const status = after((s) => {
+        s.description = undefined;
+        s.more.reached = { metadata: metadata("orders-reached"), data: {} };
+        for (const member of s.members) member.podMetadata = { annotations: {} };
+    });
+    expect(answers(status)).toEqual(["unknown", "unknown", "unknown"]);
+    expect(status.problems).toMatchObject([{ what: "The cluster was made by an older Quorum" }]);
 });
 
 test("a new cluster says that it is being formed", () => {

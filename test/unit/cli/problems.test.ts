@@ -56,6 +56,10 @@ function silentServer(scene: Scene, seconds: number): void {
     scene.of(B).has("Ready", "False", seconds);
 }
 
+function withFormat(scene: Scene, format: string | undefined): void {
+    scene.more.reached = { metadata: metadata("orders-reached"), data: format ? { format } : {} };
+}
+
 function withBackup(scene: Scene, receiver: string): void {
     scene.description = {
         backup: { hasDumps: false, periods: { base: 86_400, verification: 604_800 } },
@@ -255,6 +259,12 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "ConfigMap orders-reports is missing or damaged, so the members' state is unknown",
         (s) => (s.description = undefined),
         "pulumi up --refresh",
+    ],
+    ["The cluster was made by an older Quorum", (s) => withFormat(s, undefined), "pulumi up"],
+    [
+        "The cluster's state was written by a newer Quorum, so this command may misread it",
+        (s) => withFormat(s, "99"),
+        "of that release",
     ],
     ["The cluster record was deleted", (s) => (s.record = undefined), "pulumi up"],
     [

@@ -3,6 +3,7 @@ import type { Snapshot } from "../../../cli/status/snapshot.js";
 import { judge } from "../../../cli/status/judge.js";
 import type { Status } from "../../../cli/status/status.js";
 import { type Description, DESCRIPTION_ANNOTATION } from "../../../components/plan/description.js";
+import { REACHED } from "../../../components/pod/reached.js";
 import type { Observation, Report } from "../../../components/pod/report.js";
 
 export const NOW = Date.parse("2026-06-01T12:00:00Z");
@@ -195,7 +196,10 @@ export class Scene {
                 endpoints: [{ addresses: [this.address] }],
             },
             reports: this.description && this.reportsConfigMap(),
-            reached: { metadata: metadata("orders-reached"), data: { stack: "quorum/prod" } },
+            reached: {
+                metadata: metadata("orders-reached"),
+                data: { format: `${REACHED.current}`, stack: "quorum/prod" },
+            },
             ...this.more,
         } as unknown as Snapshot;
     }
