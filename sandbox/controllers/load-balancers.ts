@@ -47,6 +47,7 @@ function isOurs(service: ServiceView): boolean {
 function assignAddresses(
     sandbox: Sandbox,
     services: readonly ServiceView[],
+    given: ReadonlyMap<string | undefined, string | undefined>,
 ): Map<ServiceView, string | undefined> {
     const ours = services
         .filter(isOurs)
@@ -66,7 +67,7 @@ function assignAddresses(
     }
     const others = ours.filter((service) => !assigned.has(service));
     for (const service of others) {
-        const present = addressOf(service);
+        const present = given.get(service.metadata?.uid) ?? addressOf(service);
         if (present !== undefined && !taken.has(present)) take(service, present);
     }
     for (const service of others.filter((one) => !assigned.has(one))) {
@@ -82,6 +83,8 @@ export class LoadBalancerController implements Controller {
     readonly name = "the cloud's load balancers";
     readonly sources: Controller["sources"];
     readonly #services: Listing<ServiceView>;
+    /** UID -> the address of the last round. The listing may not show it yet, and a client may have read it already. */
+    #given = new Map<string | undefined, string | undefined>();
 
     constructor(
         private readonly api: Api,
@@ -93,7 +96,10 @@ export class LoadBalancerController implements Controller {
 
     async reconcile(): Promise<void> {
         const services = this.#services.list();
-        const assigned = assignAddresses(this.sandbox, services);
+        const assigned = assignAddresses(this.sandbox, services, this.#given);
+        this.#given = new Map(
+            [...assigned].map(([{ metadata }, address]) => [metadata?.uid, address]),
+        );
         await answerFor([...assigned.values()].filter((address) => address !== undefined));
         for (const service of services) {
             const address = assigned.get(service);
