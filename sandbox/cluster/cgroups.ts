@@ -19,7 +19,8 @@ const SYSTEM = "system";
 
 /**
  * A sandbox's share of busy processors, as a multiple of the default. The kernel would give all its machines together as much as one
- * terminal, whatever `nice` says there, and its databases would miss their heartbeats beside a compiler.
+ * terminal, whatever `nice` says there, and its databases would miss their heartbeats beside a compiler. Inside a sandbox, the
+ * control plane and all kubelets would together get as much as the pods of one node, so they have this weight too.
  */
 const WEIGHT = 4;
 
@@ -116,7 +117,10 @@ function makeGroup(sandbox: Sandbox, name: string): void {
         if (pure) delegateControllers(root);
         if (isCpuset) copyCpuset(root, group);
         for (const [file, usual] of Object.entries({ "cpu.shares": 1024, "cpu.weight": 100 })) {
-            if (existsSync(join(root, file))) writeFileSync(join(root, file), `${usual * WEIGHT}`);
+            for (const folder of name === SYSTEM ? [root, group] : [root]) {
+                if (existsSync(join(folder, file)))
+                    writeFileSync(join(folder, file), `${usual * WEIGHT}`);
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 // A node: its configuration, its disk and its power.
 
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { cpus, totalmem } from "node:os";
+import { totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import type { ImageRecipe } from "../images/recipe.js";
@@ -211,8 +211,8 @@ export async function powerOnNode(node: SandboxNode): Promise<void> {
             NODE_LABELS: labelsOf(node),
             TOOLS_KUBERNETES: dirname(binary("kubernetes")),
             CONTAINERD: "containerd",
-            // On a machine with few cores, Go programs run better with few threads.
-            GOMAXPROCS: String(Math.min(2, cpus().length)),
+            // All nodes share few cores, on which the further threads of Go programs only spin.
+            GOMAXPROCS: "1",
         },
     });
 }

@@ -102,6 +102,8 @@ export async function powerOnPart(part: Part): Promise<void> {
                     PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`,
                     HOME: "/root",
                     LANG: "C.UTF-8",
+                    // Go programs collect garbage half as often. A sandbox lacks processors before it lacks memory.
+                    GOGC: "200",
                     RUN_DIRECTORY: part.directory,
                     ...part.env,
                 },

@@ -152,7 +152,7 @@ export class Namespace {
         this.server ??= new ApiServer(kubeconfigPath(this.sandbox));
         const query = `labelSelector=${encodeURIComponent(selector)}`;
         try {
-            return await this.server.get(`/api/v1/namespaces/${this.name}/pods?${query}`, 10_000);
+            return await this.server.get(`/api/v1/namespaces/${this.name}/pods?${query}`, 30_000);
         } catch (error) {
             // A sandbox that was stopped and started has other certificates.
             this.server = undefined;
