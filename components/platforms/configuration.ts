@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { PROGRAM_KEYS, readConfig, stackConfig, withPackageConfig } from "../specification/config";
 import { SpecError } from "../specification/problems";
 import type { ClusterSpecInput } from "../specification/spec";
+import { unquotedProblems } from "../specification/stack-files";
 import { inConfiguration, type Wording } from "../specification/wording";
 import { isConfigSecret } from "../running/update";
 import { acceptSpec } from "../rules/accept";
@@ -39,7 +40,12 @@ export function readConfiguration(): Configuration {
             wording,
         );
     }
-    const given = { name: pulumi.getStack(), ...withPackageConfig(readConfig(settings)) };
-    const problems = [...settingsProblems(given, settings), ...kubeconfigProblems(given, settings)];
+    const place = { root: pulumi.getRootDirectory(), project, stack: pulumi.getStack() };
+    const given = { name: place.stack, ...withPackageConfig(readConfig(settings)) };
+    const problems = [
+        ...settingsProblems(given, settings),
+        ...kubeconfigProblems(given, settings),
+        ...unquotedProblems(settings, place),
+    ];
     return { args: { ...acceptSpec(given, problems, wording).input, wording }, settings };
 }

@@ -22,6 +22,7 @@ import {
     specSchema,
     withDerived,
 } from "../specification/spec";
+import { unquotedTimes } from "../specification/unquoted";
 import { inConfiguration, type Wording } from "../specification/wording";
 import { memberDomain, objectNames } from "../plan/names";
 import { MAIN_ROLE, type Member, type Plan, planOf } from "../plan/topology";
@@ -82,11 +83,15 @@ export function acceptSpec(
     const readable = spec ?? parseSpec(withoutProblems(input, problems)).spec;
     const engine = readable && engineOf(readable.engine);
     const plan = readable && engine && planOf(readable, engine.roles);
-    const found = [...problems, ...beside];
+    const known = [...beside, ...unquotedTimes(input)];
+    // Other problems of a value that Pulumi has changed would only mislead.
+    const knownPaths = new Set(known.map(({ path }) => path));
+    const isNew = ({ path }: Problem) => !knownPaths.has(path);
+    const found = [...problems.filter(isNew), ...known];
     if (readable && engine && plan) {
         // If a list was left out because of one of its values, its other problems are not reported.
         const isKnown = ({ path }: Problem) =>
-            problems.some((known) => known.path === path || known.path.startsWith(`${path}.`));
+            problems.some((other) => other.path === path || other.path.startsWith(`${path}.`));
         const isUncounted = problems.some(({ path }) => path === "replicas");
         const mayBeSaid = ({ path }: Problem) =>
             !isUncounted || INDEPENDENT_OF_REPLICAS.includes(path.split(".")[0]!);
@@ -95,7 +100,7 @@ export function acceptSpec(
         const ofEngine = engineProblems(readable, engine, plan).filter(
             ({ path }) => hasZones || path !== "primary",
         );
-        found.push(...ofEngine.filter((problem) => !isKnown(problem) && mayBeSaid(problem)));
+        found.push(...ofEngine.filter((each) => isNew(each) && !isKnown(each) && mayBeSaid(each)));
     }
     if (found.length > 0 || !spec || !engine || !plan) {
         const said = firstOf(found.values().filter((problem) => !isNeedless(problem, input)));

@@ -4,6 +4,7 @@ import { allowance } from "../specification/allowances";
 import { at } from "../specification/input";
 import type { Problem } from "../specification/problems";
 import { type CompleteSpec, durabilityOf } from "../specification/spec";
+import { inRfc3339 } from "../specification/time";
 import { originOf } from "../plan/backup";
 import { type ServerOrigin, urlOf } from "../pod/backup/task";
 import { formatDuration, formatTime, now, parseTime } from "../pod/backup/time";
@@ -45,11 +46,12 @@ export function originChecks(input: unknown): Problem[] {
             "it says where the archive is, with the keys of quorum:backup.store",
         );
     }
-    const time = at(origin, ["time"]);
-    if (typeof time === "string" && parseTime(time) > now()) {
+    const written = at(origin, ["time"]);
+    const time = typeof written === "string" ? parseTime(inRfc3339(written)) : 0;
+    if (time > now()) {
         refuse(
             "origin.time",
-            `has not come yet: it is ${formatDuration(parseTime(time) - now())} ahead. Check its offset`,
+            `has not come yet: it is ${formatDuration(time - now())} ahead. Check its offset`,
         );
     }
     if (at(input, ["adopt"]) === true) {

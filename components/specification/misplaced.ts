@@ -169,7 +169,7 @@ function begins(name: string, words: string): boolean {
 }
 
 /** The schema at a path, without its wrappers for optional values and defaults. */
-function schemaAt(schema: Schema, [key, ...below]: Path): Schema | undefined {
+export function schemaAt(schema: Schema, [key, ...below]: Path): Schema | undefined {
     if (
         schema instanceof z.ZodOptional ||
         schema instanceof z.ZodPrefault ||

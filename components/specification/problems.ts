@@ -143,14 +143,15 @@ const isOwn = ({ message }: z.core.$ZodIssue): boolean => !message.startsWith("I
 /** A hint on how to write a value that has the wrong type. */
 function howToWrite({ path, expected }: z.core.$ZodIssueInvalidType, value: unknown): string {
     if (expected === "string" && typeof value === "number") {
-        return `: write "${value}"`;
+        // The number may have lost digits already.
+        return ": put it in quotes";
     }
     if (typeof value !== "string") {
         return "";
     }
     if (expected === "array") {
-        const first = value.split(/[\s,[\]]+/).find((part) => part !== "") ?? "...";
-        return `, such as ["${first}"] (pulumi config set --path 'quorum:${path.join(".")}[0]' ${first}, then [1] and so on)`;
+        const [first = "...", ...others] = value.match(/[^\s,[\]"']+/g) ?? [];
+        return `, such as ${JSON.stringify([first, ...others])} (pulumi config set --path 'quorum:${path.join(".")}[0]' ${first}, then [1] and so on)`;
     }
     return ["int", "number"].includes(expected) &&
         value.trim() !== "" &&

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { readImage } from "./image";
 import { isQuantity, parseQuantity } from "./quantity";
+import { inRfc3339 } from "./time";
 
 export const dnsLabel = (max: number) =>
     z
@@ -61,18 +62,9 @@ export const mapValue = <Schema extends z.ZodType<unknown, string>>(schema: Sche
         asText(schema),
     );
 
-/**
- * Accepts a time that a stack's file has without quotes. Pulumi reads that as a time, and passes it on as Go prints one:
- * `2027-01-31 14:05:00 +0100 CET`.
- */
+/** Also accepts a time as a database prints it. */
 export const asTime = <Schema extends z.ZodType<unknown, string>>(schema: Schema) =>
-    z.preprocess((value: string) => {
-        const [, day, clock, hours, minutes] =
-            /^(\S+) (\S+) ([+-]\d\d)(\d\d) \S+$/.exec(typeof value === "string" ? value : "") ?? [];
-        return day === undefined
-            ? value
-            : `${day}T${clock!}${`${hours!}:${minutes!}`.replace("+00:00", "Z")}`;
-    }, schema);
+    z.preprocess((value: string) => (typeof value === "string" ? inRfc3339(value) : value), schema);
 
 /** Name of a server setting -> its value, as in the server's configuration file. */
 export const serverSettings = z.record(

@@ -168,17 +168,21 @@ export const originSchema = z.strictObject({
         )
         .optional(),
     /**
-     * With `archive`: the time to restore, in RFC 3339 with an offset. The new cluster has every write that was acknowledged by then, and
+     * With `archive`: the time to restore, with an offset: in RFC 3339, or as a database prints it, such as `2027-01-31 14:05:00.25+01` or
+     * `2027-01-31 13:05:00 UTC`. In a stack's file, put it in quotes. The new cluster has every write that was acknowledged by then, and
      * none that was committed later. With dumps, it starts from the last dump that had ended by then.
      *
      * @default the end of the archive; refused if objects before it are lost
      * @example 2027-01-31T14:05:00+01:00
      */
     time: asTime(
-        z.iso.datetime({
-            offset: true,
-            error: "must be a time with seconds and an offset, for example 2027-01-31T14:05:00+01:00 or 2027-01-31T13:05:00Z",
-        }),
+        // A format of the schema would make editors mark the other forms as wrong.
+        z
+            .string()
+            .refine(
+                (text) => z.iso.datetime({ offset: true }).safeParse(text).success,
+                "must be a time with seconds and an offset, for example 2027-01-31T14:05:00+01:00 or 2027-01-31T13:05:00Z",
+            ),
     ).optional(),
     /**
      * With `archive`: the object store that has it.

@@ -42,7 +42,8 @@ export async function momentOf(journey: Journey): Promise<Moment> {
     await journey.acceptsWrites();
     const ids = [...journey.acknowledged];
     await sleep(10);
-    const time = new Date().toISOString();
+    // As PostgreSQL prints it.
+    const time = new Date().toISOString().replace("T", " ").replace("Z", "+00");
     await sleep(100);
     const lastId = (await journey.acceptsWrites()).ids.at(-1)!;
     await journey.acceptsWrites();

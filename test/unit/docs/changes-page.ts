@@ -106,6 +106,15 @@ of *announced* changes.
 
 Programs that use the [library](library.md) pass the same keys as arguments, and editors show these texts there.
 
+## Quotes
+
+In a stack's file, put versions, times and other text that looks like a number in quotes: \`version: "17.10"\`. Without them, Pulumi reads
+\`17.10\` as 17.1, \`0123\` as 83, and a time without an offset as UTC. Quorum compares each value with the text in \`Pulumi.<stack>.yaml\` and
+\`Pulumi.yaml\`, and refuses one that was changed.
+
+An \`origin.time\` in UTC needs quotes even with its \`Z\`, because it arrives like one without an offset. To notice a changed number, Quorum
+needs the text: it cannot see a file of \`--config-file\` or an ESC environment, and each \`pulumi config set\` writes the changed numbers into the stack's file. Values that you give to that command are safe.
+
 ## Size
 
 A larger specification is refused before anything is changed.

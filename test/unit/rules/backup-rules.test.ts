@@ -118,11 +118,26 @@ describe("a configuration is refused", () => {
     });
 });
 
-test("a time without quotes in a stack's file is read as Pulumi passes it on", () => {
-    const timeOf = (time: string) =>
-        spec({ origin: { archive: "orders", store, time } }).origin!.time;
-    expect(timeOf("2026-01-31 14:05:00.25 +0100 CET")).toBe("2026-01-31T14:05:00.25+01:00");
-    expect(timeOf("2026-01-31 14:05:00 +0000 UTC")).toBe("2026-01-31T14:05:00Z");
+test.each([
+    ["PostgreSQL", "2026-01-31 14:05:00.123456+01", "2026-01-31T14:05:00.123456+01:00"],
+    ["PostgreSQL", "2026-01-31 14:05:00-03:30", "2026-01-31T14:05:00-03:30"],
+    ["PostgreSQL", "2026-01-31 14:05:00+00", "2026-01-31T14:05:00Z"],
+    ["a server's log", "2026-01-31 14:05:00.123 UTC", "2026-01-31T14:05:00.123Z"],
+    ["MongoDB", "2026-01-31T14:05:00.123+00:00", "2026-01-31T14:05:00.123+00:00"],
+    ["Pulumi", "2026-01-31 14:05:00.25 +0100 CET", "2026-01-31T14:05:00.25+01:00"],
+])("a time is read as %s prints it: %s", (_, time, read) => {
+    expect(spec({ origin: { archive: "orders", store, time } }).origin!.time).toBe(read);
+});
+
+test.each([
+    ["2026-01-31 14:05:00", "must be a time with seconds and an offset"],
+    ["2026-01-31 14:05:00 IST", "must be a time with seconds and an offset"],
+    ["2026-01-31 14:05:00 +0000 UTC", 'with its offset. If you mean UTC: "2026-01-31T14:05:00Z"'],
+    ["2999-01-31 14:05:00+01", "has not come yet"],
+])("the time %s is refused", (time, reason) => {
+    expect(problems({ origin: { archive: "orders", store, time } })).toEqual([
+        expect.stringContaining(reason),
+    ]);
 });
 
 test("the period of a schedule is its longest pause", () => {

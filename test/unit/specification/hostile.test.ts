@@ -302,7 +302,7 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
         "give two members the same name (orders-master-a-0): rename a zone",
         { engine: "yugabytedb" },
     ],
-    ["zones", ["a,b,c"], 'must be a list, such as ["a"]'],
+    ["zones", ["a,b,c", "a, b, c"], 'must be a list, such as ["a","b","c"]'],
     ["membershipTimeout", [1e12, 2 ** 31, 365 * 24 * 3600], "must be at most 604800 seconds"],
     ["replicas", [NaN, Infinity], "must be a whole number"],
     ["replicas", ["3"], "must be a whole number, without quotes"],

@@ -81,7 +81,7 @@ const WRITTEN: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         "--path pod.nodeSelector disktype=ssd":
             'must be an object, such as {"name": "value"} (pulumi config set --path quorum:pod.nodeSelector.name value)',
         "zones a,b,c":
-            "must be a list, such as [\"a\"] (pulumi config set --path 'quorum:zones[0]' a, then [1] and so on)",
+            'must be a list, such as ["a","b","c"] (pulumi config set --path \'quorum:zones[0]\' a, then [1] and so on)',
     },
     "an existing Kubernetes": Object.fromEntries(
         ["eks", "aks", "minikube", "kind", "k3s", "openshift", "docker-desktop"].map((name) => [
@@ -244,7 +244,7 @@ describe("in a program", () => {
 
     test("a number in place of text is refused with the text to write", () => {
         const { problems } = refusal({ ...readConfig(GOOD), version: 9 });
-        expect(problems.map(({ reason }) => reason)).toEqual(['must be text: write "9"']);
+        expect(problems.map(({ reason }) => reason)).toEqual(["must be text: put it in quotes"]);
     });
 
     test("an output in place of plain data is refused", () => {
