@@ -86,6 +86,9 @@ const BOUNDS = {
     disk: ["1Gi", "1Pi"],
 } as const;
 
+/** From this number on, a CPU request without a unit has most likely lost its `m`. */
+const MANY_CORES = 200;
+
 /** Default of `agentImage`: Docker's official image of a Node.js release with long-term support. */
 export const AGENT_IMAGE = "node:26.15.1-bookworm-slim";
 
@@ -146,7 +149,17 @@ const resourcesSchema = z.strictObject({
      *
      * @example 500m
      */
-    cpu: quantity("cores, or thousandths of one", "500m or 2", BOUNDS.cpu, isCpu).default("250m"),
+    cpu: quantity("cores, or thousandths of one", "500m or 2", BOUNDS.cpu, isCpu)
+        .refine(
+            (text) =>
+                !(
+                    isCpu(text) &&
+                    Number(text) >= MANY_CORES &&
+                    Number(text) <= Number(BOUNDS.cpu[1])
+                ),
+            "counts whole cores: write 500m for half a core, or 500000m for 500 cores",
+        )
+        .default("250m"),
     /**
      * Memory request and limit of a member's database container, as a Kubernetes quantity. The sizes of the engine's caches
      * depend on it. MySQL, MongoDB and KaiwuDB need at least `1Gi`, asynchronous MySQL `640Mi`. A running cluster keeps the

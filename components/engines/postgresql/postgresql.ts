@@ -212,10 +212,16 @@ const PATRONI_SETTINGS = new RegExp(
     ].join("|")})$`,
 );
 
+/** A size as Kubernetes, MySQL or PostgreSQL writes it, in any case. */
+const FOREIGN_SIZE = /^[\d.]+ *[kmgt]i?b?$/i;
+
 /** Why `quorum:settings` cannot have a setting. Those in a member's own configuration would take precedence, so they are refused. */
-function settingRefusal(spec: CompleteSpec, name: string): string | undefined {
+function settingRefusal(spec: CompleteSpec, name: string, value: string): string | undefined {
     const own = { ...memberParameters(spec), ...walSettings(spec.storage.size) };
     if (name === "wal_level") return "is Quorum's to set: quorum:logicalDecoding makes it logical";
+    // An extension may read its values in its own way.
+    if (!name.includes(".") && FOREIGN_SIZE.test(value) && !/(kB|[MGT]B)$/.test(value))
+        return "has a unit that PostgreSQL lacks: write kB, MB, GB or TB, and min for minutes";
     return PATRONI_SETTINGS.test(name) || Object.hasOwn(own, name)
         ? "is Quorum's to set: durability, encryption or the start of a member depends on it. Remove it"
         : undefined;

@@ -155,6 +155,13 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
         ["0.0001m", "1Gi", "1Ki", "1k", "1e3", -1, NaN],
         "must be cores, or thousandths",
     ],
+    ["resources.cpu", [500, "250"], "counts whole cores: write 500m"],
+    [
+        "settings.work_mem",
+        ["64Mi", "64mb", "64M", "1 GiB", "512KB"],
+        "has a unit that PostgreSQL lacks",
+        { engine: "postgresql" },
+    ],
     ["resources.cpu", ["1000000"], "must be at most 2048"],
     ["resources.memory", ["9999Pi"], "must be at most 64Ti"],
     ["resources.memory", ["1073741824.5", "1073741824500m", "9".repeat(400)], "must be memory"],
