@@ -1,5 +1,6 @@
 // Archives that the real programs of released commits have written. test/unit/pod/backup/harms.test.ts harms one of format 1.
 import { execa } from "execa";
+import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Engine } from "../../../components/engines/engine.js";
@@ -25,6 +26,7 @@ async function withProgramOf<T>(release: Release, engine: Engine, work: () => Pr
     await execa({ cwd: programDirectory })`git archive ${release.commit} components`.pipe({
         cwd,
     })`tar -x`;
+    symlinkSync(join(programDirectory, "node_modules"), join(cwd, "node_modules"));
     const source = join(cwd, "components/engines", engine.name, folder);
     const start = bench.start.bind(bench);
     const spy = vi.spyOn(bench, "start").mockImplementation(({ mounts, env, ...plan }) => {
