@@ -87,7 +87,6 @@ async function removeState(sandbox: Sandbox): Promise<void> {
         // These describe objects of a cluster that no longer exists.
         ...["pulumi", "cloud", "machines", "started.json"],
     ];
-    // Each node has a link to every file of its images. rm deletes so many without blocking this process.
     await run("rm", ["-rf", "--", ...names.map((name) => join(sandbox.directory, name))]);
 }
 

@@ -1,8 +1,9 @@
 // The nodes' container stores. Importing images into every node would take most of the start. So the cache keeps one store for each set of
-// images, and nodes get copies of it by hard links.
+// images, and nodes share its layers.
 
 import { createHash } from "node:crypto";
 import {
+    copyFileSync,
     existsSync,
     mkdirSync,
     mkdtempSync,
@@ -10,6 +11,7 @@ import {
     renameSync,
     rmSync,
     statSync,
+    symlinkSync,
     utimesSync,
     writeFileSync,
 } from "node:fs";
@@ -23,7 +25,7 @@ import type { ImageRecipe } from "../images/recipe.js";
 import { withLock } from "../lock.js";
 import { cacheDirectory } from "../places.js";
 
-/** The number of stores in the cache. Each engine has its own set of images. A store that was deleted is built again when needed. */
+/** The number of stores in the cache. Running sandboxes use the newest ones. A store that was deleted is built again when needed. */
 const STORES_KEPT = 4;
 
 /** Drivers for file systems that no node uses; each costs time at every start. */
@@ -138,21 +140,25 @@ export async function ensureStore(recipes: readonly ImageRecipe[]): Promise<void
     });
 }
 
-function isOnOneFileSystem(left: string, right: string): boolean {
-    return statSync(left).dev === statSync(right).dev;
-}
+/** Where node.sh mounts the store. The cache itself may be below /var, which a node hides. */
+const STORE_IN_NODE = "/run/quorum/store";
 
 /**
- * Copies the store to a node. Layers and blobs never change, so they are hard links. The store's databases do change, so they are real
- * copies.
+ * Gives a node the store. Layers and blobs never change, so the node has links to them: a copy of their files takes a minute for six
+ * nodes. The store's databases do change, so they are copied.
  */
-export async function copyStore(recipes: readonly ImageRecipe[], target: string): Promise<void> {
+export function linkStore(recipes: readonly ImageRecipe[], nodeDirectory: string): void {
     const store = storeOf(recipes);
-    mkdirSync(dirname(target), { recursive: true });
-    const how = isOnOneFileSystem(store, dirname(target)) ? ["-al"] : ["-a", "--reflink=auto"];
-    await run("cp", [...how, store, target]);
-    await run("find", [
-        ...[target, "-path", "*/snapshots", "-prune", "-o", "-name", "*.db", "-type", "f"],
-        ...["-exec", "cp", "-a", "{}", "{}.own", ";", "-exec", "mv", "{}.own", "{}", ";"],
-    ]);
+    symlinkSync(store, join(nodeDirectory, "store"));
+    const target = join(nodeDirectory, "var/lib/containerd");
+    const link = (folder: string): void => {
+        mkdirSync(join(target, folder), { recursive: true });
+        for (const entry of readdirSync(join(store, folder), { withFileTypes: true })) {
+            const path = join(folder, entry.name);
+            if (entry.name.endsWith(".db")) copyFileSync(join(store, path), join(target, path));
+            else if (entry.isDirectory() && basename(folder) !== "snapshots") link(path);
+            else symlinkSync(join(STORE_IN_NODE, path), join(target, path));
+        }
+    };
+    link("");
 }

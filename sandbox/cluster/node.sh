@@ -10,8 +10,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/supervise.sh"
 make_private() {
     mount --make-rprivate /
     mount -t tmpfs -o mode=755 quorum-run /run
-    mkdir -p /run/quorum/node /run/quorum/kubernetes /run/containerd
+    mkdir -p /run/quorum/node /run/quorum/kubernetes /run/quorum/store /run/containerd
     mount --bind "$NODE_DIRECTORY" /run/quorum/node
+    mount --bind --read-only "$NODE_DIRECTORY/store" /run/quorum/store
     mount --bind "$TOOLS_KUBERNETES" /run/quorum/kubernetes
     mount --bind "$NODE_DIRECTORY/var" /var
     # Containers must see the volumes that kubelet mounts.

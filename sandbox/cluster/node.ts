@@ -8,7 +8,7 @@ import type { ImageRecipe } from "../images/recipe.js";
 import { binary } from "../tools.js";
 import { makeNodeCertificates } from "./certificates.js";
 import { makePodGroup, podGroupOf, removePodGroup, removePodGroups } from "./cgroups.js";
-import { baseRuntimeSpec, containerdConfiguration, copyStore } from "./containerd.js";
+import { baseRuntimeSpec, containerdConfiguration, linkStore } from "./containerd.js";
 import { kubeProxyConfiguration } from "./kube-proxy.js";
 import { noteImages } from "./node-images.js";
 import {
@@ -148,7 +148,7 @@ export async function makeNode(node: SandboxNode, recipes: readonly ImageRecipe[
     configureNode(node);
     writeFileSync(file(node, "conf", "runtime.json"), await baseRuntimeSpec());
     await makeNodeCertificates(node);
-    await copyStore(recipes, file(node, "var", "lib", "containerd"));
+    linkStore(recipes, node.directory);
     noteImages(node, recipes);
     makePodGroup(node);
     await routeToNode(node);
