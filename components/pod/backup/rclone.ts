@@ -24,7 +24,12 @@ const RCLONE = `${FOLDERS.rclone}/rclone`;
 const OPTIONS = [
     ...["--config=", "--contimeout=5s", "--timeout=60s", "--retries=1", "--low-level-retries=3"],
     ...["--log-level=ERROR", "--s3-no-check-bucket", "--s3-upload-concurrency=2"],
+    // rclone takes an ETag for an MD5 sum, which it is not in a bucket with KMS. The archive has its own checksums.
+    ...["--ignore-checksum", "--s3-use-multipart-etag=false"],
 ];
+
+/** rclone's exit status after SIGTERM. */
+const STOPPED = 143;
 
 /** An upload of unknown length has at most 10,000 parts. With rclone's default of 5 MiB, a base would end at 48.8 GiB. */
 const MOST_PARTS = 9000;
@@ -103,7 +108,8 @@ export class RcloneStore implements Store {
         const access = await this.access();
         const size = `--s3-chunk-size=${partBytes(bytes)}B`;
         const input = Buffer.isBuffer(content) ? Readable.from([content]) : content;
-        await this.rclone(access, ["rcat", size, access.remote + path], text, input);
+        // Without a checksum, rclone would compare the time in the object's metadata, which not every store keeps.
+        await this.rclone(access, ["rcat", "--size-only", size, access.remote + path], text, input);
     }
 
     public async fetch(paths: readonly string[], folder: string): Promise<void> {
@@ -163,7 +169,8 @@ export class RcloneStore implements Store {
             env,
         });
         const killing = (error: unknown) => {
-            child.kill("SIGKILL");
+            // rclone then aborts its upload in parts, within its own time limits. The store would bill those parts for ever.
+            child.kill("SIGTERM");
             throw error;
         };
         const [ending, said, used, written] = await Promise.allSettled([
@@ -173,7 +180,7 @@ export class RcloneStore implements Store {
             pipeline(input, child.stdin).catch(killing),
         ]);
         if (ending.status === "rejected") throw ending.reason;
-        const [status] = ending.value;
+        const status = ending.value[0] === STOPPED ? null : ending.value[0];
         const errors = said.status === "fulfilled" ? said.value.trim() : "";
         if (status !== 0 && (status !== null || errors !== "")) {
             throw new Error(`${this.url} cannot be used: ${reasonIn(errors)}`, { cause: errors });
