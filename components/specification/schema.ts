@@ -64,7 +64,10 @@ export const mapValue = <Schema extends z.ZodType<unknown, string>>(schema: Sche
 
 /** Also accepts a time as a database prints it. */
 export const asTime = <Schema extends z.ZodType<unknown, string>>(schema: Schema) =>
-    z.preprocess((value: string) => (typeof value === "string" ? inRfc3339(value) : value), schema);
+    z.preprocess((value: string) => {
+        const given: unknown = value;
+        return typeof given === "string" ? inRfc3339(given) : given;
+    }, schema);
 
 /** Name of a server setting -> its value, as in the server's configuration file. */
 export const serverSettings = z.record(

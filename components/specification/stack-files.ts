@@ -26,7 +26,7 @@ export function unquotedProblems(
         .filter(([key]) => SPEC_KEYS.includes(key) || PROGRAM_KEYS.has(key))
         .flatMap(([key, text]) => {
             const isJson = /^[[{]/.test(text);
-            const arrived = isJson ? attempt(() => JSON.parse(text)) : text;
+            const arrived = isJson ? attempt((): unknown => JSON.parse(text)) : text;
             return [
                 ...files.map(({ name, valueOf }) => [name, valueOf(key)] as const),
                 // JSON loses digits in the same way.
