@@ -32,7 +32,9 @@ export const newPasswords: Step = {
         const logins = () => Promise.all(["app", "reports"].map((user) => loginOf(journey, user)));
         const works = (login: Login) => isAllowed(runAs(login, "app", readOf(login)));
         const before = await logins();
-        await unnoticed(journey, () => journey.up(nextRotation(journey)));
+        // After a failover in an earlier step, the update would also move leadership back.
+        const primary = await journey.leader();
+        await unnoticed(journey, () => journey.up({ ...nextRotation(journey), primary }));
         // The writer has kept its connections, but its next one needs the new password.
         await journey.withoutWriter(async () => {
             const outputs = JSON.stringify(await journey.outputs());
