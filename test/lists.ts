@@ -28,11 +28,12 @@ export const LISTS: readonly List[] = [
     { name: "simulation", folders: ["test/simulation"] },
     { name: "servers", folders: ["test/servers"] },
     { name: "library", folders: ["test/library"] },
-    { ...onPods("postgresql"), needsRegistry: true },
-    onPods("mysql"),
-    onPods("mongodb"),
     onPods("simulators"),
-    { ...onPods("releases"), needsRegistry: true },
+    onPods("mongodb"),
+    onPods("mysql"),
+    onPods("postgresql"),
+    { ...onPods("features"), needsRegistry: true },
+    { ...onPods("upgrades"), needsRegistry: true },
     { ...onPods("platforms", "sandbox/test/cluster"), needsRegistry: true },
     { ...onPods("tutorials"), needsRegistry: true },
 ];
@@ -45,8 +46,10 @@ export const SOAK: List = {
     needsRegistry: true,
 };
 
-/** The lists of `make soak`. Those that have matrices or random cases run more of them there (harness/depth.ts). */
-export const SOAKED = ["program", "simulation", "servers", SOAK.name];
+/** The lists of `make soak`. They have more cases there, and repeat their random ones (harness/depth.ts). */
+export const SOAKED = [...LISTS, SOAK]
+    .map(({ name }) => name)
+    .filter((name) => !["unit", "site", "tutorials"].includes(name));
 
 export const filesOf = ({ folders }: List): string[] =>
     globSync(

@@ -17,7 +17,7 @@ import type { Type } from "../workflow/terminal.js";
 
 afterAll(() => stopSandbox());
 
-test.for(["postgresql", "mongodb"] as const)(
+test.for(["mysql", "postgresql", "mongodb"] as const)(
     "the README's commands, a failover, a backup and a restore keep the rows of %s",
     unless(NO_MICROMAMBA),
     async (engine) => followReadme(engine, await terminalOnKind(engine, "backup", IMAGES.store)),

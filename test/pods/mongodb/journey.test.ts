@@ -1,4 +1,5 @@
 // MongoDB with all features on.
+import { inSoak } from "../../harness/depth.js";
 import { allFeatures } from "../../harness/pods/features.js";
 import { journey } from "../../harness/pods/journey.js";
 import { mongodb } from "../../harness/pods/subjects.js";
@@ -13,8 +14,9 @@ import { formed, adopted } from "../steps/stack.js";
 journey(mongodb, {
     features: allFeatures(mongodb),
     steps: [
-        ...[formed, added, retired, returned],
-        ...[newImage, switchover, killedPrimary, restartOfAll],
+        ...[formed, added, retired],
+        ...inSoak(returned, newImage),
+        ...[switchover, killedPrimary, restartOfAll],
         ...featureSteps.mongodb,
         ...engineSteps.mongodb,
         ...faultSteps.mongodb,

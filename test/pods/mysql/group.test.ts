@@ -1,4 +1,5 @@
 // MySQL's group replication with all features on.
+import { inSoak } from "../../harness/depth.js";
 import { allFeatures } from "../../harness/pods/features.js";
 import { journey } from "../../harness/pods/journey.js";
 import { mysqlGroup } from "../../harness/pods/subjects.js";
@@ -14,8 +15,9 @@ import { formed, adopted } from "../steps/stack.js";
 journey(mysqlGroup, {
     features: allFeatures(mysqlGroup),
     steps: [
-        ...[formed, added, retired, returned],
-        ...[newImage, switchoverWithNodePort, killedPrimary, restartOfAll],
+        ...[formed, added, retired],
+        ...inSoak(returned, newImage),
+        ...[switchoverWithNodePort, killedPrimary, restartOfAll],
         ...featureSteps.mysqlGroup,
         ...engineSteps.mysqlGroup,
         ...faultSteps.mysqlGroup,

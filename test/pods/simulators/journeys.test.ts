@@ -1,5 +1,6 @@
 // The simulated engines are formed, grown, shrunk and upgraded. That proves the order of steps and the commands on real Kubernetes, and
-// nothing about the databases themselves. KaiwuDB shares CockroachDB's code, and its tutorial takes the same steps.
+// nothing about the databases themselves. CockroachDB shares KaiwuDB's code, whose tutorial grows and shrinks a cluster.
+import { inSoak } from "../../harness/depth.js";
 import { journey } from "../../harness/pods/journey.js";
 import { releaseOf } from "../../harness/pods/place.js";
 import type { Subject } from "../../harness/pods/subject.js";
@@ -21,7 +22,10 @@ function upgrading(subject: Subject, from: string, to: string): Subject {
 }
 
 journey(upgrading(cockroachdb, "25.4.9", "26.2.2"), {
-    steps: [formed, added, retired, finalizedUpgrade("26.2", "the upgrade to 26.2 is finalized")],
+    steps: [
+        ...[formed, ...inSoak(added, retired)],
+        finalizedUpgrade("26.2", "the upgrade to 26.2 is finalized"),
+    ],
 });
 
 journey(upgrading(yugabytedb, "2025.2.3.0-b149", "2026.1.0.1-b1"), {

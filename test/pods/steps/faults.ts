@@ -1,4 +1,5 @@
 // The steps with faults, and with what the status and the alerts say about them. Each kind of fault is on the engine where it tells most.
+import { inSoak } from "../../harness/depth.js";
 import type { FaultSubject } from "../../harness/pods/faults.js";
 import type { Step } from "../../harness/pods/journey.js";
 import { forwardedPort, lookedAt, pipedSql, restoredBeside, restoredInPlace } from "./commands.js";
@@ -26,7 +27,7 @@ export const faultSteps: Record<
     ],
     mysqlGroup: [
         ...[scraped, rogueTarget, restoredBeside],
-        ...[frozenLeader, noApiServer, rogueMember],
+        ...[frozenLeader, noApiServer, ...inSoak(rogueMember)],
         ...[lockedReplicas, lockedSuccessor, errantTransactions, largeTransactions],
     ],
     mysqlAsync: [interruptedDestroy],

@@ -1,4 +1,4 @@
-// The stored result of an update by another release. test/pods/releases updates real clusters.
+// The stored result of an update by another release. test/pods/upgrades updates real clusters.
 import { expect, test } from "vitest";
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { withOriginalDefaults } from "../../../components/rules/kept-defaults.js";

@@ -1,4 +1,4 @@
-// The jobs `images` and `laptop` of the public workflow, on an imitation of kind. test/soak/workflow.test.ts has the other engines and K3s.
+// The job `images` of the public workflow, on an imitation of kind. test/soak/workflow.test.ts has the other jobs.
 import { afterAll, expect, test } from "vitest";
 import { VENDOR_IMAGES, vendorFacts } from "../../../../sandbox/images/vendor.js";
 import { stopSandbox } from "../../../../sandbox/index.js";
@@ -6,7 +6,6 @@ import { NO_MICROMAMBA } from "../../../harness/lacks.js";
 import { IMAGES, terminalOnKind } from "../../../harness/pods/kind.js";
 import { unless } from "../../../harness/pods/skipped.js";
 import { compareImage } from "../../../workflow/images.js";
-import { followReadme } from "../../../workflow/laptop.js";
 
 afterAll(() => stopSandbox());
 
@@ -35,13 +34,5 @@ test(
         expect(differences.flat()).toEqual([
             expect.stringMatching(/^localhost\/mongo:8.0: PATH is /),
         ]);
-    },
-);
-
-test(
-    "the README's commands, a failover, a backup and a restore keep the rows",
-    unless(NO_MICROMAMBA),
-    async () => {
-        await followReadme("mysql", await terminalOnKind("mysql", "backup", IMAGES.store));
     },
 );

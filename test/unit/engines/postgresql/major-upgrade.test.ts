@@ -1,5 +1,5 @@
 // The major upgrade without servers: the files of a replica, a start after a kill at each point, the job, and the change rules.
-// test/pods/postgresql/major-upgrade.test.ts runs it on real pods.
+// test/pods/upgrades/postgresql.test.ts runs it on real pods.
 import {
     createReadStream,
     existsSync,

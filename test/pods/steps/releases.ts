@@ -9,11 +9,12 @@ import { eventually, isReady } from "../../harness/pods/kubernetes.js";
 import { checkOut, type Release } from "../../harness/pods/releases.js";
 import { succeeded } from "../../harness/pods/stack.js";
 import type { Subject } from "../../harness/pods/subject.js";
-import { databaseOf, type Moment, momentOf, restoreOf, withCopy } from "../steps/backup.js";
-import { LONGEST_HAND_OVER } from "../steps/restarts.js";
+import { databaseOf, type Moment, momentOf, restoreOf, withCopy } from "./backup.js";
+import { LONGEST_HAND_OVER } from "./restarts.js";
 
 export const stalled: Step = {
     title: "an update whose programs cannot start leaves the release's members running",
+    isCalm: true,
     run: async (cluster) => {
         const members = async () =>
             [...(await cluster.namespace.members())].map(([name, pod]) => [

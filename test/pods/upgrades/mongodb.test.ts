@@ -4,7 +4,7 @@ import { journey } from "../../harness/pods/journey.js";
 import { mongodbClient } from "../../harness/pods/mongodb-in-sandbox.js";
 import { mongodb } from "../../harness/pods/subjects.js";
 import { finalizedUpgrade } from "../steps/upgrades.js";
-import { twoLostDisks } from "./steps.js";
+import { twoLostDisks } from "../mongodb/steps.js";
 
 const [cluster, version] = ["series", "8.3.7"];
 const image = mongodbImage(version);

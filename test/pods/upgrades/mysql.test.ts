@@ -4,8 +4,8 @@ import { PREVIOUS_MYSQL } from "../../../sandbox/images/mysql.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { journey, type Step } from "../../harness/pods/journey.js";
 import { mysqlAsync } from "../../harness/pods/subjects.js";
-import { handoverWithLock, LONGEST_GAP, primaryAtRest } from "./async-steps.js";
-import { sql } from "./steps.js";
+import { handoverWithLock, LONGEST_GAP, primaryAtRest } from "../mysql/async-steps.js";
+import { sql } from "../mysql/steps.js";
 
 const NEXT = { image: mysqlAsync.image, version: mysqlAsync.config["version"] };
 const REMOVED = { mysql_native_password: "ON", innodb_log_files_in_group: "2" };
