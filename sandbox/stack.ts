@@ -27,6 +27,9 @@ import { idFromInputs } from "./pulumi/resource-gcp/kinds/index.js";
 import { valueAt } from "./pulumi/property-path.js";
 import { binary, isBuilt } from "./tools.js";
 
+/** Quotes the texts that Pulumi's YAML reader would take for times or numbers. */
+export const AS_PULUMI_READS = { compat: "yaml-1.1" } as const;
+
 const QUORUM = join(programDirectory, "cli/quorum.cjs");
 
 const STACK = "sandbox";
@@ -218,7 +221,7 @@ function writeConfig(wishes: Wishes): void {
     const isCurrent = existsSync(mark) && readFileSync(mark, "utf8") === hash;
     const base = isCurrent ? present : { ...present, config: checkedIn };
     const config = applyWishes(base.config ?? {}, wishes);
-    writeFileSync(configFile(), stringify({ ...base, config }));
+    writeFileSync(configFile(), stringify({ ...base, config }, AS_PULUMI_READS));
     writeFileSync(mark, hash);
 }
 
@@ -448,7 +451,7 @@ async function adoptWhatWasKept(tools: Toolbox): Promise<void> {
     );
     writeFileSync(
         configFile(),
-        stringify({ ...file, config: { ...config, "quorum:adopt": true } }),
+        stringify({ ...file, config: { ...config, "quorum:adopt": true } }, AS_PULUMI_READS),
     );
 }
 

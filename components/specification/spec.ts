@@ -277,7 +277,7 @@ export const specSchema = z.strictObject({
      * of the list makes members join and leave. `[]` means a Kubernetes cluster without zones, such as one on a laptop: members
      * are spread over its nodes.
      *
-     * @default the zones that the nodes have when the cluster is created, or `[]` if they have none
+     * @default the zones that the nodes have when the cluster is created or grows, or `[]` if they have none
      * @example ["europe-west1-b", "europe-west1-c", "europe-west1-d"]
      */
     zones: z.array(zoneName).max(MAX_REPLICAS, `must be at most ${MAX_REPLICAS}`).optional(),

@@ -97,6 +97,8 @@ describe("a database in the namespace of its program", () => {
     test("protect: it grows, also on the claims that the state has lost", async () => {
         succeeded(await stack.up());
         expect(await members()).toHaveLength(5);
+        // Until this update, the claims have the second provider, and Pulumi refuses --target.
+        succeeded(await unchanged(() => stack.up()));
     });
 
     test("--target: no member is deleted or restarted without its job", async () => {

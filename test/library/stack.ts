@@ -7,6 +7,7 @@ import { expect, inject } from "vitest";
 import { parse, stringify } from "yaml";
 import { programDirectory } from "../../sandbox/places.js";
 import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js";
+import { AS_PULUMI_READS } from "../../sandbox/stack.js";
 import { binary } from "../../sandbox/tools.js";
 import { IS_LONG } from "../harness/depth.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
@@ -194,7 +195,10 @@ export class Stack {
         );
         writeFileSync(
             file,
-            stringify({ ...(parse(readFileSync(file, "utf8")) as object), config }),
+            stringify(
+                { ...(parse(readFileSync(file, "utf8")) as object), config },
+                AS_PULUMI_READS,
+            ),
         );
     }
 

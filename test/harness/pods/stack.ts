@@ -8,6 +8,7 @@ import { parse, stringify } from "yaml";
 import { HELPER_IMAGES } from "../../../sandbox/images/index.js";
 import { bucketDirectory, kubectl } from "../../../sandbox/index.js";
 import { preparePulumi, type PreparedPulumi } from "../../../sandbox/pulumi/home.js";
+import { AS_PULUMI_READS } from "../../../sandbox/stack.js";
 import { eventually, type Namespace } from "./kubernetes.js";
 
 const ROOT = path.resolve(import.meta.dirname, "../../..");
@@ -243,12 +244,15 @@ export class Stack {
         );
         writeFileSync(
             this.configFile(),
-            stringify({
-                // The salt that the CLI has written. If the configuration had another salt than the state, the CLI would derive two keys,
-                // which takes a second each.
-                ...(this.salt !== undefined && { encryptionsalt: this.salt }),
-                config: { "pulumi:disable-default-providers": ["kubernetes"], ...keyed },
-            }),
+            stringify(
+                {
+                    // The salt that the CLI has written. If the configuration had another salt than the state, the CLI would derive two keys,
+                    // which takes a second each.
+                    ...(this.salt !== undefined && { encryptionsalt: this.salt }),
+                    config: { "pulumi:disable-default-providers": ["kubernetes"], ...keyed },
+                },
+                AS_PULUMI_READS,
+            ),
         );
     }
 
