@@ -81,6 +81,7 @@ describe.each([
     });
 
     test("the stack that has adopted it can be renamed, and its disks grow", async () => {
+        succeeded(await winner.up({ args: { adopt: false, storage: { onDelete: "keep" } } }));
         succeeded(await winner.pulumi({}, "stack", "rename", "renamed"));
         succeeded(await winner.up(KEEPING));
         expect(await cluster.list("persistentvolumeclaims", name)).toMatchObject([

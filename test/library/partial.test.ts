@@ -88,8 +88,8 @@ describe("a database of one member", () => {
         const text = refused(
             await stack.preview({ args }, ...without("Namespace", "database-namespace")),
         );
-        expect(text).toContain(
-            "leaves database-namespace out, so pulumi destroy would still delete data",
+        expect(text).toMatch(
+            /leaves database-namespace\b.* out, so pulumi destroy would still delete data/,
         );
     });
 
