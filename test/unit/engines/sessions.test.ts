@@ -54,6 +54,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "mongodb/pod/backup/private-server.ts": "mongodb",
     // The user's query, on a verification's copy.
     "mongodb/pod/backup/recover.ts": "mongosh",
+    // It loads a dump of format 1 into a private server. MongoDB runs no stored code with the rights of a session.
+    "mongodb/pod/backup/dump.ts": "mongorestore",
     // These take only BSON from the driver.
     "mongodb/pod/backup/bson.ts": "mongodb",
     "mongodb/pod/backup/oplog.ts": "mongodb",
