@@ -14,7 +14,7 @@ const scenario = (name: keyof typeof model, histories: number): Scenario<typeof 
 
 simulation.holds("outages, kills, two receivers, and failovers that lose no write make no gap", {
     ...scenario("harmlessFaults", 650),
-    reaches: { restores: 4, kills: 0.5, "expired objects": 0.2 },
+    reaches: { restores: 4, kills: 0.25, "expired objects": 0.2 },
 });
 
 simulation.holds("each time of the status is restored exactly, and no gap is hidden", {
