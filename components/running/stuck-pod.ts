@@ -31,7 +31,7 @@ export function replacingStuckPod(
         ...hooks,
         // Bound for the same reason as in `hookOfUpdate`.
         beforeUpdate: [...(hooks?.beforeUpdate ?? []), AsyncResource.bind(start)],
-        afterUpdate: [stop],
+        afterUpdate: [...(hooks?.afterUpdate ?? []), stop],
     };
 }
 
