@@ -68,7 +68,8 @@ export function stackConfig(project: string): Record<string, string> {
     );
 }
 
-function fromJson(text: string): unknown {
+/** The text itself if it is no JSON. */
+export function fromJson(text: string): unknown {
     try {
         return JSON.parse(text);
     } catch {

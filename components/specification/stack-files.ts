@@ -1,11 +1,11 @@
 // The files of a stack's configuration as they were typed, for unquoted.ts. Pulumi does not tell a program about `--config-file`.
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import * as path from "node:path";
 import { parse } from "yaml";
-import { PROGRAM_KEYS } from "./config";
+import { fromJson, PROGRAM_KEYS } from "./config";
 import { at } from "./input";
-import type { Problem } from "./problems";
+import { plainProblems, type Problem } from "./problems";
 import { SPEC_KEYS } from "./spec";
 import { changedValues } from "./unquoted";
 
@@ -25,23 +25,24 @@ export function unquotedProblems(
     const problems = Object.entries(values)
         .filter(([key]) => SPEC_KEYS.includes(key) || PROGRAM_KEYS.has(key))
         .flatMap(([key, text]) => {
-            const isJson = /^[[{]/.test(text);
-            const arrived = isJson ? attempt((): unknown => JSON.parse(text)) : text;
+            const arrived = /^[[{]/.test(text) ? fromJson(text) : text;
+            // Such a value is refused anyway, and may be nested too deeply to be compared.
+            if (plainProblems(arrived).length > 0) return [];
             return [
                 ...files.map(({ name, valueOf }) => [name, valueOf(key)] as const),
                 // JSON loses digits in the same way.
-                ["its JSON", isJson && attempt(() => asTyped(text))] as const,
-            ].flatMap(
-                ([name, typed]) => attempt(() => changedValues(typed, arrived, name, [key])) ?? [],
-            );
+                ["its JSON", arrived !== text && asTyped(text)] as const,
+            ].flatMap(([name, typed]) => changedValues(typed, arrived, name, [key]));
         });
     return [...Map.groupBy(problems, ({ path }) => path).values()].map(([first]) => first!);
 }
 
 /** The stack's file and the project's, each with the value of a key in it. */
 function filesOf({ root, project, stack }: StackPlace) {
-    const read = (name: string) =>
-        attempt(() => asTyped(readFileSync(path.join(root, name), "utf8")));
+    const read = (name: string) => {
+        const file = path.resolve(root, name);
+        return existsSync(file) ? asTyped(readFileSync(file, "utf8")) : undefined;
+    };
     const valueIn = (file: unknown, key: string) =>
         at(file, ["config", `${project}:${key}`]) ?? at(file, ["config", key]);
     return ["yaml", "yml", "json"].flatMap((extension) => {
@@ -71,12 +72,3 @@ const asTyped = (text: string): unknown =>
         maxAliasCount: -1,
         logLevel: "silent",
     });
-
-/** A file may be missing. Other checks refuse a value that is no JSON, or that is nested too deeply. */
-function attempt<T>(work: () => T): T | undefined {
-    try {
-        return work();
-    } catch {
-        return undefined;
-    }
-}

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { readConfiguration } from "../../../components/platforms/configuration.js";
-import type { SpecError } from "../../../components/specification/problems.js";
+import { SpecError } from "../../../components/specification/problems.js";
 
 vi.mock("@pulumi/pulumi", async (load) => ({ ...(await load()), getRootDirectory: vi.fn() }));
 
@@ -23,7 +23,8 @@ async function refusalOf(files: Record<string, string>, key: string, arrived: st
         readConfiguration();
         return [];
     } catch (error) {
-        return (error as SpecError).message.split("\n  ").slice(1);
+        if (!(error instanceof SpecError)) throw error;
+        return error.message.split("\n  ").slice(1);
     }
 }
 
@@ -102,4 +103,9 @@ test.each([
 ])("other files are read too: %j", async (files, key, arrived) => {
     const reason = `has no quotes in ${Object.keys(files).at(-1)!}`;
     expect(await refusalOf(files, key, arrived)).toEqual([expect.stringContaining(reason)]);
+});
+
+test("a file that cannot be read does not pass for one without changed values", async () => {
+    const files = { "Pulumi.dev.yaml": "config: { <<: 1 }" };
+    await expect(refusalOf(files, "version", "17.1")).rejects.toThrow("Merge sources");
 });
