@@ -3,20 +3,18 @@
 import * as pulumi from "@pulumi/pulumi";
 import { NewerFormat } from "../pod/formats";
 import { REACHED, type Reached, readReached } from "../pod/reached";
-import { at, sorted } from "../specification/input";
+import { at, storedText } from "../specification/input";
 import { specSchema } from "../specification/spec";
 
 /** The data of the ConfigMap that stores {@link Reached}. */
 export const writeReached = ({ stack, asked, specification }: Reached) => ({
     format: `${REACHED.current}`,
     stack,
-    "asked.json": jsonInOrder(asked),
-    "specification.json": jsonInOrder(specification),
+    "asked.json": textOf(asked),
+    "specification.json": textOf(specification),
 });
 
-/** The same values must always give the same text. A default that was filled in may be at another position the next time. */
-const jsonInOrder = (input: unknown) =>
-    pulumi.output({ input }).apply(({ input }) => JSON.stringify(sorted(input), undefined, 2));
+const textOf = (input: unknown) => pulumi.output({ input }).apply(({ input }) => storedText(input));
 
 /**
  * The migrations remove all keys that no longer exist. So an unknown key or add-on is a later release's, and an update would undo it

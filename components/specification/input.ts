@@ -31,6 +31,9 @@ export function sorted<T>(input: T): T {
     return Object.fromEntries(entries.map(([key, value]) => [key, sorted<unknown>(value)])) as T;
 }
 
+/** A specification as its ConfigMap has it. The same values always give the same text, wherever a default was filled in. */
+export const storedText = (input: unknown): string => JSON.stringify(sorted(input), undefined, 2);
+
 /** The names of the zones in an unchecked input, as far as they can be read. */
 export function zonesIn(input: unknown): string[] {
     const zones = at(input, ["zones"]);

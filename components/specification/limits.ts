@@ -1,6 +1,6 @@
 // How large a specification may be. Each limit protects something that has a fixed size, so that no update fails halfway.
 
-import { partsOf } from "./input";
+import { partsOf, storedText } from "./input";
 import type { Problem } from "./problems";
 
 export const LIMITS = {
@@ -17,8 +17,7 @@ export const LIMITS = {
     storedKib: 1000,
 } as const;
 
-const kibOf = (value: unknown, indent = 0): number =>
-    Math.ceil(Buffer.byteLength(JSON.stringify(value ?? null, undefined, indent)) / 1024);
+const kibOf = (text = ""): number => Math.ceil(Buffer.byteLength(text) / 1024);
 
 /** The problems of plain data that is too large. Nothing else is checked then, so the refusal comes at once. */
 export function sizeProblems(input: unknown): Problem[] {
@@ -26,7 +25,8 @@ export function sizeProblems(input: unknown): Problem[] {
         const path = keys.join(".");
         const most = path === "settings" ? LIMITS.settings : LIMITS.entries;
         const { length } = typeof value === "object" ? Object.keys(value ?? {}) : [];
-        const kib = keys.length === 1 && !["users", "databases"].includes(path) ? kibOf(value) : 0;
+        const isBounded = keys.length === 1 && !["users", "databases"].includes(path);
+        const kib = isBounded ? kibOf(JSON.stringify(value)) : 0;
         const reason =
             length > most
                 ? `has ${length} entries, and may have ${most}: remove some`
@@ -39,7 +39,7 @@ export function sizeProblems(input: unknown): Problem[] {
 /** Refuses a specification that could not be stored (`writeReached`). `complete` is the one with the defaults. */
 export function storedProblems(input: unknown, complete: unknown): Problem[] {
     const reason = `would take more than ${LIMITS.storedKib} KiB in its ConfigMap: move some of quorum:users and quorum:databases to a second cluster`;
-    return kibOf(input, 2) + kibOf(complete, 2) > LIMITS.storedKib
+    return kibOf([input, complete].map(storedText).join("")) > LIMITS.storedKib
         ? [{ path: "", value: input, reason }]
         : [];
 }
