@@ -63,7 +63,6 @@ export function findChanges(
     const rules = new Set([
         ...ofAll,
         ...ofKeys,
-        zoneLossRule,
         failoverRule,
         newDisksRule,
         combinationRule,
@@ -158,20 +157,20 @@ export function otherKubernetes(old: string, wanted: string, zone = ""): Finding
 }
 
 /** Members that join or leave. If the cluster's name changes, all members have other names; {@link identity} refuses that. */
-const membersRule: Rule = (old, wanted, circumstances) =>
-    old.name === wanted.name
-        ? engineOf(wanted.engine).roles.flatMap((role) =>
-              roleChanges(role, old, wanted, circumstances),
-          )
-        : [];
-
-/** Other members, after which the cluster does not survive the loss of a zone. */
-const zoneLossRule: Rule = (old, wanted) => {
-    const path = old.replicas === wanted.replicas ? "zones" : "replicas";
-    return zoneLossOf(wanted).flatMap((reason) =>
-        found(changeOf(path, [old, wanted], { severity: "announced", reason })),
-    );
+const membersRule: Rule = (old, wanted, circumstances) => {
+    if (old.name !== wanted.name) return [];
+    const path = causeOfMembers(old, wanted);
+    return [
+        ...wanted.definition.roles.flatMap((role) => roleChanges(role, old, wanted, circumstances)),
+        ...zoneLossOf(wanted).flatMap((reason) =>
+            found(changeOf(path, [old, wanted], { severity: "announced", reason })),
+        ),
+    ];
 };
+
+/** The key that gives a cluster other members. */
+const causeOfMembers = (old: Side, wanted: Side) =>
+    old.replicas === wanted.replicas ? "zones" : "replicas";
 
 /** The layouts with one Kubernetes cluster differ only in the number of zones, which {@link membersRule} judges. */
 const layoutRule: Rule = (old, wanted, circumstances) =>
@@ -186,7 +185,7 @@ function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circums
     const leaving = before.filter(({ name }) => !after.some((member) => member.name === name));
     const joining = after.filter(({ name }) => !before.some((member) => member.name === name));
     const findings: Finding[] = [];
-    const path = old.replicas === wanted.replicas ? "zones" : "replicas";
+    const path = causeOfMembers(old, wanted);
     const change = { path, old: old[path], new: wanted[path] };
     const staying = before.length - leaving.length;
     if (role.pinned && leaving.length + joining.length > 0) {
