@@ -1,13 +1,15 @@
 // The nodes' container stores. Importing images into every node would take most of the start. So the cache keeps one store for each set of
 // images, and nodes share its layers.
 
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import {
     copyFileSync,
     existsSync,
+    globSync,
     mkdirSync,
     mkdtempSync,
     readdirSync,
+    realpathSync,
     renameSync,
     rmSync,
     statSync,
@@ -25,7 +27,7 @@ import type { ImageRecipe } from "../images/recipe.js";
 import { withLock } from "../lock.js";
 import { cacheDirectory } from "../places.js";
 
-/** The number of stores in the cache. Running sandboxes use the newest ones. A store that was deleted is built again when needed. */
+/** The number of stores in the cache. Older ones stay while a node uses them. A store that was deleted is built again when needed. */
 const STORES_KEPT = 4;
 
 /** Drivers for file systems that no node uses; each costs time at every start. */
@@ -121,12 +123,21 @@ async function makeStore(recipes: readonly ImageRecipe[]): Promise<void> {
     renameSync(work, store);
 }
 
-function dropOldStores(): void {
+/** Has a link to each node's link to its store. Several sandboxes share the cache, and a node's link goes with the node. */
+const usersFolder = (): string => cacheDirectory("store-users");
+
+export function dropOldStores(): void {
+    const used = new Set<string>();
+    for (const link of globSync("*", { cwd: usersFolder() }).map((name) => join(usersFolder(), name))) {
+        if (existsSync(link)) used.add(basename(realpathSync(link)));
+        else rmSync(link, { force: true });
+    }
     const folder = cacheDirectory("stores");
     const byAge = readdirSync(folder)
         .map((name) => join(folder, name))
         .sort((left, right) => statSync(right).mtimeMs - statSync(left).mtimeMs);
-    for (const old of byAge.slice(STORES_KEPT)) rmSync(old, { recursive: true, force: true });
+    for (const old of byAge.slice(STORES_KEPT))
+        if (!used.has(basename(old))) rmSync(old, { recursive: true, force: true });
 }
 
 /** Builds the store of a set of images, unless it is in the cache. */
@@ -150,6 +161,8 @@ const STORE_IN_NODE = "/run/quorum/store";
 export function linkStore(recipes: readonly ImageRecipe[], nodeDirectory: string): void {
     const store = storeOf(recipes);
     symlinkSync(store, join(nodeDirectory, "store"));
+    mkdirSync(usersFolder(), { recursive: true });
+    symlinkSync(join(nodeDirectory, "store"), join(usersFolder(), randomUUID()));
     const target = join(nodeDirectory, "var/lib/containerd");
     const link = (folder: string): void => {
         mkdirSync(join(target, folder), { recursive: true });
