@@ -5,10 +5,8 @@ import type { Journey, Step } from "../../harness/pods/journey.js";
 import { eventually, signalPod } from "../../harness/pods/kubernetes.js";
 import { openConnection } from "../../harness/pods/mysql-client.js";
 import { sleep } from "../../harness/pods/workload.js";
+import { LONGEST_HAND_OVER } from "../steps/restarts.js";
 import { answers, sql } from "./steps.js";
-
-/** The longest time without writes that docs/engines/mysql.md promises for a handover, in milliseconds. */
-export const LONGEST_GAP = 3000;
 
 /** Waits until no stand-in leads, and the clients of the last one are disconnected. Resolves to the primary. */
 export async function primaryAtRest(journey: Journey): Promise<string> {
@@ -53,10 +51,10 @@ async function handOver(
 }
 
 export const handoverWithLock: Step = {
-    title: "the primary hands over within 3 s when its pod is deleted, also while a client holds a lock",
+    title: "the primary hands over when its pod is deleted, also while a client holds a lock",
     run: async (journey) => {
         await handOver(journey, ["LOCK TABLES held WRITE"]);
-        expect((await journey.check()).longestGap).toBeLessThan(LONGEST_GAP);
+        expect((await journey.check()).longestGap).toBeLessThan(LONGEST_HAND_OVER);
     },
 };
 

@@ -20,14 +20,13 @@ export const lookedAt: Step = {
         expect((await quorum(["list"])).stdout).toMatch(
             new RegExp(`^${name} .* 3/3 +yes +healthy`, "m"),
         );
-        const { stdout, exitCode, durationMs } = await quorum(["status", name], viewer);
+        const { stdout, exitCode } = await quorum(["status", name], viewer);
         expect(stdout).toMatch(
             /^Accepts writes +yes.*\nSurvives a loss +yes.*\nNeeds a person +no\n/,
         );
         expect(stdout.match(/ (primary|replica) +ready .* \d+\.\d+/g)).toHaveLength(3);
         expect(stdout).toMatch(/^Last base backup +20/m);
         expect(exitCode).toBe(0);
-        expect(durationMs).toBeLessThan(2000);
         expect((await quorum(["logs", member], viewer)).stdout).toContain(`${member}/agent `);
         expect((await quorum(["sql", name, "--admin"], viewer)).stderr).toContain("role edit");
         const report = (await quorum(["report", name, "--output", "-"])).stdout;

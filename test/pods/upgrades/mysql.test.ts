@@ -4,8 +4,9 @@ import { PREVIOUS_MYSQL } from "../../../sandbox/images/mysql.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { journey, type Step } from "../../harness/pods/journey.js";
 import { mysqlAsync } from "../../harness/pods/subjects.js";
-import { handoverWithLock, LONGEST_GAP, primaryAtRest } from "../mysql/async-steps.js";
+import { handoverWithLock, primaryAtRest } from "../mysql/async-steps.js";
 import { sql } from "../mysql/steps.js";
+import { LONGEST_HAND_OVER } from "../steps/restarts.js";
 
 const NEXT = { image: mysqlAsync.image, version: mysqlAsync.config["version"] };
 const REMOVED = { mysql_native_password: "ON", innodb_log_files_in_group: "2" };
@@ -53,7 +54,7 @@ const nextSeries: Step = {
         await journey.check();
         await journey.up({ ...NEXT, settings: {}, allowChanges: [] });
         await primaryAtRest(journey);
-        expect((await journey.check()).longestGap).toBeLessThan(LONGEST_GAP);
+        expect((await journey.check()).longestGap).toBeLessThan(LONGEST_HAND_OVER);
         expect(await sql(journey, primary, "CALL app.keeps(); SELECT @@version")).toMatch(/^9\./);
     },
 };
