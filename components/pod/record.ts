@@ -2,7 +2,12 @@
 // The API server orders all writes to it (optimistic locking by resourceVersion), so only one of two concurrent writers succeeds.
 
 import { isDeepStrictEqual } from "node:util";
+import { Formats } from "./formats";
 import type { Kubernetes, KubernetesObject } from "./kubernetes";
+import type { Disk, Epoch } from "./stamp";
+
+/** A release may raise the number only when no pod of an earlier one is left, because these stop reading the record. */
+export const RECORD_FORMATS = new Formats([]);
 
 /** How a field is stored in its annotation. A missing annotation is the empty text. */
 interface Field<T> {
@@ -58,6 +63,13 @@ const json = <T>(annotation: string): Field<T | undefined> => ({
     write: (value) => (value === undefined ? "" : JSON.stringify(value)),
 });
 
+/** Stored as a JSON object. */
+const table = <T>(annotation: string): Field<Readonly<Partial<Record<string, T>>>> => ({
+    annotation,
+    read: (stored) => json<Record<string, T>>(annotation).read(stored) ?? {},
+    write: (values) => JSON.stringify(values).replace(/^\{\}$/, ""),
+});
+
 /** The last attempt to upgrade all members together (engines/postgresql/pod/upgrade/steps.ts). */
 export interface MajorUpgrade {
     /** No other attempt has this value. */
@@ -111,6 +123,8 @@ const PLANNED = {
 
 /** The fields that jobs and agents write. */
 const KEPT = {
+    /** The number of the record's format. Records of earlier releases have none, and format 1. */
+    format: text("format"),
     /** The identity of the cluster. It is written when the cluster is formed, and changes only in a major upgrade. */
     clusterId: text("cluster-id"),
     /** The member on which the cluster is being formed, until that is done. */
@@ -127,6 +141,11 @@ const KEPT = {
     returning: entries("returning"),
     /** Member -> the other cluster whose data is on its disk; empty for an empty disk. */
     found: entries("found"),
+    epoch: json<Epoch>("epoch"),
+    /** Member -> what its disk says. */
+    disks: table<Disk>("disks"),
+    /** Member -> the volume that counts. Without an entry, that is the one on which its stamp was written. */
+    volumes: table<string>("volumes"),
     /** The data of an earlier stack is being taken over, so members with an empty disk report that, too. */
     isAdopting: flag("adopting"),
     /** The member that leads. */
@@ -225,10 +244,13 @@ export type FieldName = keyof typeof FIELDS;
 /** The name of a field's annotation. */
 export const annotationOf = (name: FieldName): string => `quorum.dev/${FIELDS[name].annotation}`;
 
+/** @throws NewerFormat */
 export function recordOf({
     metadata,
     endpoints,
 }: KubernetesObject<"endpointslices">): ClusterRecord {
+    const format = metadata.annotations?.[annotationOf("format")] ?? 1;
+    RECORD_FORMATS.check("the cluster record", Number(format));
     const values = (Object.keys(FIELDS) as FieldName[]).map((name) => [
         name,
         FIELDS[name].read(metadata.annotations?.[annotationOf(name)] ?? ""),
@@ -293,6 +315,17 @@ export const hasValues = (
 /** Whether the cluster exists. The member that forms it may write the identity before the membership job has entered that member. */
 export const isFormed = ({ clusterId, forming }: ClusterRecord): boolean =>
     clusterId !== "" && forming === "";
+
+/** Why a member must not take part, whatever is on its disk, as a clause. `undefined` if there is no such reason. */
+export function exclusion(record: ClusterRecord, member: string): string | undefined {
+    if (union(record.leaving, record.retired).includes(member)) {
+        return "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it";
+    }
+    const wanted = union(record.planned, record.members, [record.forming]);
+    return record.planned.length === 0 || wanted.includes(member)
+        ? undefined
+        : "is not in the plan of the newest update: it stays closed until pulumi up takes it back or removes it";
+}
 
 /** A list of members without some of them. */
 export const without = (members: readonly string[], ...others: readonly string[]): string[] =>

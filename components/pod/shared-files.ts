@@ -69,6 +69,20 @@ export function writeShared(path: string, content: string | Buffer): void {
     });
 }
 
+/** Replaces a file, and returns when that is on the disk. After a power cut the file has its old or its new content. */
+export function storeShared(path: string, text: string): void {
+    closing(openShared(`${path}.new`, O_WRONLY | O_CREAT), (file) => {
+        fs.ftruncateSync(file);
+        fs.writeFileSync(file, text);
+        fs.fsyncSync(file);
+    });
+    closing(openFolder(dirname(path)), (folder) => {
+        const pinned = HAS_PROC ? `${pathOf(folder)}/${basename(path)}` : path;
+        fs.renameSync(`${pinned}.new`, pinned);
+        fs.fsyncSync(folder);
+    });
+}
+
 /** Writes into a file at an offset. */
 export function writeAt(path: string, at: number, bytes: Buffer): void {
     closing(openShared(path, O_WRONLY | O_CREAT), (file) => {

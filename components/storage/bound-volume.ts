@@ -2,7 +2,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
-import { objectNames } from "../plan/names";
+import { objectNames, VOLUME_ANNOTATION } from "../plan/names";
 import type { Member } from "../plan/topology";
 import type { Cluster } from "../objects/cluster";
 import { type ClaimParts, type Disk, NOT_AWAITED } from "../objects/disk";
@@ -30,6 +30,8 @@ export interface BoundVolume {
     readonly claim: ClaimParts;
     /** Annotations of the claim that say what Pulumi waits for. Default: nothing. */
     readonly awaited?: Readonly<Record<string, string>>;
+    /** A text that no copy of the disk has (pod/stamp.ts). */
+    readonly identity: pulumi.Input<string>;
     /** {@link Disk.place} */
     readonly place: Disk["place"];
 }
@@ -79,7 +81,10 @@ export function registerBoundVolume(
     const claim = new k8s.core.v1.PersistentVolumeClaim(
         named(`${member.name}-disk`),
         {
-            metadata: { ...metadata(member.name), annotations: { ...awaited, ...annotations } },
+            metadata: {
+                ...metadata(member.name),
+                annotations: { ...awaited, ...annotations, [VOLUME_ANNOTATION]: disk.identity },
+            },
             spec: { ...common, volumeName, resources: { requests: { storage: size } } },
         },
         {

@@ -76,6 +76,8 @@ export function openGceDisks(cluster: Cluster): Storage {
                 // An update does not wait for a growth that an agent or a person has asked for. It may hang, and the update may be the remedy.
                 awaited:
                     parseQuantity(request) > parseQuantity(spec.storage.size) ? NOT_AWAITED : GROWN,
+                // A disk that was recreated from a snapshot has the same name, and another number.
+                identity: disk.diskId,
                 place: plan.id,
             });
         },

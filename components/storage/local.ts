@@ -56,6 +56,7 @@ export function openLocal(cluster: Cluster): Storage {
                 nodes: { key: HOST_LABEL, values: [node] },
                 grows: false,
                 claim: claimOf(own.facts, member),
+                identity: `${node}:${directory}`,
                 place: `${node}:${directory}`,
             });
         },

@@ -136,6 +136,7 @@ test("an update waits until a claim has the requested size", async () => {
     for (const { inputs } of claims) {
         expect(valueAt(inputs, "metadata.annotations")).toEqual({
             "quorum.dev/size": "1024Gi",
+            "quorum.dev/volume": expect.anything() as unknown,
             "pulumi.com/patchForce": "true",
             "pulumi.com/waitFor":
                 "jsonpath={.status.capacity[?(@ == $.spec.resources.requests.storage)]}",

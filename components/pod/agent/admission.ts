@@ -4,7 +4,8 @@
 // A database that must run before it is admitted, read-only, is kept closed by its own verbs. They use the same `exclusion`.
 
 import { messageOf } from "../log";
-import { type ClusterRecord, isFormed, union } from "../record";
+import { type ClusterRecord, exclusion, isFormed } from "../record";
+import { mayUseDisk } from "./counting";
 import type { Member } from "./member";
 import { endTurn } from "./turns";
 import type { DataVerbs, DiskVerbs } from "./verbs";
@@ -15,17 +16,6 @@ const OWNER = "quorum-member";
 const RETURNED = "quorum-returned";
 /** This file exists while the member forms the cluster. Until it is removed, the data may be incomplete. */
 export const UNFINISHED = "quorum-forming";
-
-/** Why a member must not take part, whatever is on its disk, as a clause. `undefined` if there is no such reason. */
-export function exclusion(record: ClusterRecord, member: string): string | undefined {
-    if (union(record.leaving, record.retired).includes(member)) {
-        return "was retired: its data is out of date, and it stays closed until pulumi up takes it back or removes it";
-    }
-    const wanted = union(record.planned, record.members, [record.forming]);
-    return record.planned.length === 0 || wanted.includes(member)
-        ? undefined
-        : "is not in the plan of the newest update: it stays closed until pulumi up takes it back or removes it";
-}
 
 /** Resolves when the disk is this member's own, and can be written. A disk belongs to the first member that used it. */
 export async function checkOwner(member: Member): Promise<void> {
@@ -90,12 +80,13 @@ async function admit(member: Member, verbs: DiskVerbs, record: ClusterRecord): P
         return "not yet";
     }
     if (verbs.startsUnformed) return startsIf((await verbs.mayStart?.(record)) ?? true);
+    if (!(await mayUseDisk(member, verbs, record))) return "not yet";
     return isFormed(record) ? join(member, verbs, record) : form(member, verbs, record);
 }
 
 async function join(member: Member, verbs: DataVerbs, record: ClusterRecord): Promise<Verdict> {
     member.disk.remove(UNFINISHED);
-    if (!(await verbs.hasData())) return startsIf((await verbs.mayCopy?.(record)) ?? true);
+    if (!(await verbs.hasData())) return startsIf(await verbs.mayCopy(record));
     const found = await verbs.clusterOfData();
     if (found === record.clusterId) return "starts";
     await reportFound(member, record, found);

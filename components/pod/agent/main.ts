@@ -2,6 +2,7 @@
 //
 //   node agent.js run                     the agent: it lets the database start and stop, answers probes, and reports the member's state
 //   node agent.js show-passwords ENGINE   prints the Secret with the passwords, from this pod's files
+//   node agent.js trust-disk              lets a disk count that is outdated or a copy
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { clusterLabels, podOf } from "../../plan/names";
@@ -10,6 +11,7 @@ import { AGENT_PORT, type AgentPlan } from "../plans";
 import { type Pod, runCommand, variable } from "../pod";
 import { writeShared } from "../shared-files";
 import { within } from "../wait";
+import { tendStamp } from "./counting";
 import { ENDPOINT_SECONDS, completeEndpoint } from "./endpoint";
 import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
@@ -46,6 +48,7 @@ export function runAgent({ verbs, commands }: Agent): void {
         },
         "show-passwords": (pod, [engine = ""]) =>
             Promise.resolve(JSON.stringify(secretOf(pod, engine))).then(console.log),
+        "trust-disk": (pod) => openMember(pod).stamp.trust().then(console.log),
         ...commands,
     });
 }
@@ -74,6 +77,8 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     every(pod, GROWTH_SECONDS, () => growth.next());
     every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());
+    const { stamps } = verbs;
+    if (stamps) every(pod, 1, () => tendStamp(member, observer, stamps.takesCopies));
     verbs.run?.();
     return new Promise(() => undefined);
 }

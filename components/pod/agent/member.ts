@@ -8,7 +8,8 @@ import type { Pod } from "../pod";
 import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, type Target } from "../record";
 import type { Waiting } from "../report";
 import { STARTED } from "../runner";
-import { readTextIfAny, writeAt, writeShared } from "../shared-files";
+import { readTextIfAny, storeShared, writeAt, writeShared } from "../shared-files";
+import { DiskStamp } from "./stamp";
 
 /** Quorum's own small files on the member's disk, by name. */
 export interface Markers {
@@ -16,6 +17,8 @@ export interface Markers {
     /** Empty if there is no such file. */
     read(name: string): string;
     write(name: string, text: string): void;
+    /** Like `write`, but a power cut leaves the old or the new text. It needs free space. */
+    store(name: string, text: string): void;
     remove(name: string): void;
 }
 
@@ -28,6 +31,7 @@ export const markersIn = (folder: string): Markers => ({
         if (readTextIfAny(file) === text) writeAt(file, 0, Buffer.from(text));
         else writeShared(file, text);
     },
+    store: (name, text) => storeShared(`${folder}/${name}`, text),
     remove: (name) => rmSync(`${folder}/${name}`, { force: true }),
 });
 
@@ -50,7 +54,9 @@ export class Member<Own = unknown> {
     public awaitsStart = false;
     /** When this agent has let the server start, by the pod's clock. */
     public startedAt = -Infinity;
+    public readonly stamp: DiskStamp = new DiskStamp(this);
     private node: string | undefined;
+    private cause: Waiting | undefined;
 
     public constructor(
         public readonly pod: Pod,
@@ -103,11 +109,18 @@ export class Member<Own = unknown> {
         return (this.record = await this.pod.records.write(record, changes));
     }
 
-    /** Changes the record, and works the change out again when another writer was faster. Rejects after a few attempts. */
-    public async changeRecord(change: (record: ClusterRecord) => Changes): Promise<ClusterRecord> {
+    /**
+     * Changes the record, and works the change out again when another writer was faster. Rejects after a few attempts.
+     *
+     * @param known a recent version, which saves the first read.
+     */
+    public async changeRecord(
+        change: (record: ClusterRecord) => Changes,
+        known?: ClusterRecord,
+    ): Promise<ClusterRecord> {
         for (let attempts = 1; ; attempts++) {
             try {
-                const record = await this.readRecord();
+                const record = attempts === 1 && known ? known : await this.readRecord();
                 const changes = change(record);
                 return hasValues(record, changes)
                     ? record
@@ -121,11 +134,18 @@ export class Member<Own = unknown> {
     }
 
     /** Delays the start of the database by a second. The reason goes into the log if it is a new one, and into the member's report. */
-    public async waitBecause(reason: string, remedy?: string): Promise<void> {
+    public async waitBecause(why: string, what?: string): Promise<void> {
+        const { reason, remedy } = this.cause ?? { reason: why, remedy: what };
         if (reason !== this.waiting?.reason) {
             this.log(`${this.name} ${reason}${remedy === undefined ? "" : `. ${remedy}`}`);
         }
         this.waiting = { reason, remedy };
         await this.pod.clock.sleep(1);
+    }
+
+    /** Runs work whose waits all have this cause, which says more than their own reasons. */
+    public async waitingFor<T>(cause: Waiting, work: () => Promise<T>): Promise<T> {
+        this.cause = cause;
+        return work().finally(() => (this.cause = undefined));
     }
 }

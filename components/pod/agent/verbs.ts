@@ -14,16 +14,22 @@ interface Emptying {
     emptyDisk(): Promise<void>;
 }
 
-/** For a database that starts only when it is known which cluster its data belongs to. */
-export interface DataVerbs extends Emptying {
-    readonly startsUnformed?: false;
+/** For a database whose disks have stamps (counting.ts). */
+export interface StampVerbs extends Emptying {
     hasData(): Promise<boolean>;
+    /** Whether the cluster runs, so that the member can get all data from it. Calls `waitBecause` before it says no. */
+    mayCopy(record: ClusterRecord): Promise<boolean>;
+    /** Whether an older copy of a disk does no harm, because the database itself compares all members before one of them leads. */
+    readonly takesCopies?: boolean;
+}
+
+/** For a database that starts only when it is known which cluster its data belongs to. */
+export interface DataVerbs extends StampVerbs {
+    readonly startsUnformed?: false;
     /** The cluster to which the data belongs. */
     clusterOfData(): Promise<string>;
     /** Cleans up before the cluster is formed here, perhaps after an interrupted attempt. Resolves to false while it cannot do that. */
     resumeForming?(): Promise<boolean>;
-    /** Whether a member without data may start now and copy it. Calls `waitBecause` before it says no. */
-    mayCopy?(record: ClusterRecord): Promise<boolean>;
 }
 
 /** For a database that also starts while no cluster is formed. It waits by itself until it is formed or let in. */
@@ -68,6 +74,8 @@ export interface AgentVerbs {
     /** Counts the server's connections, for the metrics. It runs only when they are read. */
     connections?(): Promise<Connections>;
     readonly turns: TurnVerbs;
+    /** Set if `start` checks the stamp of the disk. The agent then keeps that stamp current. */
+    readonly stamps?: Pick<StampVerbs, "takesCopies">;
     /** Runs when the database's container is told to stop, before the member waits for its turn. */
     prepareStop?(): Promise<void>;
     /** Runs after that wait: hands leadership over, or closes a database that is being removed. Then Kubernetes stops the server. */

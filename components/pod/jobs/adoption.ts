@@ -1,13 +1,120 @@
 // Data that is on the members' disks before the record has a cluster. It is taken over from an earlier stack (quorum:adopt), or its record
-// was lost, which Pulumi notices (objects/record.ts).
+// was lost, which Pulumi notices (objects/record.ts). The disks' stamps say who must answer (../stamp.ts), whatever the plan says.
 
 import { Refused } from "../log";
-import type { ClusterRecord } from "../record";
-import { isMajority } from "./job";
+import { type ClusterRecord, without } from "../record";
+import { isCopy, isOutdated, membersOf, newestEpoch, stampIn } from "../stamp";
+import { allowance, givenUpBy, isAllowed, isMajority, type What } from "./job";
 import type { Formed, MembershipJob } from "./verbs";
 
 /** How long the job waits for the last members to report what is on their disks, in seconds. Most have done so by then. */
 const ANSWER_SECONDS = 10;
+
+export const mayHaveData = ({ plan, record }: MembershipJob): boolean =>
+    plan.adopt || record.wasFormed;
+
+/** What the members have said about their data. */
+export interface Answers {
+    readonly answered: readonly string[];
+    /** Those with data of the cluster. */
+    readonly holders: readonly string[];
+}
+
+export interface Counted {
+    /** The holders whose disks count. Together they have every acknowledged write that was not given up. */
+    readonly counted: readonly string[];
+    /** Further holders of the same history, whose disks are copies. */
+    readonly copies: readonly string[];
+}
+
+/** The disks that count, or a clause that says why they are too few. Without any stamp, all holders count. */
+export function countDisks(job: MembershipJob, { answered, holders }: Answers): Counted | string {
+    const { record, plan } = job;
+    const epoch = newestEpoch(record, holders);
+    if (!epoch) return { counted: holders, copies: [] };
+    const stampOf = (member: string) => stampIn(epoch, record.disks[member]);
+    const isCopied = (member: string) =>
+        Boolean(stampOf(member)) && isCopy(record, record.disks[member]!);
+    const all = membersOf(epoch);
+    const needed = without(all, ...givenUpBy(job));
+    const leftOut = without(needed, ...plan.members);
+    const giveUp = (members: string[]) =>
+        `give up the writes that only they have: ${allowance("failover", ...givenUpBy(job), ...members)}`;
+    if (leftOut.length > 0) {
+        return (
+            `the disks say that ${leftOut.join(" and ")} may have the newest writes, and the plan leaves that out. ` +
+            `Plan all of ${all.join(" ")} (quorum:zones, quorum:replicas), and remove members afterwards. Or ${giveUp(leftOut)}`
+        );
+    }
+    const current = all.filter((member) => {
+        const stamp = stampOf(member);
+        return holders.includes(member) && !(stamp && isOutdated(epoch, stamp));
+    });
+    if (current.length === 0)
+        return `no disk has current data: ${holders.join(" ")} was retired or given up, and the cluster has gone on with ${all.join(" ")}. Bring their disks back`;
+    const allHaveAnswered = without(needed, ...answered).length === 0;
+    // There is nothing better than copies then, as after a restore of all volumes.
+    const takesCopies = allHaveAnswered && current.every(isCopied);
+    const isTaken = (member: string) => takesCopies || !isCopied(member);
+    const counted = current.filter(isTaken);
+    // These disks would have stored a newer epoch, if one had begun with their consent.
+    const witnesses = all.filter(
+        (member) =>
+            answered.includes(member) &&
+            (stampOf(member) ? isTaken(member) : holders.includes(member)),
+    );
+    const missing = without(needed, ...witnesses);
+    const isRestEmpty = allHaveAnswered && counted.length === current.length;
+    const isEnough =
+        missing.length === 0 ||
+        (epoch.isSettled &&
+            (isMajority(counted.length, all.length) ||
+                (isRestEmpty && witnesses.length * 2 >= all.length)));
+    if (isEnough) return { counted, copies: without(current, ...counted) };
+    const stateOf = (member: string) =>
+        !answered.includes(member)
+            ? "does not answer"
+            : isCopied(member)
+              ? "has a copy of its disk"
+              : "has an empty disk";
+    return (
+        `too few disks of ${all.join(" ")} are here: ${missing.map((member) => `${member} ${stateOf(member)}`).join(", ")}. ` +
+        `Bring their own disks back (docs/day-2.md, "Copies of disks"), or ${giveUp(missing)}`
+    );
+}
+
+/**
+ * Repeats `look` until enough disks count. It resolves to `undefined` while the engine itself lacks answers.
+ *
+ * @throws Refused if all planned members have answered, and that is not enough.
+ */
+export async function awaitEnough<Seen extends Answers>(
+    job: MembershipJob,
+    what: string,
+    look: () => Promise<Seen | undefined>,
+): Promise<Seen & Counted> {
+    let lack: string | undefined;
+    const waiting: What = () => (lack === undefined ? what : `${lack}. That has not changed`);
+    return job.await(waiting, async () => {
+        const seen = await look();
+        if (!seen) return undefined;
+        await awaitAnswers(job, seen.holders);
+        const count = countDisks(job, seen);
+        if (typeof count !== "string") return { ...seen, ...count };
+        lack = count;
+        if (without(job.plan.members, ...seen.answered).length === 0) throw new Refused(`${lack}.`);
+        return undefined;
+    });
+}
+
+/** Waits until these members' agents have said whether their disks have stamps. Agents of earlier releases never do, and have none. */
+export async function awaitAnswers(job: MembershipJob, members: readonly string[]): Promise<void> {
+    const haveSaid = ({ disks }: ClusterRecord) => members.every((member) => member in disks);
+    await job.changeRecord((record) => (record.clusterId === "" ? { isAdopting: true } : {}));
+    await job.waitUpTo(ANSWER_SECONDS, "not every member has shown the stamp of its disk", () =>
+        job.lookAtRecord().then(haveSaid),
+    );
+}
 
 /**
  * Finds the cluster whose data the members have reported (agent/admission.ts). All members are asked before a cluster is formed, for two
@@ -15,25 +122,45 @@ const ANSWER_SECONDS = 10;
  * incomplete.
  */
 export async function findOnDisks(job: MembershipJob): Promise<Formed | undefined> {
-    const { members, adopt } = job.plan;
-    if (!adopt && !(await job.readRecord()).wasFormed) return undefined;
+    const { members } = job.plan;
+    await job.readRecord();
+    if (!mayHaveData(job)) return undefined;
     await job.changeRecord({ isAdopting: true });
-    const allHaveSaid = ({ found }: ClusterRecord) => members.every((member) => member in found);
-    await job.await(
-        "a cluster exists already, and most members have not reported its data yet",
+    const look = async () => {
+        const record = await job.lookAtRecord();
+        const holders = holdersIn(record, members);
+        const answered = members.filter((member) => member in record.found);
+        const isMost =
+            isMajority(holders.length, members.length) || answered.length === members.length;
+        const clusterId = holders[0] && record.found[holders[0]];
+        return isMost || newestEpoch(record, holders)
+            ? { clusterId, holders, answered }
+            : undefined;
+    };
+    const what = "a cluster exists already, and most members have not reported its data yet";
+    await awaitEnough(job, what, look);
+    await job.waitUpTo(
+        ANSWER_SECONDS,
+        "not every member has reported what is on its disk",
         async () => {
-            const record = await job.lookAtRecord();
-            return (
-                isMajority(holdersIn(record, members).length, members.length) || allHaveSaid(record)
-            );
+            const { found } = await job.lookAtRecord();
+            return members.every((member) => member in found);
         },
     );
-    await job.waitUpTo(ANSWER_SECONDS, "not every member has reported what is on its disk", () =>
-        job.lookAtRecord().then(allHaveSaid),
+    const { clusterId, counted } = await awaitEnough(job, what, look);
+    if (clusterId) return { clusterId, holders: counted };
+    refuseToStartEmpty(job);
+    return undefined;
+}
+
+/** For a job that has found no data. If there was a cluster, members that the plan lacks may have it. */
+export function refuseToStartEmpty(job: MembershipJob): void {
+    const { members } = job.plan;
+    if (!mayHaveData(job) || isAllowed(givenUpBy(job), ...members)) return;
+    throw new Refused(
+        `a cluster was here before, and the disks of ${members.join(" ")} are empty. Plan the members that have its data (quorum:zones, quorum:replicas). ` +
+            `To form a new, empty cluster instead: ${allowance("failover", ...members)}.`,
     );
-    const holders = holdersIn(job.record, members);
-    const clusterId = holders[0] && job.record.found[holders[0]];
-    return clusterId ? { clusterId, holders } : undefined;
 }
 
 /** The members that have reported data. Refuses if that is the data of several clusters. */

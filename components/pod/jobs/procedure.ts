@@ -3,11 +3,12 @@
 // database. Every step first checks the real state, so a job that died at any point can run again.
 //
 // test/simulation/membership runs it with admission and turns through thousands of histories. Jobs die at any point, two jobs run at once,
-// members restart or lose their disks, and the API server does not answer.
+// members restart or lose their disks, copies of disks come back, the record is lost, and the API server does not answer.
 
 import { podOf } from "../../plan/names";
 import { Refused } from "../log";
-import { isFormed, union, without } from "../record";
+import { isFormed, RECORD_FORMATS, union, without } from "../record";
+import { announce, resume, settle } from "./epochs";
 import { allowance, givenUpBy, isAllowed, isMajority, unlessRefused } from "./job";
 import { claimed, comesBack, entered, formed, leaves, planned, retired, stays } from "./members";
 import type { MembershipJob, MembershipVerbs } from "./verbs";
@@ -31,9 +32,10 @@ export async function runMembership(job: MembershipJob, verbs: MembershipVerbs):
 async function reachPlan(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     await verbs.prepare?.();
     await checkLeavers(job);
+    await announce(job);
     await job.changeRecord(planned(job.plan.planned));
     // After an interrupted `pulumi destroy` the database is closed for writes. Members open it when the record no longer says so.
-    await job.changeRecord({ closing: "" });
+    await job.changeRecord({ closing: "", format: `${RECORD_FORMATS.current}` });
     await form(job, verbs);
     await openLastCopy(job, verbs);
     await verbs.gather?.();
@@ -42,6 +44,7 @@ async function reachPlan(job: MembershipJob, verbs: MembershipVerbs): Promise<vo
     await verbs.settle?.();
     await verbs.lead?.();
     await leave(job, verbs);
+    await settle(job);
     await verbs.finish?.();
     await deleteForgotten(job);
 }
@@ -84,13 +87,14 @@ async function form(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
         await job.step(
             `the cluster ${running.clusterId} exists already, but its record is empty: the record gets the members ${running.holders.join(" ")}`,
         );
-        await job.changeRecord(formed(running));
+        await job.changeRecord(formed(await resume(job, running)));
         return checkLeavers(job);
     }
     const { forming } = await job.changeRecord(claimed(job.plan.forms));
     if (forming !== "") {
         await job.step(`form the cluster on ${forming}`);
-        await job.changeRecord(formed(await verbs.form(forming)));
+        const made = await verbs.form(forming);
+        await job.changeRecord(formed(await resume(job, made, !job.plan.adopt)));
     }
     job.log(`the cluster has formed; its ID is ${job.record.clusterId}`);
 }

@@ -6,7 +6,7 @@ import { mongodb } from "../../harness/pods/subjects.js";
 import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
-import { lostZone, outageOfAll, lostDisk } from "../steps/outages.js";
+import { lostZone, outageOfAll, lostDisk, olderCopy } from "../steps/outages.js";
 import { newImage, switchover, killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired, returned } from "../steps/scaling.js";
 import { formed, adopted } from "../steps/stack.js";
@@ -20,6 +20,6 @@ journey(mongodb, {
         ...featureSteps.mongodb,
         ...engineSteps.mongodb,
         ...faultSteps.mongodb,
-        ...[lostZone, outageOfAll, lostDisk, adopted],
+        ...[lostZone, outageOfAll, lostDisk, olderCopy, adopted],
     ],
 });

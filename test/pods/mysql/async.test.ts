@@ -6,7 +6,7 @@ import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
 import { switchoverWithNodePort } from "../steps/node-port.js";
-import { lostZone, lostDisk } from "../steps/outages.js";
+import { lostZone, lostDisk, olderCopy } from "../steps/outages.js";
 import { killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired } from "../steps/scaling.js";
 import { formed, adopted } from "../steps/stack.js";
@@ -19,6 +19,6 @@ journey(mysqlAsync, {
         ...featureSteps.mysqlAsync,
         ...engineSteps.mysqlAsync,
         ...faultSteps.mysqlAsync,
-        ...[lostZone, lostDisk, adopted],
+        ...[lostZone, lostDisk, olderCopy, adopted],
     ],
 });

@@ -6,7 +6,7 @@ import { engineSteps } from "../steps/engines.js";
 import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
 import { switchoverWithNodePort } from "../steps/node-port.js";
-import { lostZone, outageOfAll, lostDisk } from "../steps/outages.js";
+import { lostZone, outageOfAll, lostDisk, olderCopy } from "../steps/outages.js";
 import { newImage, deletedPods, killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired, returned, failedJob } from "../steps/scaling.js";
 import { formed, unchanged, adopted } from "../steps/stack.js";
@@ -19,6 +19,6 @@ journey(postgresql, {
         ...featureSteps.postgresql,
         ...engineSteps.postgresql,
         ...faultSteps.postgresql,
-        ...[lostZone, outageOfAll, lostDisk, adopted],
+        ...[lostZone, outageOfAll, lostDisk, olderCopy, adopted],
     ],
 });

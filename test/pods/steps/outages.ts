@@ -1,5 +1,6 @@
 // Steps in which zones lose power.
 import { expect } from "vitest";
+import { recordOf } from "../../../components/pod/record.js";
 import type { Journey, Step } from "../../harness/pods/journey.js";
 import { eventually, hasStartedSince, isReady } from "../../harness/pods/kubernetes.js";
 import type { Place } from "../../harness/pods/place.js";
@@ -47,6 +48,36 @@ export const outageOfAll: Step = {
             ["a", "b", "c"].map((zone) => journey.member(zone)),
             () => sleep(5000),
         ),
+};
+
+export const olderCopy: Step = {
+    title: "each disk has a stamp, and a replica whose disk is not its last one copies the data again",
+    run: async (journey) => {
+        const { namespace, name } = journey;
+        const replica = (await journey.followers())[0]!;
+        const read = async () => recordOf(await namespace.get("endpointslice", `${name}-write`));
+        await eventually("the stamps of all disks", 30, async () => {
+            const record = await read();
+            return record.members.every((each) => record.disks[each]?.stamp?.epoch.isSettled);
+        });
+        const { volumes } = await read();
+        // The record says this after the member has run on another node.
+        const moved = JSON.stringify({ ...volumes, [replica]: "another volume" });
+        await namespace.kubectl(
+            "annotate",
+            "--overwrite",
+            "endpointslice",
+            `${name}-write`,
+            `quorum.dev/volumes=${moved}`,
+        );
+        await eventually(`the disk of ${replica} to count again`, 180, async () => {
+            return (await read()).volumes[replica] === volumes[replica];
+        });
+        expect(await namespace.kubectl("logs", `${replica}-0`, "--container=agent")).toContain(
+            "its data is replaced by that of the primary",
+        );
+        await journey.ready();
+    },
 };
 
 export const lostDisk: Step = {

@@ -1,4 +1,10 @@
 // A process in the model. Each of its actions that reaches beyond the process waits until the model lets it happen.
+import type { Request, Response } from "../../../components/pod/kubernetes.js";
+import { PATHS } from "../../../components/pod/paths.js";
+import { Pod, type Tools } from "../../../components/pod/pod.js";
+import type { Clock } from "../../../components/pod/wait.js";
+import { ORDERS } from "../../unit/pod/scene.js";
+import type { Random } from "../driver/random.js";
 
 interface Action {
     readonly label: string;
@@ -65,4 +71,32 @@ export class Actor {
     public kill(): void {
         [this.action, this.hasEnded] = [undefined, true];
     }
+}
+
+/** The pod of a process. Each request to the API server is an action. */
+export const podOf = (
+    actor: Actor,
+    clock: Clock,
+    answer: (request: Request) => Response,
+    tools?: Tools,
+): Pod =>
+    new Pod({
+        cluster: ORDERS,
+        paths: PATHS,
+        clock,
+        log: () => undefined,
+        local: (request) => {
+            const label = `${request.method} ${request.name} ${JSON.stringify(request.patch ?? "")}`;
+            return actor.do(label, () => answer(request));
+        },
+        tools: () =>
+            tools ? Promise.resolve(tools) : Promise.reject(new Error("the model has no tools")),
+    });
+
+/** In this share of the calls the API server does not answer. It may have carried out the request all the same. */
+export function unreliably(random: Random, share: number, answer: () => Response): Response {
+    const isAway = random.chance(share);
+    const response = isAway && random.chance(0.5) ? undefined : answer();
+    if (isAway) throw new Error("the API server does not answer");
+    return response!;
 }

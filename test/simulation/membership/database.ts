@@ -6,11 +6,15 @@ import type { History } from "../driver/history.js";
 export class Disk implements Markers {
     /** The cluster whose data is on the disk. */
     public cluster: string | undefined;
-    private readonly files = new Map<string, string>();
+    protected readonly files = new Map<string, string>();
 
     public has = (name: string): boolean => this.files.has(name);
     public read = (name: string): string => this.files.get(name) ?? "";
     public write = (name: string, text: string): void => void this.files.set(name, text);
+    /** This disk never gets a stamp, like those of the experimental engines. disks.ts has the model with stamps. */
+    public store: Markers["store"] = () => {
+        throw new Error("no stamps");
+    };
     public remove = (name: string): void => void this.files.delete(name);
 }
 

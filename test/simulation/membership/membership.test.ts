@@ -63,7 +63,7 @@ const DEFECTS: {
     {
         defect: "a retired member starts without a check whether it was retired",
         change: [
-            "pod/agent/admission.ts",
+            "pod/record.ts",
             "union(record.leaving, record.retired).includes(member)",
             "false",
         ],

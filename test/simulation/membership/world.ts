@@ -9,15 +9,13 @@ import { runMembership } from "../../../components/pod/jobs/procedure.js";
 import type { MembershipJob, MembershipVerbs } from "../../../components/pod/jobs/verbs.js";
 import type { Request, Response } from "../../../components/pod/kubernetes.js";
 import { messageOf } from "../../../components/pod/log.js";
-import { PATHS } from "../../../components/pod/paths.js";
-import { Pod } from "../../../components/pod/pod.js";
 import type { MembershipPlan } from "../../../components/pod/plans.js";
 import { type ClusterRecord, union } from "../../../components/pod/record.js";
 import { TestApi } from "../../unit/pod/api.js";
-import { membershipPlan, ORDERS } from "../../unit/pod/scene.js";
+import { membershipPlan } from "../../unit/pod/scene.js";
 import type { History } from "../driver/history.js";
 import type { Random } from "../driver/random.js";
-import { Actor, SLEEP } from "./actor.js";
+import { Actor, podOf, SLEEP, unreliably } from "./actor.js";
 import { Database, Disk } from "./database.js";
 
 /** The planned members of each update. */
@@ -202,22 +200,15 @@ export class World {
     // --- pods ---------------------------------------------------------------------------------------------------------------------------
 
     private podOf(actor: Actor) {
-        return new Pod({
-            cluster: ORDERS,
-            paths: PATHS,
-            // A sleep is an action like any other, so the time stands still and no wait reaches its limit.
-            clock: {
-                date: () => 0,
-                now: this.history.clock.now,
-                sleep: () => actor.do(SLEEP, () => undefined),
-            },
-            log: () => undefined,
-            local: (request) => {
-                const label = `${request.method} ${request.name} ${JSON.stringify(request.patch ?? "")}`;
-                return actor.do(label, () => this.unreliably(request));
-            },
-            tools: () => Promise.reject(new Error("the model has no tools")),
-        });
+        // A sleep is an action like any other, so the time stands still and no wait reaches its limit.
+        const clock = {
+            date: () => 0,
+            now: this.history.clock.now,
+            sleep: () => actor.do(SLEEP, () => undefined),
+        };
+        return podOf(actor, clock, (request) =>
+            unreliably(this.random, this.faults.api, () => this.answer(request)),
+        );
     }
 
     private memberOf(actor: Actor) {
@@ -239,6 +230,7 @@ export class World {
         const verbs: DataVerbs = {
             hasData: () => actor.do("has data?", () => disk.cluster !== undefined),
             clusterOfData: () => actor.do("whose data?", () => disk.cluster!),
+            mayCopy: () => Promise.resolve(true),
             emptyDisk: () =>
                 actor.do("empty the disk", () => {
                     disk.cluster = undefined;
@@ -352,14 +344,6 @@ export class World {
 
     // --- the API server -----------------------------------------------------------------------------------------------------------------
 
-    private unreliably(request: Request): Response {
-        const isAway = this.random.chance(this.faults.api);
-        // The API server may have carried out the request although it does not answer.
-        const response = isAway && this.random.chance(0.5) ? undefined : this.answer(request);
-        if (isAway) throw new Error("the API server does not answer");
-        return response!;
-    }
-
     private answer(request: Request): Response {
         const { kind, name, isDryRun } = request;
         if (kind === "pods") {
@@ -369,6 +353,7 @@ export class World {
             return { status: 200, body: { metadata: {}, spec } };
         }
         if (kind === "persistentvolumeclaims") {
+            if (request.method === "GET") return { status: 200, body: { metadata: { uid: name } } };
             const server = this.database.servers.get(name);
             if (this.database.inside.has(name) || server?.runs) {
                 this.history.fail(`the claim of ${name} is deleted while it takes part`);

@@ -179,17 +179,23 @@ describe("data on the members' disks", () => {
         expect(await find(new Scene({ found, wasFormed: true }), false)).toEqual(formed);
     });
 
-    test("is missing only if every member has reported an empty disk", async () => {
+    test("is missing only if every member has reported an empty disk, and is given up", async () => {
         const scene = new Scene({ found: { [A]: "", [B]: "" } });
         await expect(find(scene)).rejects.toThrow("most members have not reported its data yet");
         expect(scene.api.record.isAdopting).toBe(true);
         scene.api.setRecord({ found: { [A]: "", [B]: "", [C]: "" } });
-        expect(await find(scene)).toBeUndefined();
+        await expect(find(scene)).rejects.toThrow(
+            `To form a new, empty cluster instead: quorum:allowChanges ["failover:${A},${B},${C}"].`,
+        );
+        expect(
+            await findOnDisks(jobIn(scene, { adopt: true, givenUp: [A, B, C] })),
+        ).toBeUndefined();
     });
 
     test("of a majority is taken after ten seconds more for the others", async () => {
         const found = { [A]: "9", [B]: "9" };
-        const [late, silent] = [new Scene({ found }), new Scene({ found })];
+        const disks = { [A]: {}, [B]: {}, [C]: {} };
+        const [late, silent] = [new Scene({ found, disks }), new Scene({ found, disks })];
         late.clock.after(5, () => late.api.setRecord({ found: { ...found, [C]: "9" } }));
         expect(await find(late)).toMatchObject({ holders: [A, B, C] });
         expect(await find(silent)).toMatchObject({ holders: [A, B] });

@@ -28,6 +28,8 @@ const STORED: {
     repairs: ["repairs", "4", "4"],
     zones: ["zones", "a,b", ["a", "b"]],
     spread: ["spread", "preferred", "preferred"],
+    format: ["format", "1", "1"],
+    volumes: ["volumes", '{"a-0":"node:/a,b"}', { "a-0": "node:/a,b" }],
     clusterId: ["cluster-id", "7", "7"],
     forming: ["forming", "a-0", "a-0"],
     members: ["members", "b-0,a-0", ["b-0", "a-0"]],
@@ -58,6 +60,12 @@ test("earlier releases set flags by other texts, and left older entries in a lis
     expect(withAnnotations({ "quorum.dev/policy": "made" }).hasPolicy).toBe(true);
     const record = withAnnotations({ "quorum.dev/adopting": "yes", "quorum.dev/found": "a=,a=9" });
     expect(record).toMatchObject({ isAdopting: true, found: { a: "9" } });
+});
+
+test("a record of a newer format is refused", () => {
+    expect(() => withAnnotations({ "quorum.dev/format": "2" })).toThrow(
+        "the cluster record was written by a newer Quorum",
+    );
 });
 
 test("a write names its version, removes empty fields, and leaves the others alone", () => {

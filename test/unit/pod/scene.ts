@@ -100,9 +100,10 @@ export class Scene {
         return new Job(this.pod, plan, update);
     }
 
-    /** A member whose StatefulSet exists. Its disk is the folder `disk`. */
+    /** A member whose StatefulSet and claim exist. Its disk is the folder `disk`. */
     public member<Own>(name: string, own: Own, plan: Partial<AgentPlan<Own>> = {}): Member<Own> {
         this.api.put("statefulsets", name, { spec: { replicas: 1 } });
+        this.api.put("persistentvolumeclaims", name, { metadata: { uid: `volume-of-${name}` } });
         const usual = { role: "member", zone: "a", disk: this.folder("disk"), graceSeconds: 300 };
         return new Member(this.pod, { member: name, ...usual, own, ...plan }, "10.0.0.1");
     }

@@ -222,6 +222,8 @@ describe("a lost primary", () => {
         const scene = withoutC();
         scene.imitation.set(A, { received: `${ID}:10` });
         expect((await scene.update({ members, givenUp: [C] })).hasSucceeded).toBe(true);
+        // Its disk no longer counts.
+        expect(scene.api.record.epoch!.members[C] ?? Infinity).toBeGreaterThan(0);
         expect(scene.imitation.get(A)).toMatchObject({
             executed: `${ID}:1-9,${ID}:10`,
             isReadOnly: false,

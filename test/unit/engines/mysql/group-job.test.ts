@@ -216,6 +216,7 @@ describe("after an outage of all members", () => {
                 bootstrap: "",
             });
             expect(scene.deleted).toEqual(deleted);
+            expect(scene.api.record.epoch?.members[C]).toBeGreaterThan(0);
         },
     );
 

@@ -7,6 +7,7 @@ import { spaceOf } from "../../../../components/pod/agent/disk.js";
 import { stop } from "../../../../components/pod/agent/main.js";
 import type { Tools } from "../../../../components/pod/pod.js";
 import { A, B, C } from "../../pod/scene.js";
+import { EPOCH, stampFile } from "../../pod/stamps.js";
 import { GIB } from "./given.js";
 import { FORMED, KINDS, MysqlScene } from "./scene.js";
 import { AWAY, STARTED, WITHOUT_DATA } from "./servers-imitation.js";
@@ -79,6 +80,31 @@ describe("the start of the server's container", () => {
         ["keep-data leaves a copy that was made since", { ...DATA, ...KEEP }, {}, DATA],
     ])("%s", async (_, before, conditions, after) => {
         expect(await started(before, conditions)).toEqual(after);
+    });
+
+    test.each([
+        ["group", "rows"],
+        ["async", "new"],
+    ] as const)(
+        "with %s replication and a copy of the disk, the server has the data %s",
+        async (kind, data) => {
+            const scene = sceneWith(kind, { ...FORMED, primary: B, epoch: EPOCH });
+            scene.mount("disk", { ...DATA, "quorum-stamp": stampFile(A, "another") });
+            await agentVerbs(scene.ownServer()).start();
+            expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe(data);
+        },
+    );
+
+    test("an asynchronous primary with a copy of its disk stays closed", async () => {
+        const scene = sceneWith("async", { ...FORMED, epoch: EPOCH });
+        scene.imitation.set(A, AWAY);
+        const own = scene
+            .mount("disk", { ...DATA, "quorum-stamp": stampFile(A, "another") })
+            .ownServer();
+        // It fails when the test has removed its disk.
+        agentVerbs(own).start().catch(String);
+        await expect.poll(() => own.member.waiting?.reason).toContain("has a copy of its disk");
+        expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe("rows");
     });
 
     test("touches nothing on the disk of another member", async () => {

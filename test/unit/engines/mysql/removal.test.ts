@@ -4,6 +4,7 @@ import { agentVerbs } from "../../../../components/engines/mysql/pod/agent/verbs
 import { MARK } from "../../../../components/engines/mysql/pod/transactions.js";
 import { stop } from "../../../../components/pod/agent/main.js";
 import { A, B, C } from "../../pod/scene.js";
+import { diskOf, GIVEN_UP } from "../../pod/stamps.js";
 import { ID } from "./given.js";
 import { CLOSED, FORMED, type Kind, KINDS, MysqlScene } from "./scene.js";
 import {
@@ -188,6 +189,13 @@ describe("a stack that takes over the data of an earlier one", () => {
         expect(output.includes(`REFUSED: ${A} and ${B} each have transactions`)).toBe(
             givenUp.length === 0,
         );
+    });
+
+    test("is not led by a member that an earlier failover has given up, although it seems to be ahead", async () => {
+        const disks = { [A]: diskOf(A), [B]: diskOf(B, GIVEN_UP), [C]: diskOf(C, GIVEN_UP) };
+        const { scene, ...result } = await adopt([NEWER, OLD, OLD], [], { disks });
+        expect(result.leaders).toEqual([B]);
+        expect(scene.api.record.epoch?.members[A]).toBe(GIVEN_UP.number);
     });
 
     test("refuses the data of two clusters", async () => {

@@ -6,6 +6,8 @@ import { perform } from "../../../../components/engines/mysql/pod/agent/perform.
 import { Rounds } from "../../../../components/engines/mysql/pod/agent/rounds.js";
 import { agentVerbs } from "../../../../components/engines/mysql/pod/agent/verbs.js";
 import { A, B } from "../../pod/scene.js";
+import { EPOCH } from "../../pod/stamps.js";
+import { ID } from "./given.js";
 import { FORMED, MysqlScene } from "./scene.js";
 import { AWAY, DENIES } from "./servers-imitation.js";
 
@@ -40,6 +42,16 @@ describe("a request for a new copy", () => {
         await new Rounds(scene.ownServer()).next();
         expect(filesOf(scene)).toEqual([]);
     });
+});
+
+test("an asynchronous replica compares its data again when the same primary was given up meanwhile", async () => {
+    const scene = new MysqlScene("async", { ...FORMED, primary: B, epoch: EPOCH });
+    const rounds = new Rounds(scene.ownServer());
+    await rounds.next();
+    scene.imitation.set(A, { executed: `${ID}:1-99` });
+    scene.api.setRecord({ epoch: { ...EPOCH, members: { ...EPOCH.members, [B]: 6 } } });
+    await rounds.next();
+    expect(scene.output).toContain(`${A} has transactions that the primary does not have`);
 });
 
 // With its old UUID, a former primary would use the GTIDs of its lost transactions again.

@@ -10,6 +10,7 @@ import type { MembershipPlan } from "../../../../components/pod/plans.js";
 import { CommandError } from "../../../../components/pod/runner.js";
 import type { RecordValues } from "../../pod/api.js";
 import { A, B, C, membershipPlan } from "../../pod/scene.js";
+import { EPOCH } from "../../pod/stamps.js";
 import {
     FORMED,
     IDENTITY,
@@ -91,6 +92,7 @@ const fatal = (message: string): never => {
 test("a cluster that is as planned is not changed", async () => {
     const cluster = new Cluster();
     cluster.hasPooler = true;
+    cluster.scene.api.setRecord({ format: "1", epoch: EPOCH });
     const before = cluster.record;
     expect((await cluster.run()).output).toContain(`done: the members are ${A} ${B} ${C}`);
     expect([cluster.record, cluster.events, cluster.sent(/CREATE/)]).toEqual([before, [], []]);
@@ -486,6 +488,7 @@ describe("a leader that is lost for good", () => {
             `give up writes that only ${B} may have`,
         );
         expect(cluster.notes("sync")).toEqual({});
+        expect(cluster.record.epoch?.members[B]).toBeGreaterThan(0);
     });
 
     test.each([

@@ -45,6 +45,8 @@ export class Rounds {
     private memory: Memory = {};
     private askedAt = -Infinity;
     private givenPassword: string | undefined;
+    /** The epoch since which the primary has its data. */
+    private sourceSince: number | undefined;
     /** The server's place in the last round, if that round had nothing to do. */
     private resting: Place | undefined;
 
@@ -130,6 +132,10 @@ export class Rounds {
         if (record.primary === self && (await withdraw(plan.disk, "copy-anew"))) {
             this.log.say(`${self} leads now: the request for a new copy is withdrawn`);
         }
+        // A replica that was cut off during a failover and the move back has the same source. It compares its data like a new agent.
+        const since = record.epoch?.members[record.primary];
+        if (!plan.own.isGroup && since !== this.sourceSince) this.givenPassword = undefined;
+        this.sourceSince = since;
         const hasNewPassword = pod.password("replication-password") !== this.givenPassword;
         const { isStopping } = member;
         const isReplaced = isStopping && (await hasNewPod(member));

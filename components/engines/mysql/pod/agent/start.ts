@@ -1,10 +1,13 @@
-// The start of a server. It needs no admission: every server starts read-only and outside of any group, and decide/ lets it take part.
+// The start of a server. Only the stamp of its disk can keep it closed: every server starts read-only and outside of any group, and
+// decide/ lets it take part.
 
 import { mkdir, mkdtemp, readdir, rename } from "node:fs/promises";
 import { checkOwner } from "../../../../pod/agent/admission";
+import { mayUseDisk } from "../../../../pod/agent/counting";
 import { MIB, type Space, spaceOf } from "../../../../pod/agent/disk";
+import type { StampVerbs } from "../../../../pod/agent/verbs";
 import { startStatements, withFirstStatements } from "../accounts";
-import { carryOutRequests, keepsDataDirectory, removeAll } from "./disk";
+import { carryOutRequests, keepsDataDirectory, removeAll, request } from "./disk";
 import type { OwnServer } from "./own-server";
 
 /**
@@ -30,7 +33,11 @@ export async function start(own: OwnServer): Promise<string[]> {
     own.forgetProcess();
     await checkOwner(member);
     await carryOutRequests(member);
-    if (!(await keepsDataDirectory(member))) await initialise(own);
+    const disk = stampVerbs(own);
+    while (member.stamp.read(await disk.hasData())) {
+        if (await mayUseDisk(member, disk, await member.readRecord())) break;
+    }
+    if (!(await disk.hasData())) await initialise(own);
     return [
         ...["env", ...ALLOCATOR, "bash", `${paths.scripts}/serve.sh`],
         ...["mysqld", `--defaults-file=${run}/${settings.optionFile}`],
@@ -40,6 +47,19 @@ export async function start(own: OwnServer): Promise<string[]> {
         `--ssl-key=${paths.certificates}/node.key`,
     ];
 }
+
+/** A group starts only when all members have compared their transactions. An asynchronous primary opens by the record alone. */
+export const stampVerbs = ({ member, servers }: OwnServer): StampVerbs => ({
+    takesCopies: member.plan.own.isGroup,
+    hasData: () => keepsDataDirectory(member),
+    mayCopy: async ({ primary, clusterId }) => {
+        const source = await servers.stateOf(primary).catch(() => undefined);
+        if (source?.cluster === clusterId && !source.isReadOnly) return true;
+        await member.waitBecause("waits for a primary to copy from");
+        return false;
+    },
+    emptyDisk: () => request(member.plan.disk, "copy-anew").then(() => carryOutRequests(member)),
+});
 
 /** Creates an empty server. Its directory becomes `data` only when it is complete, so an interrupted attempt begins again. */
 async function initialise({ member }: OwnServer): Promise<void> {

@@ -1,5 +1,6 @@
 // The data of an earlier stack (quorum:adopt): when it can be taken over, which members keep it, and which of them leads.
 
+import { type Answers, awaitEnough } from "../../../../pod/jobs/adoption";
 import { allowance, givenUpBy, isAllowed, isMajority } from "../../../../pod/jobs/job";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
@@ -7,7 +8,7 @@ import type { Server } from "../state";
 import { includes, isClosed, lastMark } from "../transactions";
 import { type Context, isGivenUp, type Running } from "./replication";
 
-export interface Adoptable {
+export interface Adoptable extends Answers {
     readonly clusterId: string;
     /** The members that have answered with data. */
     readonly states: ReadonlyMap<string, Server>;
@@ -38,7 +39,23 @@ export async function findAdoptable(context: Context): Promise<Adoptable | undef
         complete !== undefined ||
         answers.has(job.record.bootstrap) ||
         isAllowed(givenUpBy(job), ...silent);
-    return first && isEnough ? { clusterId: first.cluster, states, complete } : undefined;
+    if (!first || !isEnough) return undefined;
+    const clusterId = first.cluster;
+    const holders = [...states.keys()].filter((each) => states.get(each)!.cluster === clusterId);
+    return { clusterId, states, complete, holders, answered: [...answers.keys()] };
+}
+
+/**
+ * Waits until the stamps agree, too. Outdated members are left out: a group uses the numbers of lost transactions again, so no comparison
+ * finds them. Copies of disks are compared like the others.
+ */
+export async function awaitAdoptable(context: Context): Promise<Adoptable> {
+    const what = `not every member answers${ifLost(context)}`;
+    const found = await awaitEnough(context.job, what, () => findAdoptable(context));
+    const outdated = without(found.holders, ...found.counted, ...found.copies);
+    const states = new Map([...found.states].filter(([member]) => !outdated.includes(member)));
+    const complete = found.complete && without(found.complete, ...outdated);
+    return { ...found, states, complete: complete?.length ? complete : undefined };
 }
 
 /**

@@ -1,5 +1,6 @@
 // The membership job with asynchronous replication. The record names the leader, and all other members replicate from it.
 
+import { giveUpDisks } from "../../../../pod/jobs/epochs";
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { leaves } from "../../../../pod/jobs/members";
 import { awaitRoom, awaitStayers, restartPod } from "../../../../pod/jobs/procedure";
@@ -231,6 +232,7 @@ async function failOver(context: Context, old: string): Promise<void> {
         );
     }
     await job.await(`${primary} does not have the data`, () => holdsData(context, primary));
+    await giveUpDisks(job, [old]);
     await bootstrap(context, primary);
     const leads = { switchover: "", ...(await servers.ledBy(primary)) };
     // The old primary may have transactions that no other member has. So it is no longer a member, and its agent seeds it again.

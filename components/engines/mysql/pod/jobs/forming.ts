@@ -1,10 +1,10 @@
 // How a record without a cluster gets one: the cluster runs already, its data is taken over from an earlier stack, or it is formed.
 
-import { refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
+import { refuseToStartEmpty, refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
 import type { Formed } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
-import { chooseLeader, findAdoptable, ifLost } from "./adoption";
+import { awaitAdoptable, chooseLeader, findAdoptable, ifLost } from "./adoption";
 import { createApplication } from "./application";
 import {
     awaitOpeningMark,
@@ -115,6 +115,7 @@ export async function form(
         await refuseUnlessAdopted(job, member, state.cluster);
         return adopt(context, replication, first);
     }
+    refuseToStartEmpty(job);
     await replication.bootstrap(first, clusterId);
     await servers.change(
         first,
@@ -133,9 +134,7 @@ async function adopt(context: Context, replication: Replication, first: string):
     if (running) return running;
     const allAnswer = async () => (await servers.statesOf(members)).size === members.length;
     await job.waitUpTo(LATE_SECONDS, "not every member answers", allAnswer);
-    const found = await job.await(`not every member answers${ifLost(context)}`, () =>
-        findAdoptable(context),
-    );
+    const found = await awaitAdoptable(context);
     const { leader, holders } = chooseLeader(context, found, first);
     await job.step(`${leader} has every transaction, and leads`);
     await job.changeRecord({ bootstrap: leader });

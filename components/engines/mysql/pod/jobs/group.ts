@@ -1,5 +1,6 @@
 // The membership job with group replication. The group elects its leader, and lists its members.
 
+import { giveUpDisks } from "../../../../pod/jobs/epochs";
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { leaves, retired } from "../../../../pod/jobs/members";
 import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
@@ -144,6 +145,7 @@ async function giveUp(
         );
     }
     await job.step(`go on without ${silent.join()}: what only it had is lost`);
+    await giveUpDisks(job, silent);
     for (const member of silent) {
         // The member may have claimed to start the group again, and now another one must be able to claim that.
         await job.changeRecord((record) => ({

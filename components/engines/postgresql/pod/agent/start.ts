@@ -74,7 +74,7 @@ const diskVerbs = ({ member, members, data, dcs }: Context): DataVerbs => ({
             await member.waitBecause("has no data, and waits for a leader to copy from");
             return false;
         }
-        if (data.list().length > 0) {
+        if (!data.isComplete && data.list().length > 0) {
             member.log(`${member.name} removes an unfinished copy of the data`);
             await data.remove();
         }

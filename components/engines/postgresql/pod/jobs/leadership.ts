@@ -1,5 +1,6 @@
 // The membership job and the leader: it waits for one, and moves leadership to the preferred member.
 
+import { giveUpDisks } from "../../../../pod/jobs/epochs";
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
 import { Refused } from "../../../../pod/log";
@@ -43,9 +44,10 @@ export async function ensureLeader(cluster: Cluster): Promise<void> {
         await job.step(
             `give up writes that only ${names} may have: the member with the newest data leads`,
         );
+        const outdated: string[] = [];
         await job.await(
             `the writes of ${names} are not given up yet`,
-            async () => (await hasLeader()) || giveUp(cluster),
+            async () => (await hasLeader()) || giveUp(cluster, outdated),
         );
     }
     await job.await(NO_LEADER, hasLeader);
@@ -74,9 +76,10 @@ async function readLoss(cluster: Cluster) {
 /**
  * One attempt to remove Patroni's notes of the members that are given up. It does nothing if a member leads.
  *
+ * @param outdated the members whose disks earlier attempts have given up.
  * @throws Error while a second primary could follow, or a member with older data could win, or no member could start any more.
  */
-async function giveUp(cluster: Cluster): Promise<true> {
+async function giveUp(cluster: Cluster, outdated: string[]): Promise<true> {
     const { job, dcs } = cluster;
     const { sync, lock, view, lost } = await readLoss(cluster);
     if (view.leader !== undefined || lost.length === 0) return true;
@@ -106,6 +109,8 @@ async function giveUp(cluster: Cluster): Promise<true> {
     if (view.runningReplicas.length === 0 && electedBy(job.record, {}) === undefined) {
         throw new Error("no member with data runs. Bring one back");
     }
+    if (without(lost, ...outdated).length > 0) await giveUpDisks(job, lost);
+    outdated.push(...lost);
     // Patroni promotes no member that is far behind the leader's position, or missing in its failsafe list.
     await dcs.change("leader", { optime: "0", failsafe: null }, lock.version);
     await dcs.change("sync", NO_LAST_LEADER, sync.version);

@@ -1,9 +1,8 @@
 // The decisions of an agent with asynchronous replication. The record names the primary, and only the membership job and the primary's own
 // agent (handover.ts) change that. The agent opens the primary for writes, and makes every other server a read-only replica of it.
 
-import { exclusion } from "../../../../../pod/agent/admission";
 import { isFull } from "../../../../../pod/agent/disk";
-import { type ClusterRecord, isFormed } from "../../../../../pod/record";
+import { type ClusterRecord, exclusion, isFormed } from "../../../../../pod/record";
 import type { Server } from "../../state";
 import { includes, isClosed, lacking } from "../../transactions";
 import { endOfHandover, handOver, stopsNow } from "./handover";

@@ -1,9 +1,8 @@
 // The decisions of an agent with group replication. The group elects its primary. The agent joins its server to the group, writes the
 // primary's address behind the write Service, and starts the group again after an outage of all members.
 
-import { exclusion } from "../../../../../pod/agent/admission";
 import { isFull } from "../../../../../pod/agent/disk";
-import { isFormed } from "../../../../../pod/record";
+import { exclusion, isFormed } from "../../../../../pod/record";
 import { isIn, isOnline, lacksMajority, type Place, type Server } from "../../state";
 import { includes, lacking } from "../../transactions";
 import { enter, errantWarning, foreignData, othersOf, report, WAITS_FOR_FORMING } from "./member";

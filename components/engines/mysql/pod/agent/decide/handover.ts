@@ -6,8 +6,7 @@
 // After a step that has failed, the next round withdraws the announcement before it opens the server again. That changes the record's
 // version, so a write that names the successor cannot arrive later.
 
-import { exclusion } from "../../../../../pod/agent/admission";
-import { without } from "../../../../../pod/record";
+import { exclusion, without } from "../../../../../pod/record";
 import { compareSeries, seriesOf } from "../../../../../specification/series";
 import { CAUGHT_UP_SECONDS } from "../../plans";
 import { type Server, whyAway } from "../../state";

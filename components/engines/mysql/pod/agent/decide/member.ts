@@ -1,8 +1,7 @@
 // Rules for a member with either kind of replication: its admission, and its entries in the record.
 
-import { exclusion } from "../../../../../pod/agent/admission";
 import { fullDiskNews } from "../../../../../pod/agent/disk";
-import { type ClusterRecord, union, without } from "../../../../../pod/record";
+import { type ClusterRecord, exclusion, union, without } from "../../../../../pod/record";
 import type { Server } from "../../state";
 import { formatTransactions, type Transactions } from "../../transactions";
 import type { Seen } from "./seen";
