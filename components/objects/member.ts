@@ -3,10 +3,9 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { POD_ANNOTATION } from "../plan/description";
-import { oneMemberSelector } from "../plan/names";
+import { oneMemberSelector, VERSION_ANNOTATION } from "../plan/names";
 import type { Member } from "../plan/topology";
 import { claimAccess, memberAccess } from "../engines/shared";
-import { VERSION_ANNOTATION } from "../running/running";
 import { replacingStuckPod } from "../running/stuck-pod";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";

@@ -143,6 +143,9 @@ export const ON_DELETE_ANNOTATION = "quorum.dev/on-delete";
 /** Annotation of a member's claim: `storage.size` when an update last set its request. Any other request comes from an agent or a person. */
 export const SIZE_ANNOTATION = "quorum.dev/size";
 
+/** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
+export const VERSION_ANNOTATION = "quorum.dev/version";
+
 /** Annotation of a member's claim: the identity of a disk that outlives its claims. Without it, the claim's UID is that identity. */
 export const VOLUME_ANNOTATION = "quorum.dev/volume";
 

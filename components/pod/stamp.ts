@@ -25,6 +25,8 @@ export interface Stamp {
     readonly since: number;
     /** The newest epoch that the member has seen. */
     readonly epoch: Epoch;
+    /** The server that was started last (agent/version.ts). Left out where the data itself chooses the server. */
+    readonly version?: string | undefined;
 }
 
 /** What an agent has said in the record about its disk. Both are left out for a disk without a stamp. */

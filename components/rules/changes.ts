@@ -349,8 +349,7 @@ const versionRule: Rule = (old, wanted, circumstances) => {
             : "";
     const moving = [image.new, image.old].find((each) => MOVING_TAG.test(each));
     const unchecked = moving
-        ? ` The tag of ${moving} can move to another version, which is not checked: this may be an upgrade without a way back, or a ` +
-          "downgrade."
+        ? ` The tag of ${moving} can move to another version, which preview cannot check: name an exact tag.`
         : "";
     if (engine.majorUpgrade && majorOf(from) !== majorOf(to)) {
         const restarts = image.old !== image.new;

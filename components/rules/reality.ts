@@ -3,7 +3,7 @@
 
 import { allowance, allowanceFor } from "../specification/allowances";
 import { parseQuantity } from "../specification/quantity";
-import { majorOf } from "../specification/series";
+import { majorOf, seriesOf } from "../specification/series";
 import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
@@ -13,7 +13,7 @@ import { homeOf, type Member, planOf } from "../plan/topology";
 import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
 import { engineOf } from "../engines";
 import { AGENT_CONTAINER, programFile } from "../engines/containers";
-import { versionOfImage } from "../engines/image-version";
+import { versionOfImage, versionsAgree } from "../engines/image-version";
 import type { Lock, Running } from "../running/running";
 import { parallelSteps } from "../running/update";
 import { type AcceptedSpec, reviveSpec } from "./accept";
@@ -60,7 +60,10 @@ export function startOf(
         namespace: attempted.namespace,
         allowChanges,
         // A member that has run this image once may have changed its data.
-        ...newestOf(releasesOf(running, attempted, reached)),
+        ...newestOf([
+            ...releasesOf(running, attempted, reached),
+            ...startedOf(running, attempted, reached),
+        ]),
         ...(members.some(({ name }) => !known.includes(name)) && { replicas, zones }),
         // The job may have moved leadership before it ended.
         ...(primary !== reached.primary && leader && { primary: leader }),
@@ -98,6 +101,16 @@ function releasesOf({ members }: Running, attempted: Compared, reached: Complete
         if (version === versionOf(attempted.image)) return { image, version: attempted.version };
         return pod === attempted.pods?.[name] ? [] : { image, version };
     });
+}
+
+/** The release of the last update, if a stamp says that its server has run. The pod that would show that may be gone. */
+function startedOf({ record }: Running, { image, version }: Compared, reached: Release): Release[] {
+    const isAttempted = (started: string) =>
+        seriesOf(version) === seriesOf(reached.version)
+            ? versionsAgree(started, version) && !versionsAgree(started, reached.version)
+            : seriesOf(started) === seriesOf(version);
+    const all = Object.values(record?.disks ?? {}).flatMap((disk) => disk?.stamp?.version ?? []);
+    return all.some(isAttempted) ? [{ image, version }] : [];
 }
 
 const newestOf = (releases: Release[]): Release | undefined =>

@@ -27,6 +27,7 @@ import {
     STACK_ANNOTATION,
     STACK_ID_ANNOTATION,
     SYSTEM_NAMESPACE,
+    VERSION_ANNOTATION,
 } from "../plan/names";
 import { prometheusOf } from "../plan/monitoring";
 import { foreignReadsOf, fullName } from "../plan/reads";
@@ -178,9 +179,6 @@ interface RunningClaim {
  */
 export const hasPolicy = ({ takesPolicies, record }: Running): boolean =>
     takesPolicies === true || record?.hasPolicy === true;
-
-/** Annotation of a member's StatefulSet: the database's version, which the name of its image may not show. */
-export const VERSION_ANNOTATION = "quorum.dev/version";
 
 /**
  * Reads the running state of a cluster, with a second try. Looks of one update that name the same `moment` log in and read the inventory

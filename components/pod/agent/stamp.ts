@@ -21,6 +21,8 @@ export class DiskStamp {
     private stamp: Stamp | undefined;
     private hasRead = false;
     private volume: string | undefined;
+    /** The version of the server that this agent has let start. */
+    private started: string | undefined;
     /** Whether the server's last start had no data, and no stamp was written since. */
     private isEmpty = false;
     /** Whether the record may still name the member's previous volume. */
@@ -33,6 +35,16 @@ export class DiskStamp {
         this.isEmpty = !hasData;
         if (!hasData) this.member.disk.remove(FILE);
         return this.load() !== undefined;
+    }
+
+    public get version(): string | undefined {
+        return this.stamp?.version;
+    }
+
+    /** @throws if the disk cannot store it. */
+    public noteVersion(version: string): void {
+        this.started = version;
+        if (this.stamp) this.write({ ...this.stamp, version });
     }
 
     /** Why the disk does not count in the cluster of this record, as of the last {@link update}. */
@@ -106,7 +118,7 @@ export class DiskStamp {
         if (!epoch) return;
         const [stamp, since] = [stampIn(epoch, this.disk), epoch.members[member]];
         if (since !== undefined && (this.isEmpty || (takesPart && !stamp))) {
-            this.write({ member, volume, since, epoch });
+            this.write({ member, volume, since, epoch, version: this.started });
             [this.isEmpty, this.isNew] = [false, true];
         } else if (stamp) {
             // A copy that the record names has become the member's own volume.

@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { awaitAdmission } from "../../../components/pod/agent/admission.js";
 import { tendStamp } from "../../../components/pod/agent/counting.js";
+import { awaitVersion } from "../../../components/pod/agent/version.js";
 import { countDisks, findOnDisks } from "../../../components/pod/jobs/adoption.js";
 import { announce } from "../../../components/pod/jobs/epochs.js";
 import type { MembershipPlan } from "../../../components/pod/plans.js";
@@ -98,6 +99,29 @@ describe("a member", () => {
         expect(member.disk.read("quorum-stamp")).toBe(file);
     });
 });
+
+test.each([
+    ["8.4.6", "8.4.2", true],
+    ["9.7.4", "8.4.2", false],
+    ["9.7.4", "9.7.1", true],
+])(
+    "server %s, with the planned version %s, may open data of 8.4.2: %s",
+    async (version, planned, starts) => {
+        const file = stampFile(A).replace(/\}$/, ',"version":"8.4.2"}');
+        const scene = new Scene().mount("disk", { "quorum-stamp": file });
+        const member = scene.member(A, {});
+        scene.api.put("statefulsets", A, {
+            metadata: { annotations: { "quorum.dev/version": planned } },
+        });
+        await Promise.race([awaitVersion(member, true, version), scene.clock.sleep(60)]);
+        expect(member.disk.read("quorum-stamp")).toBe(
+            starts ? file.replace("8.4.2", version) : file,
+        );
+        expect(
+            scene.output.includes(`has data of version 8.4.2, and its image has ${version}`),
+        ).toBe(!starts);
+    },
+);
 
 describe("a job", () => {
     const disksOf = (epoch: Epoch, ...members: string[]) =>

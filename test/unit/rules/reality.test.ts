@@ -18,6 +18,7 @@ import type { Compared } from "../../../components/rules/rule.js";
 import { memberOf, type Running, type RunningMember } from "../../../components/running/running.js";
 import type { ClusterSpecInput } from "../../../components/specification/spec.js";
 import { inConfiguration } from "../../../components/specification/wording.js";
+import { diskOf } from "../pod/stamps.js";
 
 const base: ClusterSpecInput = {
     name: "orders",
@@ -910,6 +911,22 @@ test("after two incomplete upgrades, an update starts from the newest release th
         const { old } = startOf(at(attempted), false, { members, reached, claims: [], jobs: [] });
         expect(old.version).toBe("9.7.4");
     }
+});
+
+test.each([
+    ["9.7.4", "9.7.4"],
+    ["8.4.6", "8.4.5"],
+])("after a failed upgrade without any pod, a stamp of %s makes %s the start", (version, start) => {
+    const disk = diskOf("orders-a-0");
+    const record = { ...RECORD, disks: { "orders-a-0": { stamp: { ...disk.stamp!, version } } } };
+    const running = {
+        members: [],
+        claims: [],
+        jobs: [],
+        record,
+        ...reachedBy({ ...base, version: "8.4.5" }),
+    };
+    expect(startOf(specOf(base), false, running).old.version).toBe(start);
 });
 
 test("an optional key that only a failed update had counts as applied", () => {

@@ -36,7 +36,9 @@ export class MongoScene extends Scene {
             if (failing.includes(program))
                 return Promise.reject(new Error(`${program} has failed`));
             if (["rm", "mkdir"].includes(program)) execaSync(program, args);
-            return Promise.resolve("");
+            return Promise.resolve(
+                program === "mongod" ? "db version v8.0.23\nBuild Info: {}" : "",
+            );
         };
         const tools = () => Promise.resolve({ run } as unknown as Tools);
         super({ clusterId: SET_ID, members, ...record }, { tools });

@@ -26,7 +26,8 @@ function sceneWith(kind: "group" | "async" = "group", record: object = FORMED, f
         run: (command: readonly string[]) => {
             const data = /--datadir=(\S+)/.exec(command.join(" "))?.[1];
             if (data !== undefined) writeFileSync(`${data}/mysql.ibd`, "new");
-            return Promise.resolve(`${commands.push(command)}`);
+            commands.push(command);
+            return Promise.resolve("/usr/sbin/mysqld  Ver 9.7.4 for Linux on x86_64");
         },
     };
     const scene = new MysqlScene(kind, record, {

@@ -5,6 +5,7 @@ import { machine } from "node:os";
 import { awaitAdmission, checkOwner } from "../../../../pod/agent/admission";
 import { MIB, spaceOf } from "../../../../pod/agent/disk";
 import type { DataVerbs } from "../../../../pod/agent/verbs";
+import { awaitVersion } from "../../../../pod/agent/version";
 import { DATA, PRIVATE_FILES, RESTORED } from "../plans";
 import { provideCertificates } from "./certificates";
 import { expectInSet } from "./removed";
@@ -19,6 +20,12 @@ export async function start(server: Server): Promise<readonly string[]> {
     const { pod, plan, name } = member;
     const disk = diskVerbs(server);
     await checkOwner(member);
+    const flaw = flawOfProcessor(machine(), () => readFileSync("/proc/cpuinfo", "utf8"));
+    if (flaw)
+        member.log(
+            `the processor of this machine ${flaw}, which MongoDB needs: mongod will end with status 132. Choose other nodes with quorum:pod.nodeSelector`,
+        );
+    else await awaitVersion(member, await disk.hasData(), await versionOfServer(server));
     const { forms, record } = await awaitAdmission(member, disk);
     expectInSet(server, (await disk.hasData()) && record.members.includes(name));
     files.write(PRIVATE_FILES.keyfile, pod.password("keyfile"));
@@ -32,15 +39,17 @@ export async function start(server: Server): Promise<readonly string[]> {
         () => numactl,
         () => [],
     );
-    const flaw = flawOfProcessor(machine(), () => readFileSync("/proc/cpuinfo", "utf8"));
-    if (flaw)
-        member.log(
-            `the processor of this machine ${flaw}, which MongoDB needs: mongod will end with status 132. Choose other nodes with quorum:pod.nodeSelector`,
-        );
     member.log(`${name} starts${forms ? ", and forms the cluster" : ""}`);
     const oplog = oplogMegabytes((await spaceOf(plan.disk)).size);
     const config = `${pod.paths.configuration}/mongod.conf`;
     return [...interleaved, "mongod", "--config", config, "--oplogSize", `${oplog}`];
+}
+
+async function versionOfServer({ member }: Server): Promise<string> {
+    const said = await (await member.pod.tools()).run(["mongod", "--version"], { seconds: 60 });
+    const [, version] = /db version v(\d+\.\d+\.\d+)/.exec(said) ?? [];
+    if (version === undefined) throw new Error(`mongod does not say its version: ${said}`);
+    return version;
 }
 
 function diskVerbs(server: Server): DataVerbs {

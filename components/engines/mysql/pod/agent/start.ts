@@ -6,7 +6,9 @@ import { checkOwner } from "../../../../pod/agent/admission";
 import { mayUseDisk } from "../../../../pod/agent/counting";
 import { MIB, type Space, spaceOf } from "../../../../pod/agent/disk";
 import type { StampVerbs } from "../../../../pod/agent/verbs";
+import { awaitVersion } from "../../../../pod/agent/version";
 import { startStatements, withFirstStatements } from "../accounts";
+import { versionOfServer } from "../version";
 import { carryOutRequests, keepsDataDirectory, removeAll, request } from "./disk";
 import type { OwnServer } from "./own-server";
 
@@ -34,6 +36,7 @@ export async function start(own: OwnServer): Promise<string[]> {
     await checkOwner(member);
     await carryOutRequests(member);
     const disk = stampVerbs(own);
+    await awaitVersion(member, await disk.hasData(), await versionOfServer(member.pod));
     while (member.stamp.read(await disk.hasData())) {
         if (await mayUseDisk(member, disk, await member.readRecord())) break;
     }

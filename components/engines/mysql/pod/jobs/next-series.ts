@@ -7,6 +7,7 @@ import { compareSeries, seriesOf } from "../../../../specification/series";
 import { errorNumber, quoteName, quoteString, type Sql } from "../sql";
 import { textsOf } from "../queries";
 import type { Servers } from "../servers";
+import { versionOfServer } from "../version";
 import { callersOf, isBuiltIn } from "./calls";
 import { withScratchServer } from "./scratch-server";
 
@@ -19,7 +20,6 @@ interface Next {
 }
 
 const MOST_NAMES = 12;
-const VERSION_SECONDS = 60;
 
 /** A sentence with its remedy for each thing that the upgrade would break. There are none if no member that answers changes its series. */
 export async function removedInNextSeries(
@@ -27,7 +27,7 @@ export async function removedInNextSeries(
     servers: Servers,
 ): Promise<string[]> {
     const { pod, record } = job;
-    const series = await seriesOfImage(job);
+    const series = seriesOf(await versionOfServer(job.pod));
     const older = [...(await servers.statesOf(union([record.primary], record.members)))]
         .filter(([, { version }]) => compareSeries(seriesOf(version), series) < 0)
         .map(([member]) => member);
@@ -52,14 +52,6 @@ export async function removedInNextSeries(
         }
         return problems;
     });
-}
-
-async function seriesOfImage({ pod }: UpgradeCheckJob): Promise<string> {
-    const tools = await pod.tools();
-    const said = await tools.run(["mysqld", "--version"], { seconds: VERSION_SECONDS });
-    const [, series] = / Ver (\d+\.\d+)\./.exec(said) ?? [];
-    if (series === undefined) throw new Error(`mysqld does not say its version: ${said}`);
-    return series;
 }
 
 const PLUGINS = "information_schema.plugins WHERE plugin_status = 'ACTIVE'";
