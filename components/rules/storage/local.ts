@@ -106,10 +106,8 @@ export const localStorage: StorageDriver = {
     cannotGrow:
         "Kubernetes cannot grow a local volume: its size is that of the node's file system.",
     leftBehind: "The directories on the nodes stay, with what is in them.",
-    // A later stack does not know which members have left.
     afterLeaving: ({ namespace, storage }, member) =>
-        `its directory stays on its node: remove ${storage.path}/${namespace}/${member} there, before a later stack takes the ` +
-        "data over (quorum:adopt)",
+        `its directory stays on its node until you remove ${storage.path}/${namespace}/${member} there`,
     bindsAtOnce: true,
     leavesClaims: () => false,
 };
