@@ -3,6 +3,8 @@
 // A disk counts only if its stamp is current and was written on this very volume. A cluster without a record opens only when enough
 // members of the newest stamp have answered (jobs/adoption.ts).
 
+import { podOf } from "../plan/names";
+import { PATHS } from "./paths";
 import type { ClusterRecord } from "./record";
 
 /** Who may have acknowledged writes. The cluster record has the newest epoch, and each stamp has a copy. */
@@ -52,6 +54,10 @@ export const isOutdated = ({ members }: Epoch, { member, since }: Stamp): boolea
  */
 export const isCopy = ({ volumes }: ClusterRecord, { volume, stamp }: Disk): boolean =>
     stamp !== undefined && volume !== (volumes[stamp.member] ?? stamp.volume);
+
+/** The command by which a person lets a disk count. */
+export const trustCommand = (namespace: string, member: string): string =>
+    `kubectl --namespace ${namespace} exec ${podOf(member)} --container agent -- node ${PATHS.program}/agent.js trust-disk`;
 
 /** The newest epoch of the cluster whose data these members hold; `undefined` if none of them has a stamp. */
 export function newestEpoch(record: ClusterRecord, holders: readonly string[]): Epoch | undefined {

@@ -1,9 +1,10 @@
 // What happens to a disk that does not count (../stamp.ts). Its server stays closed, and its data stays until the cluster runs without it.
-// Then the member copies the data like one that has lost its disk.
+// Then the member copies the data like one that has lost its disk. Nothing tells an exact copy from an older one, so only a person can
+// let a copy count, also if all disks are copies.
 
 import { messageOf } from "../log";
 import { type ClusterRecord, exclusion } from "../record";
-import { isCopy } from "../stamp";
+import { trustCommand } from "../stamp";
 import type { Member } from "./member";
 import type { Observer } from "./observer";
 import type { Flaw } from "./stamp";
@@ -19,26 +20,6 @@ const REASONS: Readonly<Record<Flaw, string>> = {
     copy: "has a copy of its disk, which may lack writes that it has acknowledged",
 };
 
-/** Like `DiskStamp.flawIn`, after a copy has become the member's own disk where that is safe. */
-async function flawOf(
-    member: Member,
-    record: ClusterRecord,
-    takesCopies = false,
-): Promise<Flaw | undefined> {
-    const { stamp, name } = member;
-    if (stamp.flawIn(record) !== "copy") return stamp.flawIn(record);
-    // If all disks are copies, there is nothing better. One write takes them all, so none of them later looks like the only original.
-    const taken = await member.changeRecord((now) => {
-        const areCopies = now.members.every((each) => isCopy(now, now.disks[each] ?? {}));
-        const members = areCopies ? now.members : takesCopies ? [name] : [];
-        const volumes = members.map((each) => [each, now.disks[each]?.volume] as const);
-        return { volumes: { ...now.volumes, ...Object.fromEntries(volumes) } };
-    }, record);
-    const flaw = stamp.flawIn(taken);
-    if (flaw === undefined) member.log(`${name} has a copy of its disk, and goes on with it`);
-    return flaw;
-}
-
 /** One attempt before a start. Resolves to whether the disk counts, or is empty. Otherwise the caller tries again, with a newer record. */
 export async function mayUseDisk(
     member: Member,
@@ -50,7 +31,7 @@ export async function mayUseDisk(
     try {
         stamp.read(await verbs.hasData());
         if ((await stamp.update(record)) !== record) return false;
-        flaw = await flawOf(member, record, verbs.takesCopies);
+        flaw = stamp.flawIn(record);
     } catch (error) {
         await member.waitBecause(`cannot check its disk: ${messageOf(error)}`);
         return false;
@@ -58,7 +39,7 @@ export async function mayUseDisk(
     if (flaw === undefined || exclusion(record, name) !== undefined) return true;
     const waiting = {
         reason: `${REASONS[flaw]}: it stays closed until it can copy the data from a primary`,
-        remedy: `Get the other members running, with their own disks. Only if this disk has the newest data: ${stamp.trustCommand}`,
+        remedy: `Get the other members running, with their own disks. Only if this disk has the newest data: ${trustCommand(member.pod.cluster.namespace, name)}`,
     };
     if (!(await member.waitingFor(waiting, () => verbs.mayCopy(record)))) return false;
     member.log(`${name} ${REASONS[flaw]}: its data is replaced by that of the primary`);
@@ -67,18 +48,14 @@ export async function mayUseDisk(
 }
 
 /** One round of an agent: it keeps the stamp current, and stops a server whose disk no longer counts. */
-export async function tendStamp(
-    member: Member,
-    observer: Pick<Observer, "view">,
-    takesCopies?: boolean,
-): Promise<void> {
+export async function tendStamp(member: Member, observer: Pick<Observer, "view">): Promise<void> {
     const { pod, name } = member;
     const age = RECORD_SECONDS[member.record.epoch?.isSettled === false ? "inChange" : "atRest"];
     const seen =
         pod.clock.now() - member.recordReadAt < age ? member.record : await member.readRecord();
     const { server } = await observer.view(VIEW_SECONDS);
     const record = await member.stamp.update(seen, server?.counts);
-    const flaw = server && !member.awaitsStart && (await flawOf(member, record, takesCopies));
+    const flaw = server && !member.awaitsStart && member.stamp.flawIn(record);
     if (!flaw || exclusion(record, name) !== undefined) return;
     member.log(`${name} ${REASONS[flaw]}: its server is stopped`);
     // The server, or its supervisor, is the first process of its container.

@@ -77,8 +77,7 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     every(pod, GROWTH_SECONDS, () => growth.next());
     every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
     every(pod, SEARCH_SECONDS, () => obstacles.next());
-    const { stamps } = verbs;
-    if (stamps) every(pod, 1, () => tendStamp(member, observer, stamps.takesCopies));
+    if (verbs.hasStamps) every(pod, 1, () => tendStamp(member, observer));
     verbs.run?.();
     return new Promise(() => undefined);
 }

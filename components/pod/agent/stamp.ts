@@ -2,10 +2,9 @@
 //
 // A disk of an earlier release has no stamp. It counts as it is, and gets one as soon as its server takes part.
 
-import { podOf, VOLUME_ANNOTATION } from "../../plan/names";
+import { VOLUME_ANNOTATION } from "../../plan/names";
 import { Formats } from "../formats";
 import { Refused } from "../log";
-import { PATHS } from "../paths";
 import { type ClusterRecord, isFormed } from "../record";
 import { type Disk, isCopy, isOutdated, type Stamp, stampIn } from "../stamp";
 import type { Member } from "./member";
@@ -93,11 +92,6 @@ export class DiskStamp {
         const since = Math.max(epoch.number, Math.floor(member.pod.clock.date() / 1000));
         this.write({ ...stamp, volume, since });
         return `The disk of ${member.name} counts as it is.`;
-    }
-
-    public get trustCommand(): string {
-        const { pod, name } = this.member;
-        return `kubectl --namespace ${pod.cluster.namespace} exec ${podOf(name)} --container agent -- node ${PATHS.program}/agent.js trust-disk`;
     }
 
     private get disk(): Disk {

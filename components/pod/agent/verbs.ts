@@ -19,8 +19,6 @@ export interface StampVerbs extends Emptying {
     hasData(): Promise<boolean>;
     /** Whether the cluster runs, so that the member can get all data from it. Calls `waitBecause` before it says no. */
     mayCopy(record: ClusterRecord): Promise<boolean>;
-    /** Whether an older copy of a disk does no harm, because the database itself compares all members before one of them leads. */
-    readonly takesCopies?: boolean;
 }
 
 /** For a database that starts only when it is known which cluster its data belongs to. */
@@ -75,7 +73,7 @@ export interface AgentVerbs {
     connections?(): Promise<Connections>;
     readonly turns: TurnVerbs;
     /** Set if `start` checks the stamp of the disk. The agent then keeps that stamp current. */
-    readonly stamps?: Pick<StampVerbs, "takesCopies">;
+    readonly hasStamps?: true;
     /** Runs when the database's container is told to stop, before the member waits for its turn. */
     prepareStop?(): Promise<void>;
     /** Runs after that wait: hands leadership over, or closes a database that is being removed. Then Kubernetes stops the server. */

@@ -3,12 +3,14 @@
 
 import { Refused } from "../log";
 import { type ClusterRecord, without } from "../record";
-import { isCopy, isOutdated, membersOf, newestEpoch, stampIn } from "../stamp";
+import { isCopy, isOutdated, membersOf, newestEpoch, stampIn, trustCommand } from "../stamp";
 import { allowance, givenUpBy, isAllowed, isMajority, type What } from "./job";
 import type { Formed, MembershipJob } from "./verbs";
 
 /** How long the job waits for the last members to report what is on their disks, in seconds. Most have done so by then. */
 const ANSWER_SECONDS = 10;
+
+const COPIES = 'docs/day-2.md, "Copies of disks"';
 
 export const mayHaveData = ({ plan, record }: MembershipJob): boolean =>
     plan.adopt || record.wasFormed;
@@ -53,15 +55,18 @@ export function countDisks(job: MembershipJob, { answered, holders }: Answers): 
     if (current.length === 0)
         return `no disk has current data: ${holders.join(" ")} was retired or given up, and the cluster has gone on with ${all.join(" ")}. Bring their disks back`;
     const allHaveAnswered = without(needed, ...answered).length === 0;
-    // There is nothing better than copies then, as after a restore of all volumes.
-    const takesCopies = allHaveAnswered && current.every(isCopied);
-    const isTaken = (member: string) => takesCopies || !isCopied(member);
-    const counted = current.filter(isTaken);
+    const counted = current.filter((member) => !isCopied(member));
+    if (counted.length === 0) {
+        return (
+            `the disks of ${current.join(" ")} are copies, which may lack acknowledged writes. Bring their own disks back. ` +
+            `Or go on with the copies (${COPIES}), the newest one first: ${trustCommand(job.pod.cluster.namespace, "MEMBER")}`
+        );
+    }
     // These disks would have stored a newer epoch, if one had begun with their consent.
     const witnesses = all.filter(
         (member) =>
             answered.includes(member) &&
-            (stampOf(member) ? isTaken(member) : holders.includes(member)),
+            (stampOf(member) ? !isCopied(member) : holders.includes(member)),
     );
     const missing = without(needed, ...witnesses);
     const isRestEmpty = allHaveAnswered && counted.length === current.length;
@@ -79,7 +84,7 @@ export function countDisks(job: MembershipJob, { answered, holders }: Answers): 
               : "has an empty disk";
     return (
         `too few disks of ${all.join(" ")} are here: ${missing.map((member) => `${member} ${stateOf(member)}`).join(", ")}. ` +
-        `Bring their own disks back (docs/day-2.md, "Copies of disks"), or ${giveUp(missing)}`
+        `Bring their own disks back (${COPIES}), or ${giveUp(missing)}`
     );
 }
 

@@ -1,5 +1,5 @@
 // The promise of the stamps: whatever disks are offered, the cluster stays closed or has every acknowledged write. A write may be lost only
-// with the last disk that has it, or with the members that a person gives up.
+// with the members that a person gives up.
 import path from "node:path";
 import type { Defect } from "../driver/compile.js";
 import { type Scenario, Simulation } from "../driver/simulation.js";
@@ -63,10 +63,13 @@ const HARMLESS: Move[] = [
     "move all volumes",
 ];
 
-simulation.holds("one copy, a lost record, an adoption or moved volumes are not refused", {
-    ...scenario(100, { moves: HARMLESS, faults: 0, mustOpen: true }),
-    reaches: { "disks replaced": 0.05 },
-});
+simulation.holds(
+    "one copy, a lost record, an adoption or moved volumes that a person trusts are not refused",
+    {
+        ...scenario(100, { moves: HARMLESS, faults: 0, mustOpen: true }),
+        reaches: { "disks replaced": 0.05 },
+    },
+);
 
 simulation.holds("disks without stamps open whole, also while old pods run beside new ones", {
     ...scenario(100, {

@@ -65,6 +65,8 @@ export class World {
     private readonly pods = new Map<string, Actor | undefined>();
     private readonly lostMachines = new Set<string>();
     private readonly snapshots = new Map<string, Volume>();
+    /** Volumes for which `trust-disk` is still to be run. */
+    private readonly trusted = new Set<Volume>();
     private readonly upgraded = new Set<string>();
     private job: Actor | undefined;
     /** Whether the first update has succeeded. Applications get their login then. */
@@ -135,7 +137,7 @@ export class World {
                 this.mount(
                     member,
                     Object.assign(snapshots.get(member)!.snapshot(this.newId()), {
-                        isWrittenOff: true,
+                        isOlder: true,
                     }),
                 );
                 return;
@@ -151,9 +153,8 @@ export class World {
                 return;
             case "move all volumes":
                 for (const each of this.pods.keys()) this.kill(each);
-                for (const volume of volumes.values())
-                    [volume.id, volume.isMoved] = [this.newId(), true];
-                database.forgive();
+                for (const volume of volumes.values()) volume.id = this.newId();
+                if (this.rules.mustOpen ?? random.chance(0.8)) this.trustExactCopies();
                 for (const each of this.pods.keys()) this.restart(each);
                 return;
             case "lose the record":
@@ -182,10 +183,17 @@ export class World {
             case "give up lost machines":
                 this.givenUp = [...this.lostMachines];
                 for (const each of this.givenUp)
-                    Object.assign(volumes.get(each) ?? {}, { isWrittenOff: true });
+                    Object.assign(volumes.get(each) ?? {}, { isGivenUp: true });
                 database.forgive();
                 return;
         }
+    }
+
+    /** Acts like a person who runs `trust-disk`, and is right about it. */
+    private trustExactCopies(): void {
+        const { voters, volumes } = this.database;
+        for (const volume of [...voters].flatMap((member) => volumes.get(member) ?? []))
+            if (!volume.isOlder && !volume.isGivenUp) this.trusted.add(volume);
     }
 
     private newId(): string {
@@ -195,7 +203,7 @@ export class World {
     private mount(member: string, volume: Volume): void {
         this.kill(member);
         this.database.volumes.set(member, volume);
-        this.database.forgive();
+        if (this.givenUp.length > 0) this.database.forgive();
         this.restart(member);
     }
 
@@ -360,6 +368,8 @@ export class World {
                 }),
         };
         const run = async () => {
+            while (this.trusted.has(volume) && volume.has("quorum-stamp") && !volume.isGivenUp)
+                await member.stamp.trust().then(() => this.trusted.delete(volume), String);
             const { forms } = await awaitAdmission(member, verbs);
             await agent.do("start", () => {
                 database.start(name, forms);

@@ -6,10 +6,10 @@ import { Disk } from "./database.js";
 export class Volume extends Disk {
     public override store = this.write;
     public log: number[] = [];
-    /** Whether its writes may be lost: it is a restored snapshot, or a person has given its member up. That ends when it is emptied. */
-    public isWrittenOff = false;
-    /** Whether it is an exact copy on which no leader was elected yet. */
-    public isMoved = false;
+    /** Whether a person has given its member up. That ends when it is emptied. */
+    public isGivenUp = false;
+    /** Whether it is a restored snapshot. That ends when it is emptied. */
+    public isOlder = false;
 
     public constructor(public id: string) {
         super();
@@ -22,7 +22,7 @@ export class Volume extends Disk {
     }
 
     public empty(): void {
-        [this.cluster, this.log, this.isWrittenOff, this.isMoved] = [undefined, [], false, false];
+        [this.cluster, this.log, this.isGivenUp, this.isOlder] = [undefined, [], false, false];
     }
 }
 
@@ -36,7 +36,7 @@ export class Replicas {
     public comparesAll = false;
     private acknowledged: number[] = [];
     private numbers = 0;
-    /** Whether only copies and members that were given up have elected a leader. No disk knew better: docs/limits.md says so. */
+    /** Whether only members that were given up have elected a leader. No disk knew better: docs/limits.md says so. */
     private hasOpenedBlindly = false;
 
     public constructor(private readonly history: History) {}
@@ -106,13 +106,12 @@ export class Replicas {
         this.stop(member);
     }
 
-    /** Runs after a disk was lost or written off. Nothing can keep a write that no other voter has. */
+    /** Runs while a person gives members up. That is the only way to lose an acknowledged write. */
     public forgive(): void {
         const volumes = [...this.voters].flatMap((member) => this.volumes.get(member) ?? []);
-        // Nothing tells an exact copy from an older one. docs/limits.md says so.
-        if (volumes.some(({ isWrittenOff }) => isWrittenOff))
-            for (const volume of volumes) volume.isWrittenOff ||= volume.isMoved;
-        const kept = volumes.flatMap(({ log, isWrittenOff }) => (isWrittenOff ? [] : log));
+        const kept = volumes.flatMap(({ log, isGivenUp, isOlder }) =>
+            isGivenUp || isOlder ? [] : log,
+        );
         this.acknowledged = this.acknowledged.filter((number) => kept.includes(number));
     }
 
@@ -126,7 +125,6 @@ export class Replicas {
         if (!this.hasMajority || (this.comparesAll && present.length < this.voters.size))
             return undefined;
         this.comparesAll = false;
-        for (const member of present) volumes.get(member)!.isMoved = false;
         const [leader] = present.toSorted(
             (a, b) => volumes.get(b)!.log.length - volumes.get(a)!.log.length,
         );
@@ -134,10 +132,10 @@ export class Replicas {
             (number) => !volumes.get(leader!)!.log.includes(number),
         );
         this.history.note(`${present.join()} elect ${leader!}`);
-        if (present.every((member) => volumes.get(member)!.isWrittenOff)) {
+        if (present.every((member) => volumes.get(member)!.isGivenUp)) {
             this.acknowledged = this.acknowledged.filter((number) => !lost.includes(number));
             this.hasOpenedBlindly = true;
-            this.history.count("openings with only copies or members that were given up");
+            this.history.count("openings with only members that were given up");
         } else if (lost.length > 0) {
             this.history.fail(`${leader!} leads without the acknowledged writes ${lost.join()}`);
         }

@@ -145,6 +145,17 @@ describe("a job", () => {
         );
     });
 
+    test("takes no copies of all disks, even if their members are given up", async () => {
+        const all = [A, B, C];
+        const disks = Object.fromEntries(
+            all.map((each) => [each, { ...diskOf(each), volume: "copy" }]),
+        );
+        const job = await jobIn({ disks }, { givenUp: all });
+        expect(countDisks(job, { answered: all, holders: all })).toMatch(
+            /are copies, which may lack acknowledged writes.* exec MEMBER-0 .* trust-disk$/,
+        );
+    });
+
     test("refuses a plan without a member of the stamps, unless that is given up", async () => {
         const record = { disks: disksOf(EPOCH, A, B), found: { [A]: "7", [B]: "7" } };
         await expect(findOnDisks(await jobIn(record, { members: [A, B] }))).rejects.toThrow(

@@ -83,30 +83,30 @@ describe("the start of the server's container", () => {
         expect(await started(before, conditions)).toEqual(after);
     });
 
-    test.each([
-        ["group", "rows"],
-        ["async", "new"],
-    ] as const)(
-        "with %s replication and a copy of the disk, the server has the data %s",
-        async (kind, data) => {
+    test.each(KINDS)(
+        "with %s replication, a copy of the disk is emptied while another member leads",
+        async (kind) => {
             const scene = sceneWith(kind, { ...FORMED, primary: B, epoch: EPOCH });
             scene.mount("disk", { ...DATA, "quorum-stamp": stampFile(A, "another") });
             await agentVerbs(scene.ownServer()).start();
-            expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe(data);
+            expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe("new");
         },
     );
 
-    test("an asynchronous primary with a copy of its disk stays closed", async () => {
-        const scene = sceneWith("async", { ...FORMED, epoch: EPOCH });
-        scene.imitation.set(A, AWAY);
-        const own = scene
-            .mount("disk", { ...DATA, "quorum-stamp": stampFile(A, "another") })
-            .ownServer();
-        // It fails when the test has removed its disk.
-        agentVerbs(own).start().catch(String);
-        await expect.poll(() => own.member.waiting?.reason).toContain("has a copy of its disk");
-        expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe("rows");
-    });
+    test.each(KINDS)(
+        "with %s replication, a primary with a copy of its disk stays closed",
+        async (kind) => {
+            const scene = sceneWith(kind, { ...FORMED, epoch: EPOCH });
+            scene.imitation.set(A, AWAY);
+            const own = scene
+                .mount("disk", { ...DATA, "quorum-stamp": stampFile(A, "another") })
+                .ownServer();
+            // It fails when the test has removed its disk.
+            agentVerbs(own).start().catch(String);
+            await expect.poll(() => own.member.waiting?.reason).toContain("has a copy of its disk");
+            expect(readFileSync(`${scene.folder("disk")}/data/mysql.ibd`, "utf8")).toBe("rows");
+        },
+    );
 
     test("touches nothing on the disk of another member", async () => {
         const scene = sceneWith().mount("disk", {

@@ -198,6 +198,12 @@ describe("a stack that takes over the data of an earlier one", () => {
         expect(scene.api.record.epoch?.members[A]).toBe(GIVEN_UP.number);
     });
 
+    test("is led by a copy of a disk that has more than the others, and that disk counts then", async () => {
+        const disks = { [A]: { ...diskOf(A), volume: "moved" }, [B]: diskOf(B), [C]: diskOf(C) };
+        const { scene, leaders } = await adopt([NEWER, OLD, OLD], [], { disks });
+        expect([leaders, scene.api.record.volumes]).toEqual([[A], { [A]: "moved" }]);
+    });
+
     test("refuses the data of two clusters", async () => {
         const { leaders, output } = await adopt([OLD, OLD, { cluster: "other" }]);
         expect(output).toContain(

@@ -38,7 +38,7 @@ export function agentVerbs(server: Server): AgentVerbs {
                 return peers.filter((_, at) => takesPart(hellos[at]));
             },
         },
-        stamps: {},
+        hasStamps: true,
         stop: (why) => stepDown(server, why),
         run: () => {
             const restartIfRemoved = restarter(server);

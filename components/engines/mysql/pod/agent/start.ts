@@ -51,9 +51,7 @@ export async function start(own: OwnServer): Promise<string[]> {
     ];
 }
 
-/** A group starts only when all members have compared their transactions. An asynchronous primary opens by the record alone. */
-export const stampVerbs = ({ member, servers }: OwnServer): StampVerbs => ({
-    takesCopies: member.plan.own.isGroup,
+const stampVerbs = ({ member, servers }: OwnServer): StampVerbs => ({
     hasData: () => keepsDataDirectory(member),
     mayCopy: async ({ primary, clusterId }) => {
         const source = await servers.stateOf(primary).catch(() => undefined);

@@ -17,7 +17,7 @@ import { layOriginAuthority } from "./origin";
 import type { OwnServer } from "./own-server";
 import { inspect } from "./problems";
 import { Rounds } from "./rounds";
-import { prepare, stampVerbs, start } from "./start";
+import { prepare, start } from "./start";
 import { stop, takingPart } from "./stop";
 import { watchdog } from "./watchdog";
 
@@ -54,7 +54,7 @@ export function agentVerbs(own: OwnServer): AgentVerbs {
         obstacles: (seen) => obstacles(own, seen),
         connections: async () => (await (await own.held())<Connections>(CONNECTIONS))[0]!,
         turns: { takingPart: (peers) => takingPart(own, peers) },
-        stamps: stampVerbs(own),
+        hasStamps: true,
         stop: (why) => stop(own, why),
         run() {
             every(pod, ROUND_SECONDS, () => rounds.next());

@@ -137,7 +137,11 @@ async function adopt(context: Context, replication: Replication, first: string):
     const found = await awaitAdoptable(context);
     const { leader, holders } = chooseLeader(context, found, first);
     await job.step(`${leader} has every transaction, and leads`);
-    await job.changeRecord({ bootstrap: leader });
+    // Its disk counts even if it is a copy, because it has everything of those that count.
+    await job.changeRecord(({ disks, volumes }) => ({
+        bootstrap: leader,
+        volumes: { ...volumes, [leader]: disks[leader]?.volume },
+    }));
     // Before new writes, more than half of the members get the mark of an opened database.
     for (const member of [leader, ...without(holders, leader)])
         await awaitOpeningMark(context, member);

@@ -48,7 +48,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
         obstacles: (seen) => obstacles(context, seen),
         connections: () => context.server.row(CONNECTIONS),
         turns: { takingPart: async (_, record) => (await members.view(record)).takingPart },
-        stamps: {},
+        hasStamps: true,
         ...stopVerbs(context),
         run: () => {
             void address.run();
