@@ -19,6 +19,7 @@ import { ClientPod } from "./objects/client-pod";
 import { type Cluster, clusterOf } from "./objects/cluster";
 import { registerBase } from "./objects/base";
 import { hasRun } from "./objects/job";
+import { guardKeptData } from "./objects/kept-data";
 import { Leftovers } from "./objects/leftovers";
 import { Location } from "./objects/location";
 import { type Holder, registerHolder, whenCreated } from "./objects/lock";
@@ -63,9 +64,9 @@ export type Registered = Awaited<ReturnType<typeof registerDatabase>>;
  * the promise that the resources are `completed`.
  */
 export async function registerDatabase(request: Request, { parent, children, guard }: Component) {
-    const { name, accepted, kubernetes, running, inputs, namespaces } = request;
+    const { name, accepted, kubernetes, running, inputs } = request;
     const { spec } = accepted;
-    const location = { spec, platform: kubernetes, inputs, namespaces };
+    const location = { spec, platform: kubernetes, inputs };
     await guard.accept(
         parent,
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,
@@ -99,7 +100,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
     const steps = running && !pulumi.runtime.isDryRun() ? stepsAtOnce(running, accepted) : 1;
     // A single step waits for no other.
     const freeSteps = steps > 1 ? await reserveSteps(steps) : undefined;
-    const { outputs, job, ready } = register(() =>
+    const { outputs, job, ready, places } = register(() =>
         registerResources(locked, { ...request, holder }, guard),
     );
     const protection = children.registerProtection(cluster, request.inputs);
@@ -112,7 +113,10 @@ export async function registerDatabase(request: Request, { parent, children, gua
     void valueIfKnown(ready).then(freeSteps, freeSteps);
     // With --continue-on-error or --target, Pulumi goes on to its deletions after a failed or skipped step. Only a failed program stops it.
     const checkResult = async () => {
-        await Promise.all([job.started, job.ended]);
+        const guarded = request.hasLooked
+            ? places.map((each) => guardKeptData(each.cluster, ready))
+            : [];
+        await Promise.all([job.started, job.ended, ...guarded]);
         await valueIfKnown(protection.urn);
         guard.checkAccepted();
         if (!pulumi.runtime.isDryRun()) {
@@ -235,7 +239,7 @@ function registerResources(
         addons,
         readme,
     };
-    return { outputs, job, ready };
+    return { outputs, job, ready, places };
 }
 
 /**

@@ -30,7 +30,6 @@ import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
 import { killedJobsOf } from "./objects/job";
-import { checkProgramNamespace } from "./objects/program-namespace";
 import type { Platform } from "./objects/platform";
 import { kubeconfigProblems } from "./platforms/existing-settings";
 
@@ -57,7 +56,7 @@ export async function requestOf(asked: Asked) {
     const { name, wording, kubernetes } = asked;
     const { input, unknown } = await valuesOf(asked);
     const checked = acceptSpec(input, [], wording).spec;
-    const { resources, urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
+    const { urns, isPending } = await awaitDependencies(asked.component(), asked.opts);
     const clients = clientsOf(kubernetes, checked);
     const inspection = await inspect(clients, checked, urns.join());
     // With --continue-on-error, the outputs of a failed resource are unknown in an update too.
@@ -77,7 +76,6 @@ export async function requestOf(asked: Asked) {
     claimNamespace(name, spec, running, wording);
     // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
     const state = await sharedInUpdate(storedResources, storedResources);
-    const namespaces = await checkProgramNamespace(accepted, inspection, resources, state);
     checkPasswords(running, spec, wording, hasChangedPasswords(state, spec, engine));
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
@@ -103,7 +101,6 @@ export async function requestOf(asked: Asked) {
     const { settings } = inspection;
     return {
         ...{ name, accepted, input, wording, stack, wanted, kubernetes, running, unknownTexts },
-        namespaces,
         state,
         hasLooked: running !== undefined && settings !== undefined,
         isLater: inspection.isLater,

@@ -1,6 +1,7 @@
 // Why a member does not run, as Kubernetes tells it: by its StatefulSet, claim, pod, node and events. Pure.
 
 import { freeVolume } from "../../components/plan/commands";
+import { KEEP, release } from "../../components/plan/kept-data";
 import { objectNames, podOf } from "../../components/plan/names";
 import { EMPTY_RECORD } from "../../components/pod/record";
 import type { ContainerStatus, Member, Situation } from "./members";
@@ -65,10 +66,16 @@ const claim: Diagnosis = (situation, { name, statefulSet }) => {
     if (!found) return { what: `Claim ${name} was deleted`, remedy: `Recreate it: ${recreate}` };
     const isLost = found.status?.phase === "Lost";
     if (!isLost && !found.metadata.deletionTimestamp) return undefined;
-    const remove = kubectl(situation, `delete pvc,pod --selector quorum.dev/member=${name}`);
+    const isHeld = found.metadata.finalizers?.includes(KEEP);
+    const end = isHeld ? "no new pod can use it" : "goes when its pod stops";
+    const commands = [
+        ...(isHeld ? [release(situation.namespace, [`pvc/${name}`])] : []),
+        kubectl(situation, `delete pvc,pod --selector quorum.dev/member=${name}`),
+        recreate,
+    ];
     return {
-        what: `Claim ${name} ${isLost ? "has lost its volume" : "is being deleted, and goes when its pod stops"}`,
-        remedy: `Make sure that the other members have the data. Then replace the claim: ${remove}; ${recreate}`,
+        what: `Claim ${name} ${isLost ? "has lost its volume" : `is being deleted, and ${end}`}`,
+        remedy: `Make sure that the other members have the data. Then replace the claim: ${commands.join("; ")}`,
     };
 };
 

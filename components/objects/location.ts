@@ -26,7 +26,7 @@ import { otherKubernetes, refusals } from "../rules/changes";
 import { ChangeRefusedError, describe } from "../rules/guard";
 import type { Platform } from "./platform";
 
-export const LOCATION = "quorum:index:Location";
+const LOCATION = "quorum:index:Location";
 
 interface Stored {
     readonly name: string;
@@ -34,18 +34,16 @@ interface Stored {
     /** Left out if the platform creates the cluster. */
     readonly kubernetes?: KubernetesIdentity;
     readonly identifyingNamespace: string;
-    /** The namespaces among the dependencies (program-namespace.ts). */
-    readonly namespaces?: readonly string[];
     /** The ID of the provider, or zone -> the ID of its provider. Unlike a URN, it stays when something is renamed. */
     readonly providers: string | Readonly<Record<string, string>>;
 }
 
-export const locationsIn = (state: readonly StoredResource[]): Stored[] =>
+const locationsIn = (state: readonly StoredResource[]): Stored[] =>
     state
         .filter(({ type }) => type === LOCATION)
         .map(({ outputs }) => outputs as unknown as Stored);
 
-export interface LocationArgs extends Pick<Stored, "namespaces"> {
+export interface LocationArgs {
     readonly spec: ClusterSpec;
     readonly platform: Platform;
     /** The inputs of the database's component. */
@@ -73,7 +71,7 @@ export class Location extends pulumi.ComponentResource {
 
     private async checkAndStore(
         name: string,
-        { spec, platform, inputs, namespaces, mustCompare }: LocationArgs,
+        { spec, platform, inputs, mustCompare }: LocationArgs,
     ) {
         const place = {
             name: spec.name,
@@ -95,7 +93,6 @@ export class Location extends pulumi.ComponentResource {
         this.registerOutputs({
             ...place,
             accepted,
-            namespaces,
             identifyingNamespace: identifyingNamespace(spec),
             providers: clusters
                 ? Object.fromEntries(

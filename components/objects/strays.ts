@@ -62,11 +62,9 @@ type Lister = (kind: (typeof KINDS)[number]) => Promise<FoundObject[] | undefine
 
 function listerOf(spec: CompleteSpec, provider: pulumi.ProviderResource): Lister {
     const connection = new Connection(clientOf(provider));
-    return async (kind) => {
+    return (kind) => {
         const all = { ...kind, namespace: spec.namespace, selector: selectorText(spec) };
-        const found = await connection.ask((config) => listObjects(config, all));
-        // The items of a list do not repeat their kind.
-        return found?.map((each) => ({ ...each, ...kind }));
+        return connection.ask((config) => listObjects(config, all));
     };
 }
 

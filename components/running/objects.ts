@@ -15,11 +15,13 @@ interface Metadata {
     readonly annotations?: Readonly<Record<string, string>>;
     readonly managedFields?: readonly { readonly manager?: string; readonly operation?: string }[];
     readonly deletionTimestamp?: string;
+    readonly finalizers?: readonly string[];
 }
 
 export interface FoundObject extends ObjectName {
     readonly metadata: ObjectName["metadata"] & Metadata;
     readonly data?: Readonly<Record<string, string>>;
+    readonly status?: { readonly phase?: string };
 }
 
 /** The fields that Pulumi's provider has written last; `undefined` if the object does not come from Pulumi. */
@@ -56,11 +58,13 @@ export async function listObjects(
         selector,
         ...kind
     }: Record<"apiVersion" | "kind" | "namespace" | "selector", string>,
-): Promise<Pick<FoundObject, "metadata">[]> {
+): Promise<FoundObject[]> {
     const all = { ...kind, metadata: { name: "", namespace } };
     const query = `?labelSelector=${encodeURIComponent(selector)}`;
-    const list = (await send(config, "GET", all, { query })) as { items: [] } | undefined;
-    return list?.items ?? [];
+    const list = (await send(config, "GET", all, { query })) as
+        { items: FoundObject[] } | undefined;
+    // The items of a list do not repeat their kind.
+    return list?.items.map((each) => ({ ...each, ...kind })) ?? [];
 }
 
 /**
@@ -72,12 +76,45 @@ export const patchMetadata = (config: LoggedIn, object: FoundObject, change: Par
     send(config, "PATCH", object, { body: { metadata: { ...change, uid: object.metadata.uid } } });
 
 /**
+ * The same as a strategic merge patch, which leaves other entries of `finalizers` as they are.
+ *
+ * @internal
+ */
+export const mergeMetadata = (config: LoggedIn, object: FoundObject, change: object) =>
+    send(config, "PATCH", object, {
+        type: "strategic-merge-patch+json",
+        body: { metadata: { ...change, uid: object.metadata.uid } },
+    });
+
+/**
+ * Creates or changes an object by server-side apply. Resolves to `undefined` if Kubernetes does not have its kind.
+ *
+ * @internal
+ */
+export const applyObject = (config: LoggedIn, object: ObjectName) =>
+    send(config, "PATCH", object, {
+        type: "apply-patch+yaml",
+        query: "?fieldManager=quorum&force=true",
+        body: object,
+    });
+
+/** @internal */
+export const deleteNamed = (config: LoggedIn, object: ObjectName) => send(config, "DELETE", object);
+
+/**
  * Deletes this very object, and not a later one with its name.
  *
  * @internal
  */
 export const deleteObject = (config: LoggedIn, object: FoundObject) =>
     send(config, "DELETE", object, { body: { preconditions: { uid: object.metadata.uid } } });
+
+interface Sent {
+    readonly query?: string;
+    readonly body?: object;
+    /** The body's media type, after `application/`. */
+    readonly type?: string;
+}
 
 /**
  * Resolves to the answer; `undefined` if the object does not exist.
@@ -88,20 +125,19 @@ async function send(
     config: LoggedIn,
     method: "GET" | "PATCH" | "DELETE",
     object: ObjectName,
-    { query = "", body }: { readonly query?: string; readonly body?: object } = {},
+    { query = "", body, type = method === "PATCH" ? "merge-patch+json" : "json" }: Sent = {},
 ): Promise<unknown> {
     const { HttpMethod, RequestContext } = await import("@kubernetes/client-node");
     const url = config.getCurrentCluster()!.server + pathOf(object) + query;
     const request = new RequestContext(url, HttpMethod[method]);
     if (body) {
-        const type = method === "PATCH" ? "merge-patch+json" : "json";
         request.setHeaderParam("Content-Type", `application/${type}`);
         request.setBody(JSON.stringify(body));
     }
     const { httpStatusCode, body: answer } = await config.send(request);
     const text = await answer.text();
     if (httpStatusCode === 404) return undefined;
-    if (httpStatusCode !== 200)
+    if (httpStatusCode >= 300)
         throw Object.assign(
             new Error(`HTTP status ${httpStatusCode} for ${object.kind} ${object.metadata.name}`),
             { code: httpStatusCode },

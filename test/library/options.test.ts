@@ -38,9 +38,7 @@ describe("a database in the namespace of its program", () => {
             application: "1",
             outputs: true,
         });
-        expect(succeeded(await stack.preview({}, "--save-plan=plan.json"))).toContain(
-            "that resource needs retainOnDelete",
-        );
+        succeeded(await stack.preview({}, "--save-plan=plan.json"));
         expect(succeeded(await stack.up({}, "--plan=plan.json"))).toContain(
             "the caller's hook creates database",
         );
@@ -74,12 +72,6 @@ describe("a database in the namespace of its program", () => {
             urn.includes(":Location::"),
         );
         expect(locations).toHaveLength(1);
-    });
-
-    test("its namespace cannot leave the program", async () => {
-        expect(refused(await stack.preview({ ownNamespace: false }))).toContain(
-            "leaves the database's dependsOn",
-        );
     });
 
     test("protect: destroy --exclude-protected deletes no claim after a failed growth, and nothing that was there before", async () => {

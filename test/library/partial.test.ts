@@ -93,26 +93,21 @@ describe("a database of one member", () => {
         );
     });
 
-    test("keeps the namespace of its program when that is handed over as the refusal says, and gets no kept data of it", async () => {
-        const args = { ...base.args, namespace: "team", createNamespace: false };
-        const tenant = await Stack.create(cluster, "tenant", {
-            entry: "providers",
-            args,
-            ownNamespace: "retained",
-        });
-        succeeded(await tenant.up());
-        const allowed = {
-            ownNamespace: "read",
-            args: { allowChanges: ["namespace:team"] },
-        } as const;
-        succeeded(await tenant.up(allowed, ...without("Namespace", "team")));
-        expect(refused(await tenant.preview({ ownNamespace: "read" }))).toMatch(
-            /leaves the database's dependsOn.*give that resource retainOnDelete/s,
+    test("cannot move to what another database has kept", async () => {
+        const { data } = (await cluster.list("configmaps", "part")).find(
+            ({ metadata }) => metadata.name === "part-reached",
+        )!;
+        const kept = JSON.parse(JSON.stringify(data).replaceAll(/\bpart\b/g, "tenant")) as Record<
+            string,
+            string
+        >;
+        await cluster.create("namespaces", { metadata: { name: "tenant" } });
+        await cluster.create(
+            "configmaps",
+            { metadata: { name: "tenant-reached" }, data: kept },
+            "tenant",
         );
-        expect(succeeded(await tenant.up(allowed))).toContain("must be marked [retain]");
-        succeeded(await tenant.destroy());
-        expect(await cluster.names("persistentvolumeclaims", "team")).toEqual(["tenant-a-0"]);
-        const moved = { ...args, name: "tenant", adopt: true };
+        const moved = { name: "tenant", adopt: true };
         expect(refused(await stack.preview({ args: moved }))).toContain('name "part" -> "tenant"');
     });
 

@@ -3,6 +3,7 @@ import { buildSync } from "esbuild";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { release } from "../../components/plan/kept-data.js";
 import { IS_SOAK } from "../harness/depth.js";
 import { ScriptedCluster } from "./kubelets.js";
 import { refused, resultOf, Stack, succeeded } from "./stack.js";
@@ -146,8 +147,12 @@ describe.each([
     let stack: Stack;
     let original: NonNullable<Awaited<ReturnType<typeof credentialsOf>>>;
     const passwords = () => Object.values(original.data!).filter(({ length }) => length > 10);
-    const remove = () => cluster.delete("secrets", name, `${name}-credentials`);
     const kubectl = (line: string) => stack.shell(`kubectl --namespace ${name} ${line}`);
+    const secret = `secret/${name}-credentials`;
+    const remove = async () => {
+        await stack.shell(release(name, [secret]));
+        await kubectl(`delete ${secret}`);
+    };
     beforeAll(async () => {
         stack = await create(name, args);
         succeeded(await stack.up());
@@ -196,6 +201,7 @@ describe.each([
             `patch secret ${name}-credentials --patch '{"stringData":{"servers.app-password":"changed"}}'`,
         );
         succeeded(await stack.pulumi({}, "refresh", "--yes", "--skip-preview"));
+        await stack.shell(release(name, [secret]));
         await kubectl("delete all,configmaps,secrets,endpointslices --all --wait=false");
         expect(refused(await stack.preview({}, "--refresh"))).toContain(
             `${name}-credentials is gone`,

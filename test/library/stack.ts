@@ -47,8 +47,10 @@ export interface Scenario {
     readonly child?: boolean;
     /** Whether there is a second component of the same name, below another parent. */
     readonly twin?: boolean;
-    /** Whether the program creates the namespace and a StorageClass. With `read`, it only reads the namespace. */
-    readonly ownNamespace?: boolean | "read" | "retained";
+    /** Whether the program creates the namespace and a StorageClass. */
+    readonly ownNamespace?: boolean;
+    /** Options of a resource for the database's namespace, whose provider takes an existing one over. It comes second if Quorum creates the namespace. */
+    readonly namespaceResource?: object;
     /** Whether the kubeconfig of the program's own provider is an output. */
     readonly newKubernetes?: boolean;
     /** A secret annotation. */
@@ -154,12 +156,12 @@ export class Stack {
         );
     }
 
-    /** Runs a command line that a message has printed. */
-    public async shell(line: string): Promise<void> {
+    /** Runs a command line that a message has printed. Resolves to its output. */
+    public async shell(line: string): Promise<string> {
         const { environment, folder } = this;
         const PATH = [dirname(binary("kubernetes")), environment["PATH"]].join(delimiter);
         const env = { ...environment, PATH, PULUMI_SKIP_CONFIRMATIONS: "true" };
-        await execa("bash", ["-ec", line], { cwd: folder, env });
+        return (await execa("bash", ["-ec", line], { cwd: folder, env })).stdout;
     }
 
     /** The resources in the state. */

@@ -116,6 +116,7 @@ const lostState: Step = {
 
         // Now Pulumi's state has other passwords than the servers.
         const before = await journey.password();
+        await namespace.release(`secret/${name}-credentials`);
         await namespace.kubectl("delete", "secret", `${name}-credentials`);
         const { output } = await journey.stack.up(journey.config, "--refresh");
         await bash(/running member: (.*? --filename -)/.exec(output.replace(/\s+/g, " "))![1]!);

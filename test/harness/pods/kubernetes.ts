@@ -1,6 +1,7 @@
 // Queries and changes in Kubernetes for the cluster tests.
 import { execa } from "execa";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { release } from "../../../components/plan/kept-data.js";
 import {
     kubeconfigPath,
     kubectl as sandboxKubectl,
@@ -278,6 +279,7 @@ export class Namespace {
             spec: Object.fromEntries(asked),
         };
         await this.takeAway([member]);
+        await this.release(`pvc/${member}`);
         await this.kubectl("delete", "persistentvolumeclaim", member);
         await this.anywhere(["-n", this.name, "create", "-f", "-"], JSON.stringify(anew));
         await this.bringBack([member]);
@@ -309,6 +311,11 @@ export class Namespace {
         await this.kubectl("delete", "pods", ...all, "--grace-period=1");
     }
 
+    /** Lets objects (`KIND/NAME`) be deleted although they hold kept data. */
+    public async release(...objects: string[]): Promise<void> {
+        await this.anywhere(release(this.name, objects).replaceAll("'", "").split(" ").slice(1));
+    }
+
     /** Removes the namespace and what its database has left: the namespace for storage, and the data on the nodes' disks. */
     public async remove(): Promise<void> {
         await this.removeObjects();
@@ -318,6 +325,19 @@ export class Namespace {
     /** Removes the namespace and the objects for its disks. The data on local disks stays, as after the loss of a Kubernetes cluster. */
     public async removeObjects(): Promise<void> {
         const namespaces = [this.name, `${this.name}-storage`];
+        const held = `--output=jsonpath={range .items[?(@.metadata.finalizers)]}{.kind}/{.metadata.name} {end}`;
+        const guarded = [
+            await this.anywhere([
+                "get",
+                "namespace",
+                this.name,
+                "--ignore-not-found",
+                "--output=name",
+            ]),
+            await this.kubectl("get", "persistentvolumeclaims,secrets", held),
+        ].flatMap((text) => text.match(/\S+/g) ?? []);
+        // What an earlier deletion has left can vanish meanwhile. If the guard stays, the next command says so.
+        if (guarded.length > 0) await this.release(...guarded).catch(() => undefined);
         await this.anywhere(["delete", "namespace", ...namespaces, "--ignore-not-found"]);
         // The copy of a rehearsal has the same label, and its claims would keep its volumes.
         await this.anywhere([

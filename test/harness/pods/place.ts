@@ -83,6 +83,9 @@ export function memberOf(
 /** Destroys a stack, and checks that no member runs and that the passwords are kept. */
 export async function destroyAndKeep(stack: Stack, namespace: Namespace): Promise<void> {
     succeeded(await stack.destroy());
+    await expect(namespace.kubectl("delete", "namespace", namespace.name)).rejects.toThrow(
+        "This namespace has the data of the database",
+    );
     expect(await namespace.names("statefulsets")).toEqual([]);
     expect(await namespace.names("secrets")).toContain(`${namespace.name}-credentials`);
 }

@@ -75,6 +75,7 @@ export const deletedClaim: Step = {
     run: async (journey) => {
         const replica = (await journey.followers())[0]!;
         const selector = `--selector=quorum.dev/member=${replica}`;
+        await journey.namespace.release(`pvc/${replica}`);
         await journey.namespace.kubectl("delete", "pvc,pod", selector);
         await followStatus(journey, `Claim ${replica} was deleted`);
     },

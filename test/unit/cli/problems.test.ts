@@ -135,6 +135,18 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         `delete pvc,pod --selector quorum.dev/member=${B}`,
     ],
     [
+        `Claim ${B} is being deleted, and no new pod can use it`,
+        (s) =>
+            (s.of(B).claim = {
+                metadata: {
+                    name: B,
+                    deletionTimestamp: "2026-01-01T00:00:00Z",
+                    finalizers: ["quorum.dev/keep"],
+                },
+            }),
+        `kubectl --namespace shop patch pvc/${B}`,
+    ],
+    [
         `No node takes ${B}: 0/6 nodes are available: 2 Insufficient memory`,
         (s) =>
             pending(

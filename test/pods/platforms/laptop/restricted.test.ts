@@ -103,10 +103,14 @@ describe("a login for one namespace with a quota, only restricted pods, and no n
     });
 
     test("gets a database in its namespace, which stays when the database is destroyed", async () => {
-        const storage = { onDelete: "delete" };
-        const pod = { minMemory: "96Mi" };
-        succeeded(await stack.up({ ...POSTGRESQL, name: "shop", storage, pod, ...own }));
+        const config = { ...POSTGRESQL, name: "shop", pod: { minMemory: "96Mi" }, ...own };
+        succeeded(await stack.up(config));
         await answers(namespace, "shop");
+        for (const kind of ["persistentvolumeclaims", "secret/shop-credentials"])
+            expect(await namespace.kubectl("get", kind, "-o", "yaml")).toContain(
+                "- quorum.dev/keep",
+            );
+        succeeded(await stack.up({ ...config, storage: { onDelete: "delete" } }));
         succeeded(await stack.destroy());
         expect(await namespace.names("persistentvolumeclaims")).toEqual([]);
         expect(await namespace.names("serviceaccounts")).toContain("team");
