@@ -12,6 +12,7 @@ import { tellRefusedPods } from "./running/refused-pods";
 import { reserveSteps } from "./running/steps";
 import { isProtected, unknownText, valueIfKnown } from "./running/update";
 import type { Guard } from "./rules/guard";
+import { checkClaims } from "./rules/kept-data";
 import { checkPasswordsAfter, stepsAtOnce } from "./rules/reality";
 import { applicationLogin, bindingAfter, bindingOf, registerBinding } from "./objects/binding";
 import type { Children } from "./objects/children";
@@ -72,6 +73,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         (mustCompare) => new Location(name, { ...location, mustCompare }, parent).checked,
     );
     const holder = await registerHolder(request, parent, guard);
+    if (request.hasLooked && !guard.isCreation) checkClaims(running!, spec);
     const connection = new Connection(kubernetes.client);
     const adoptingProvider = adoptingProviderOf(spec, kubernetes);
     // `cluster` is the part in the only Kubernetes cluster, or in the first of several. It has the cluster record, the jobs and the passwords.

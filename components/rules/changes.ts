@@ -667,7 +667,7 @@ const namespaceRule: Rule = (old, wanted, circumstances) =>
 
 /** A program does not see the deletions that are pending in its state. */
 const PENDING =
-    ' If an update without a preview has replaced the resource of the old namespace, the next update DELETES THAT NAMESPACE WITH ALL DATA, unless it had retainOnDelete. So first remove its entry with "delete": true from the state (pulumi stack export, and import).';
+    ' If an update without a preview has replaced the resource of the old namespace, the next update DELETES THAT NAMESPACE WITH ALL DATA, unless it had retainOnDelete or storage.onDelete is keep. So first remove its entry with "delete": true from the state (pulumi stack export, and import).';
 
 /** The text for keys whose change restarts members. Each member must catch up before the next one restarts. */
 const RESTARTS = "restarts members one by one";

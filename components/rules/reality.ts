@@ -8,6 +8,7 @@ import { Refusal } from "../specification/refusal";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
 import { freeVolume } from "../plan/commands";
+import { deletionOf, KEEP } from "../plan/kept-data";
 import { objectNames, ownerIn, podOf, selectorText, STACK_ID_ANNOTATION } from "../plan/names";
 import { homeOf, type Member, planOf } from "../plan/topology";
 import { type ClusterRecord, EMPTY_RECORD } from "../pod/record";
@@ -172,6 +173,8 @@ const serves = ({ isReady, replicas }: Running["members"][number]) => isReady &&
 export const isDown = (member: string, running: Running | undefined): boolean =>
     running?.members.some((each) => each.name === member && serves(each)) === false;
 
+const UNLESS_HELD = `Only what has the finalizer ${KEEP} stays, and can be recovered (docs/namespace.md).`;
+
 /** What is wrong with the claim of a planned member. */
 function claimDrift(
     name: string,
@@ -211,7 +214,7 @@ function claimDrift(
     return claim.isLeaving
         ? [
               `claim ${name} is being deleted: ITS DATA IS LOST when its pod stops. That cannot be undone; keep the other ` +
-                  "members running until this one has its data again.",
+                  `members running until this one has its data again. ${UNLESS_HELD}`,
           ]
         : [];
 }
@@ -296,17 +299,10 @@ export function driftOf(running: Running, wanted: Side): string[] {
     if (running.isEnding) {
         return [
             `NAMESPACE ${wanted.namespace} IS BEING DELETED, with passwords, claims and ALL DATA of ${wanted.name}. That cannot ` +
-                "be taken back. Save what you can still read from a member, now (docs/import.md).",
+                `be taken back. Save what you can still read from a member, now (docs/import.md). ${UNLESS_HELD}`,
         ];
     }
-    if (members.length === 0) {
-        return hasOnlyRecord(running, wanted)
-            ? [
-                  "the members and their claims were deleted, and the data with them; only the cluster record is left: the next " +
-                      "update forms a new, empty cluster. To get the data back instead, restore a backup into a new stack (docs/backup.md).",
-              ]
-            : [];
-    }
+    if (members.length === 0) return [];
     const inCluster = record?.members ?? [];
     const planned = wanted.plan.chain.map(({ name }) => name);
     const sentences = planned.flatMap((name) => {
@@ -578,9 +574,7 @@ export function occupied(
     if (wanted.adopt || isEmpty) {
         return undefined;
     }
-    const away = wanted.createNamespace
-        ? `kubectl delete namespace ${wanted.namespace}`
-        : `kubectl --namespace ${wanted.namespace} delete pvc,secret,configmap,endpointslice --selector ${selectorText(wanted)}`;
+    const away = deletionOf(wanted, claims);
     const disks = reached && STORAGE_DRIVERS[reviveSpec(reached.specification).storage.driver];
     const useless = disks?.leftBehind
         ? " The data on the nodes' disks is then useless, because its passwords are gone."

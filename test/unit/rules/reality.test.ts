@@ -5,6 +5,7 @@ import { without } from "../../../components/specification/input.js";
 import { EMPTY_RECORD } from "../../../components/pod/record.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { withOriginalDefaults } from "../../../components/rules/kept-defaults.js";
+import { checkClaims } from "../../../components/rules/kept-data.js";
 import {
     checkOriginJob,
     checkParallel,
@@ -118,10 +119,11 @@ describe("the cluster record", () => {
         const now = carriedOver(hollow, spec);
         expect(now.made).toBe("");
         expect(now.wasFormed).toBe(false);
-        const wanted = specOf(base);
-        expect(texts(remarksOnDrift(wanted, { running: hollow }))).toEqual([
-            "warning: orders: the members and their claims were deleted, and the data with them; only the cluster record is left: the next update forms a new, empty cluster. To get the data back instead, restore a backup into a new stack (docs/backup.md).",
-        ]);
+    });
+    test("of a completed database is not recreated over deleted claims", () => {
+        expect(() => checkClaims(hollow, spec)).toThrow("orders: all its claims were deleted");
+        expect(() => checkClaims(hollow, onNodes)).not.toThrow();
+        expect(() => checkClaims({ ...hollow, reached: undefined }, spec)).not.toThrow();
     });
     test("stays if the disks outlive their claims", () => {
         expect(carriedOver(hollow, onNodes)).toEqual(same);
@@ -800,7 +802,7 @@ describe("a manual change is reported with its consequence", () => {
                 ...healthy,
                 claims: [{ ...claim(NAMES[0]!), isLeaving: true }, ...healthy.claims.slice(1)],
             },
-            "claim orders-a-0 is being deleted: ITS DATA IS LOST when its pod stops. That cannot be undone; keep the other members running until this one has its data again.",
+            "claim orders-a-0 is being deleted: ITS DATA IS LOST when its pod stops. That cannot be undone; keep the other members running until this one has its data again. Only what has the finalizer quorum.dev/keep stays, and can be recovered (docs/namespace.md).",
         ],
         [
             "a claim that is gone",
@@ -810,7 +812,7 @@ describe("a manual change is reported with its consequence", () => {
         [
             "a namespace that was deleted",
             { ...withMember("orders-b-0", { isReady: false }), isEnding: true },
-            "NAMESPACE orders IS BEING DELETED, with passwords, claims and ALL DATA of orders. That cannot be taken back. Save what you can still read from a member, now (docs/import.md).",
+            "NAMESPACE orders IS BEING DELETED, with passwords, claims and ALL DATA of orders. That cannot be taken back. Save what you can still read from a member, now (docs/import.md). Only what has the finalizer quorum.dev/keep stays, and can be recovered (docs/namespace.md).",
         ],
         [
             "a member that is not planned",
