@@ -101,8 +101,6 @@ function idleEntries(
     return wanted.allowChanges.filter(
         (entry) =>
             !standing.includes(entry) &&
-            // Only the state shows whether this one is needed (objects/program-namespace.ts).
-            !entry.startsWith("namespace:") &&
             !findings.some(
                 ({ severity, override }) => severity === "refused" && override === entry,
             ) &&

@@ -15,7 +15,6 @@ import { nearest } from "./nearest";
  * - `leftOut`: an adoption leaves out the named members, with the writes that only they have
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
- * - `namespace`: the named resource, which is the namespace, leaves the dependencies of the component
  * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
  * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
@@ -33,7 +32,6 @@ export const OVERRIDES = [
     "leftOut",
     "majorityLeaves",
     "membersAway",
-    "namespace",
     "passwords",
     "rehearsal",
     "room",

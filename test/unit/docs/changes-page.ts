@@ -14,8 +14,6 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     leftOut: "an adoption leaves out these members, and the writes that only they have are lost",
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
-    namespace:
-        "this resource, the database's namespace, leaves the component's `dependsOn` or is a second one; Pulumi may delete it with all data",
     passwords:
         "the Secret with the passwords is gone and no member is ready: it gets the passwords that Pulumi once generated",
     rehearsal:
@@ -66,7 +64,7 @@ None of them deletes the data of a member that stays:
 | \`pulumi up --continue-on-error\` | **members that leave are deleted before their data was moved**, if the membership job fails. Never use it while members leave |
 | \`pulumi up --replace\` a claim | fails, and nothing is lost. With \`local\` disks the object is recreated, and the directory stays |
 | \`pulumi state delete\` | the next update says that the object exists; \`pulumi import\` takes it back |
-| \`pulumi refresh\` after deletions by hand | deleted objects are recreated. A new claim is empty, and its member copies the data. If all claims are gone, a new cluster is formed |
+| \`pulumi refresh\` after deletions by hand | deleted objects are recreated. A new claim is empty, and its member copies the data. If all claims are gone, the update is refused |
 
 The membership job checks again in the cluster. It refuses when half or more of the members would leave, retires no member while others are
 missing, and deletes only the claims of members that it has retired.
