@@ -83,9 +83,6 @@ export function memberOf(
 /** Destroys a stack, and checks that no member runs and that the passwords are kept. */
 export async function destroyAndKeep(stack: Stack, namespace: Namespace): Promise<void> {
     succeeded(await stack.destroy());
-    await expect(namespace.kubectl("delete", "namespace", namespace.name)).rejects.toThrow(
-        "This namespace has the data of the database",
-    );
     expect(await namespace.names("statefulsets")).toEqual([]);
     expect(await namespace.names("secrets")).toContain(`${namespace.name}-credentials`);
 }
@@ -117,7 +114,13 @@ export const SANDBOX: Place = {
     clientOf: (subject, appPassword) => Promise.resolve(countingHere(subject.client(appPassword))),
     newImage: rebuilt,
     fewer: (replicas) => [{ replicas }],
-    destroyKeepingData: (stack, { cluster }) => destroyAndKeep(stack, SANDBOX.namespaceOf(cluster)),
+    destroyKeepingData: async (stack, { cluster }) => {
+        const namespace = SANDBOX.namespaceOf(cluster);
+        await destroyAndKeep(stack, namespace);
+        await expect(namespace.kubectl("delete", "namespace", cluster)).rejects.toThrow(
+            "This namespace has the data of the database",
+        );
+    },
     leave: async (stack, { cluster, images }) => {
         // A failed test may have left a zone without power, where nothing can be removed.
         await ensureSandbox(images);
