@@ -10,7 +10,7 @@ import {
     remarksOnDrift,
     type RecordedChange,
     type Remark,
-} from "../components/rules/guard";
+} from "../components/rules/remarks";
 import type { Running } from "../components/running/running";
 import type { Member } from "../components/plan/topology";
 

@@ -17,6 +17,6 @@ export type { Proposal, RehearsalOptions, RehearsalResult } from "./rehearsal/re
 /** @internal For the command `quorum rehearse`. */
 export { requestOfStack } from "./configuration";
 export type { Workspace } from "./stack";
-export { ChangeRefusedError, type Remark } from "../components/rules/guard";
+export { ChangeRefusedError, type Remark } from "../components/rules/remarks";
 export type { Finding } from "../components/rules/rule";
 export { SpecError, type Problem } from "../components/specification/problems";

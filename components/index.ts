@@ -8,7 +8,7 @@
  */
 
 export { findChanges, refusals } from "./rules/changes";
-export { ChangeRefusedError, type Remark } from "./rules/guard";
+export { ChangeRefusedError, type Remark } from "./rules/remarks";
 export type { Finding } from "./rules/rule";
 export type { Binding, BindingOutputs } from "./objects/binding";
 export { DatabaseCluster, type DatabaseClusterArgs } from "./database-cluster";

@@ -7,7 +7,7 @@ import { clusterLabels, objectNames } from "../../components/plan/names";
 import { messageOf, Refused } from "../../components/pod/log";
 import { type AcceptedSpec, reviveSpec } from "../../components/rules/accept";
 import { findChanges, planned, refusals } from "../../components/rules/changes";
-import { ChangeRefusedError } from "../../components/rules/guard";
+import { ChangeRefusedError } from "../../components/rules/remarks";
 import { acceptPlaced } from "../../components/rules/places";
 import { changeBetween, isDataAhead, whyNoRehearsal } from "../../components/rules/rehearsal";
 import type { ClientSettings } from "../../components/running/client";

@@ -23,7 +23,7 @@ import {
 } from "../running/update";
 import type { AcceptedSpec } from "../rules/accept";
 import { otherKubernetes, refusals } from "../rules/changes";
-import { ChangeRefusedError, describe } from "../rules/guard";
+import { ChangeRefusedError, describe } from "../rules/remarks";
 import type { Platform } from "./platform";
 
 const LOCATION = "quorum:index:Location";

@@ -200,6 +200,9 @@ export function reviveSpec(stored: unknown): CompleteSpec {
     return completeSpec({ ...spec, ...(version !== undefined && { version }) }, engine);
 }
 
+export const memberNames = (spec: CompleteSpec): string[] =>
+    planOf(spec, engineOf(spec.engine).roles).members.map(({ name }) => name);
+
 /** The members of a cluster, according to the specification in a stack's state. */
 export function membersOf(stored: unknown): readonly Member[] {
     const spec = reviveSpec(stored);

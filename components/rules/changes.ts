@@ -49,7 +49,7 @@ const ALL_WELL: Circumstances = {
     isSet: () => true,
     completed: true,
     isReached: true,
-    isFormed: true,
+    kind: "running",
 };
 
 /** The effects of changing one specification into another. Equal specifications have no findings. */
@@ -75,7 +75,9 @@ export function findChanges(
     const always = new Set([kubernetesRule, roomRule, ...IDENTITY.map((key) => RULES[key][1])]);
     const findings = [...rules].flatMap((rule) => {
         const all = rule(before, after, circumstances);
-        return circumstances.isFormed || always.has(rule) ? all : all.flatMap(withoutData);
+        return circumstances.kind !== "unformed" || always.has(rule)
+            ? all
+            : all.flatMap(withoutData);
     });
     return [...findings, ...restartRule(before, after, circumstances, findings)];
 }
@@ -222,7 +224,7 @@ function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circums
         });
     }
     // An adoption retires nobody: rules/adoption.ts says what happens to members that it leaves out.
-    for (const { name } of circumstances.isAdoption ? [] : leaving) {
+    for (const { name } of circumstances.kind === "kept" ? [] : leaving) {
         findings.push({
             ...change,
             severity: "announced",
@@ -234,7 +236,8 @@ function roleChanges(role: Role, old: Side, wanted: Side, circumstances: Circums
         });
     }
     // In an adoption, a failed update of the earlier stack may have given them data.
-    const copies = circumstances.isAdoption ? "" : ", and copies the data from the other members";
+    const copies =
+        circumstances.kind === "kept" ? "" : ", and copies the data from the other members";
     for (const { name, zone } of joining) {
         findings.push({
             ...change,
@@ -422,12 +425,8 @@ const finalizeRule: Rule = (old, wanted, { completed }) => {
  * Whether writes may be lost: the update gives a member up, or one that is down may have been the primary. In an adoption all are
  * down. Preview then promises nothing.
  */
-const mayLose = (
-    old: Side,
-    { allowChanges }: Side,
-    { running, isAdoption = false }: Circumstances,
-): boolean =>
-    isAdoption ||
+const mayLose = (old: Side, { allowChanges }: Side, { running, kind }: Circumstances): boolean =>
+    kind === "kept" ||
     allowedBy("failover", allowChanges).length > 0 ||
     old.plan.members.some(({ name }) => isDown(name, running));
 
@@ -605,8 +604,8 @@ const addonsRule: Rule = (old, wanted) =>
             }),
     );
 
-const adoptRule: Rule = (old, wanted, { isAdoption, completed, running }) =>
-    wanted.adopt && !isAdoption
+const adoptRule: Rule = (old, wanted, { kind, completed, running }) =>
+    wanted.adopt && kind !== "kept"
         ? [
               {
                   severity: "announced",
@@ -628,7 +627,7 @@ const adoptRule: Rule = (old, wanted, { isAdoption, completed, running }) =>
 const ONE_SHOT: readonly Override[] = ["failover", "majorityLeaves", "membersAway", "version"];
 
 /**
- * Whether nothing else changes. No job runs then, and preview only reports that the entries are not needed (rules/guard.ts).
+ * Whether nothing else changes. No job runs then, and preview only reports that the entries are not needed (judge.ts).
  */
 const isSame = (old: Side, wanted: Side): boolean =>
     [...SPEC_KEYS, "pods"]

@@ -43,9 +43,10 @@ function findingOf({ path, secret, text }: Read, reader: string, running?: Runni
 export function readFindings(
     old: CompleteSpec | undefined,
     wanted: CompleteSpec,
-    { running, isFormed }: Partial<Circumstances>,
+    { running, kind }: Partial<Circumstances>,
 ): Finding[] {
     // A cluster that has its data reads no archive or cluster again, and these may be gone. It still follows a server.
+    const isFormed = kind === "running" || kind === "recordLost";
     const reading = isFormed && !wanted.origin?.server ? { ...wanted, origin: undefined } : wanted;
     const before = old ? readsOf(old).map(({ text }) => text) : [];
     return readsOf(reading)

@@ -3,17 +3,23 @@
 
 import { allowedBy } from "../specification/allowances";
 import { engineOf } from "../engines";
-import { reviveSpec } from "./accept";
+import { memberNames, reviveSpec } from "./accept";
 import { type Circumstances, type Compared, type Finding, found } from "./rule";
 
-type State = Pick<Circumstances, "completed" | "running">;
+type State = Pick<Circumstances, "kind" | "completed" | "running">;
+
+/** Every engine's job can give up disks when it takes data over. Only some can give up members of a cluster that runs. */
+export const readsFailovers = ({ engine }: Compared, { kind }: State): boolean =>
+    engineOf(engine).forcesFailover ?? (kind === "kept" || kind === "recordLost");
+
+/** The planned members that an update has given up. Only they can have new writes afterwards, so only their entries are used up. */
+const givenUpIn = (spec: Compared): string[] =>
+    memberNames(spec).filter((member) => allowedBy("failover", spec.allowChanges).includes(member));
 
 /** The entries that the job of this update may use. Without the running state, a completed update is known to have used up its entries. */
 export function liveFailovers(old: Compared, wanted: Compared, state: State): string[] {
     const { completed, running } = state;
-    const usedUp = running
-        ? (running.record?.usedUp ?? [])
-        : allowedBy("failover", completed ? old.allowChanges : []);
+    const usedUp = running ? (running.record?.usedUp ?? []) : completed ? givenUpIn(old) : [];
     return wanted.allowChanges.filter((entry) =>
         allowedBy("failover", [entry]).some((member) => !usedUp.includes(member)),
     );
@@ -21,11 +27,13 @@ export function liveFailovers(old: Compared, wanted: Compared, state: State): st
 
 /** Announces the loss of writes. It refuses an entry of an earlier update that only the loss of the record would make valid again. */
 export function failoverRule(old: Compared, wanted: Compared, state: State): Finding[] {
-    if (!engineOf(wanted.engine).forcesFailover) return [];
+    if (!readsFailovers(wanted, state)) return [];
     const live = liveFailovers(old, wanted, state);
     const { record, reached } = state.running ?? {};
-    const earlier = reached && !record ? reviveSpec(reached.specification).allowChanges : [];
-    const left = live.filter((entry) => earlier.includes(entry));
+    const earlier = reached && !record ? givenUpIn(reviveSpec(reached.specification)) : [];
+    const left = live.filter((entry) =>
+        allowedBy("failover", [entry]).some((member) => earlier.includes(member)),
+    );
     const change = { path: "allowChanges", old: old.allowChanges, new: wanted.allowChanges };
     return found(
         left.length > 0 && {

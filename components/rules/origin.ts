@@ -169,12 +169,13 @@ export function beginningOf(spec: CompleteSpec): string[] {
 function followingFindings(
     old: Side,
     wanted: Side,
-    { completed, running, isAdoption }: Circumstances,
+    { completed, running, kind }: Circumstances,
 ): Finding[] {
     const [before, after] = [old.origin!, wanted.origin];
     // A refused cutover fails only its job, and the component still has its outputs. So the follower is asked wherever it can be.
     // A stack stores its result before the cutover, so kept data does not show whether that has succeeded.
-    const isCutOver = running?.isCutOver ?? (before.cutover === true && completed && !isAdoption);
+    const isCutOver =
+        running?.isCutOver ?? (before.cutover === true && completed && kind !== "kept");
     const change = { path: "origin", old: before, new: after };
     const cutover = { path: "origin.cutover", old: before.cutover, new: after?.cutover };
     if (!after) {
@@ -210,7 +211,8 @@ function followingFindings(
 
 /** A cluster gets data from its origin once. After that the key may stay, or be removed. */
 export const originRule: Rule = (old, wanted, circumstances) => {
-    const { isFormed, isReached } = circumstances;
+    const { kind, isReached } = circumstances;
+    const isFormed = kind !== "unformed";
     const [before, after] = [old.origin?.server, wanted.origin?.server];
     const isSameServer = (["host", "port", "database"] as const).every(
         (key) => before?.[key] === after?.[key],

@@ -30,20 +30,37 @@ export type Compared = CompleteSpec & {
     readonly pods?: Readonly<Record<string, string>>;
 };
 
-/** The conditions of a change, in addition to the two specifications. */
-export interface Circumstances {
-    /** Whether the configuration sets this key. Other keys have defaults, which can differ between releases. */
-    readonly isSet: (key: keyof ClusterSpec) => boolean;
+/** What was there before an update (baseline.ts). */
+export interface Baseline {
+    /**
+     * - `none`: the stack creates the database
+     * - `kept`: a new stack takes over the data of an earlier one. No member runs
+     * - `unformed`: the first update has failed before there was any data
+     * - `running`: the cluster was formed
+     * - `recordLost`: there is data, and the cluster record names no cluster. That includes the retry of an adoption
+     */
+    readonly kind: "none" | "kept" | "unformed" | "running" | "recordLost";
+    /** The specification that the rules compare with. Left out for `none`, and if that of kept data is gone. */
+    readonly old?: Compared | undefined;
+    /** The specification in the stack's state. Left out for `none` and `kept`. */
+    readonly attempted?: Compared;
     /** Whether the last update has completed. */
     readonly completed: boolean;
     /** Whether the old specification was applied, and not only asked for. */
     readonly isReached: boolean;
-    /** Whether the cluster was formed, and so has data. */
-    readonly isFormed: boolean;
-    /** Whether a new stack takes over the data that an earlier one has kept. No member runs then. Default: false. */
-    readonly isAdoption?: boolean;
+    /** For `kept` and `recordLost`: the members that may have the newest writes. Otherwise the job retires members, and loses nothing. */
+    readonly holders: readonly string[];
     /** The running state of the cluster; left out if Kubernetes was not asked. */
-    readonly running?: Running;
+    readonly running?: Running | undefined;
+}
+
+/** The conditions of a change, in addition to the two specifications. */
+export interface Circumstances extends Pick<
+    Baseline,
+    "kind" | "completed" | "isReached" | "running"
+> {
+    /** Whether the configuration sets this key. Other keys have defaults, which can differ between releases. */
+    readonly isSet: (key: keyof ClusterSpec) => boolean;
 }
 
 /** One side of a change: a specification with its plan, its engine and its storage driver. */
@@ -118,9 +135,9 @@ export const OTHER_CLUSTER =
  */
 export const identity =
     (key: Key, more = ""): Rule =>
-    (old, wanted, { isFormed }) => {
+    (old, wanted, { kind }) => {
         const anew = `the cluster was not formed yet, but its objects depend on this key. Run pulumi destroy, and then pulumi up: it says how to remove what was kept.`;
-        const reason = isFormed ? OTHER_CLUSTER + more : anew;
+        const reason = kind === "unformed" ? anew : OTHER_CLUSTER + more;
         return found(changeOf(key, [old, wanted], { severity: "refused", reason }));
     };
 
@@ -151,8 +168,8 @@ export const announced =
     };
 
 /** Describes the restart of the members, as a sentence without its full stop. */
-export const restartText = ({ plan, definition }: Side, { isAdoption }: Circumstances): string =>
-    isAdoption
+export const restartText = ({ plan, definition }: Side, { kind }: Circumstances): string =>
+    kind === "kept"
         ? "the members start on that data"
         : plan.members.length === 1
           ? "the member is restarted, and the database is not available meanwhile"

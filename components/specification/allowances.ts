@@ -12,7 +12,6 @@ import { nearest } from "./nearest";
  * - `failover`: the named members are lost for good, with the writes that only they had acknowledged
  * - `image`: an image of another vendor, one that contradicts `version`, or one without the named libraries
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
- * - `leftOut`: an adoption leaves out the named members, with the writes that only they have
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
  * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
@@ -29,7 +28,6 @@ export const OVERRIDES = [
     "failover",
     "image",
     "kubernetes",
-    "leftOut",
     "majorityLeaves",
     "membersAway",
     "passwords",

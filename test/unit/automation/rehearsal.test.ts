@@ -23,7 +23,7 @@ import type { Kubernetes } from "../../../cli/kubernetes.js";
 import { given } from "../given.js";
 
 const { spec } = given(postgresql);
-const ALL_WELL = { isSet: () => true, completed: true, isReached: true, isFormed: true };
+const ALL_WELL = { isSet: () => true, completed: true, isReached: true, kind: "running" as const };
 const PLACE = { namespace: "quorum-rehearsal-0123456789abcdef", diskSize: "20Gi" };
 
 describe("the copy", () => {

@@ -11,7 +11,6 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     image: "another vendor's image, one that contradicts `version`, or one without these libraries",
     kubernetes:
         "the update uses another Kubernetes cluster, and looks for the database's objects there",
-    leftOut: "an adoption leaves out these members, and the writes that only they have are lost",
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
     passwords:

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { engineOf } from "../../../components/engines/index.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
-import { remarksOn } from "../../../components/rules/guard.js";
+import { remarksOn } from "../../../components/rules/remarks.js";
 import { ENGINE_NAMES } from "../../../components/specification/spec.js";
 import { imageFor, isSimulator } from "../../../sandbox/images/index.js";
 import { VENDOR_IMAGES, vendorFacts } from "../../../sandbox/images/vendor.js";

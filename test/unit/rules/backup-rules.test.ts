@@ -37,7 +37,7 @@ const changes = (old: object, wanted: object, more: Partial<Circumstances> = {})
         isSet: () => true,
         completed: true,
         isReached: true,
-        isFormed: true,
+        kind: "running",
         ...more,
     }).map(({ severity, reason, override = "" }) => `${severity}: ${reason} ${override}`.trim());
 

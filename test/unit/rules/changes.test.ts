@@ -6,7 +6,7 @@ import {
     refusals,
     RULES,
 } from "../../../components/rules/changes.js";
-import { ChangeRefusedError } from "../../../components/rules/guard.js";
+import { ChangeRefusedError } from "../../../components/rules/remarks.js";
 import type { Circumstances, Compared } from "../../../components/rules/rule.js";
 import { without } from "../../../components/specification/input.js";
 import {
@@ -193,7 +193,7 @@ const between = (
     findChanges(
         { ...acceptSpec(old).spec, ...beside[0] },
         { ...acceptSpec(wanted).spec, ...beside[1] },
-        { isSet: () => true, completed: true, isReached: true, isFormed: true, ...circumstances },
+        { isSet: () => true, completed: true, isReached: true, kind: "running", ...circumstances },
     );
 /** The wanted specification with the overrides that its refusal prints. */
 const allowing = (

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { diskSizesOf } from "../../../components/plan/disks.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
-import { remarksOn, remarksOnDrift } from "../../../components/rules/guard.js";
+import { remarksOn, remarksOnDrift } from "../../../components/rules/remarks.js";
 import type { Running } from "../../../components/running/running.js";
 import type { ClusterSpecInput } from "../../../components/specification/spec.js";
 

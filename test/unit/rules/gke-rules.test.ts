@@ -4,7 +4,7 @@ import { withPackageConfig } from "../../../components/specification/config.js";
 import { without } from "../../../components/specification/input.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { findChanges, refusals } from "../../../components/rules/changes.js";
-import { ChangeRefusedError } from "../../../components/rules/guard.js";
+import { ChangeRefusedError } from "../../../components/rules/remarks.js";
 import type { ClusterSpecInput } from "../../../components/specification/spec.js";
 import { refusalLines } from "../refused.js";
 

@@ -1,7 +1,7 @@
 // Images that are not from the engine's vendor: refused at first, then allowed for as long as they run.
 import { expect, test } from "vitest";
 import { acceptSpec } from "../../../components/rules/accept.js";
-import { remarksOn } from "../../../components/rules/guard.js";
+import { remarksOn } from "../../../components/rules/remarks.js";
 import type { ClusterSpecInput, EngineName } from "../../../components/specification/spec.js";
 
 test.each<[EngineName, string, string]>([

@@ -12,10 +12,10 @@ import {
     carriedOver,
     checkPasswords,
     repairsOf,
-    startOf,
 } from "../../../components/rules/reality.js";
-import { remarksOn, remarksOnDrift, type Remark } from "../../../components/rules/guard.js";
+import { remarksOn, remarksOnDrift, type Remark } from "../../../components/rules/remarks.js";
 import type { Compared } from "../../../components/rules/rule.js";
+import { startOf } from "../../../components/rules/start.js";
 import { memberOf, type Running, type RunningMember } from "../../../components/running/running.js";
 import type { ClusterSpecInput } from "../../../components/specification/spec.js";
 import { inConfiguration } from "../../../components/specification/wording.js";
@@ -601,16 +601,16 @@ describe("a new stack", () => {
             "error: orders: quorum:replicas 3: an earlier stack also kept the data of orders-a-1, orders-b-1, which may have the newest " +
             "writes. Adopt all its members (quorum:zones and quorum:replicas must include orders-a-0, orders-b-0, orders-c-0, " +
             "orders-a-1, orders-b-1; further members copy the data), and remove members afterwards. Otherwise WRITES THAT ONLY THEY HAVE ARE " +
-            "LOST, and you must delete what is left of their disks, or a later adoption can take their old data. " +
-            'To do it anyway: quorum:allowChanges ["leftOut:orders-a-1,orders-b-1"].';
+            "LOST. " +
+            'To do it anyway: quorum:allowChanges ["failover:orders-a-1,orders-b-1"].';
 
         test("that has added them", () => {
             expect(errors({})).toEqual([refusal]);
             expect(errors({ replicas: 5 })).toEqual([]);
         });
         test("unless an entry gives up each of them", () => {
-            expect(errors({ allowChanges: ["leftOut:orders-a-1"] })).toEqual([refusal]);
-            const allowChanges = ["leftOut:orders-a-1,orders-b-1"];
+            expect(errors({ allowChanges: ["failover:orders-a-1"] })).toEqual([refusal]);
+            const allowChanges = ["failover:orders-a-1,orders-b-1"];
             expect(errors({ allowChanges })).toEqual([]);
             // Their claims have stayed, so the next adoption needs the entry again.
             const earlier = reachedBy({ ...base, allowChanges, adopt: true });
@@ -910,7 +910,7 @@ test("after two incomplete upgrades, an update starts from the newest release th
     }));
     const reached = { stack: "", asked: {}, specification: at("8.4.5") };
     for (const attempted of ["8.4.5", "8.4.6", "9.7.4"]) {
-        const { old } = startOf(at(attempted), false, { members, reached, claims: [], jobs: [] });
+        const old = startOf(at(attempted), { members, reached, claims: [], jobs: [] });
         expect(old.version).toBe("9.7.4");
     }
 });
@@ -928,13 +928,13 @@ test.each([
         record,
         ...reachedBy({ ...base, version: "8.4.5" }),
     };
-    expect(startOf(specOf(base), false, running).old.version).toBe(start);
+    expect(startOf(specOf(base), running).version).toBe(start);
 });
 
 test("an optional key that only a failed update had counts as applied", () => {
     const attempted = specOf({ ...base, credentials: { rotate: 1 } });
     const running = { members: [], claims: [], jobs: [], ...reachedBy(base) };
-    expect(startOf(attempted, false, running).old.credentials).toEqual({ rotate: 1 });
+    expect(startOf(attempted, running).credentials).toEqual({ rotate: 1 });
 });
 
 test.each([
@@ -972,12 +972,12 @@ test.each([true, false])(
         const asked = { ...base, version: "8.4.5", image: "example.com/mysql:stable" };
         const versionWith = (image: string) => {
             const members = [member("orders-a-0", { image, version: "9.7.4", pod: "new" })];
-            return startOf(specOf(asked), false, {
+            return startOf(specOf(asked), {
                 members,
                 claims: [],
                 jobs: [],
                 ...(isReached && reachedBy(asked)),
-            }).old.version;
+            }).version;
         };
         expect(versionWith(`mysql@sha256:${"0".repeat(64)}`)).toBe("9.7.4");
         expect(versionWith("example.com/mysql:stable")).toBe("9.7.4");
@@ -988,9 +988,7 @@ test.each([true, false])(
 
 test("before an update has completed, members that are not upgraded yet do not lower the starting version", () => {
     const members = [member("orders-a-0", { image: "mysql:8.4.5", pod: "older" })];
-    expect(startOf(specOf(base), false, { members, claims: [], jobs: [] }).old.version).toBe(
-        "9.7.4",
-    );
+    expect(startOf(specOf(base), { members, claims: [], jobs: [] }).version).toBe("9.7.4");
 });
 
 test.each([

@@ -8,7 +8,7 @@ import {
     runningContainers,
 } from "../../../components/running/inventory.js";
 import { inConfiguration } from "../../../components/index.js";
-import { remarksOn } from "../../../components/rules/guard.js";
+import { remarksOn } from "../../../components/rules/remarks.js";
 import { acceptPlaced } from "../../../components/rules/places.js";
 import type { Running } from "../../../components/running/running.js";
 import { type ClusterSpecInput, ENGINE_NAMES } from "../../../components/specification/spec.js";

@@ -3,7 +3,7 @@
 import { describe, expect, test, vi } from "vitest";
 import type * as Registry from "../../../components/engines/index.js";
 import { findChanges, refusals } from "../../../components/rules/changes.js";
-import { ChangeRefusedError } from "../../../components/rules/guard.js";
+import { ChangeRefusedError } from "../../../components/rules/remarks.js";
 import type { Engine } from "../../../components/engines/engine.js";
 import type { ClusterSpecInput, EngineName } from "../../../components/specification/spec.js";
 import { planOf, type Role } from "../../../components/plan/topology.js";

@@ -3,7 +3,7 @@ import { RunError } from "@pulumi/pulumi";
 import { expect, test } from "vitest";
 import { SpecError } from "../../../components/specification/problems.js";
 import { Refusal } from "../../../components/specification/refusal.js";
-import { ChangeRefusedError } from "../../../components/rules/guard.js";
+import { ChangeRefusedError } from "../../../components/rules/remarks.js";
 
 test.each([
     ["Refusal", new Refusal("no")],

@@ -4,7 +4,7 @@ import { memoryPlan, mysql } from "../../../../components/engines/mysql/mysql.js
 import { binaryLogBytes } from "../../../../components/engines/mysql/pod/agent/start.js";
 import type { MysqlAgentPlan } from "../../../../components/engines/mysql/pod/plans.js";
 import { MIB, parseQuantity } from "../../../../components/specification/quantity.js";
-import { remarksOn } from "../../../../components/rules/guard.js";
+import { remarksOn } from "../../../../components/rules/remarks.js";
 import { given } from "../../given.js";
 
 const { spec, facts } = given(mysql);

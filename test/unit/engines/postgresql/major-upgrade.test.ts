@@ -22,7 +22,7 @@ import { awaitStart } from "../../../../components/pod/agent/main.js";
 import { EMPTY_RECORD, type MajorUpgrade } from "../../../../components/pod/record.js";
 import { acceptSpec } from "../../../../components/rules/accept.js";
 import { findChanges } from "../../../../components/rules/changes.js";
-import { startOf } from "../../../../components/rules/reality.js";
+import { startOf } from "../../../../components/rules/start.js";
 import type { Running } from "../../../../components/running/running.js";
 import { A, B, Scene } from "../../pod/scene.js";
 import { Agents } from "./agents.js";
@@ -270,6 +270,6 @@ describe("the change rules", () => {
         ["17", "18"],
     ])("compare with the data: after an update to %s it has %s", (attempted, major) => {
         const running = { members: [], record: { ...EMPTY_RECORD, major } } as unknown as Running;
-        expect(startOf(spec(attempted), false, running).old.version).toBe(major);
+        expect(startOf(spec(attempted), running).version).toBe(major);
     });
 });
