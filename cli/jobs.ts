@@ -1,5 +1,6 @@
 // Runs a CronJob's job out of turn, as `kubectl create job --from` does.
 
+import { PLAN_ANNOTATION } from "../components/pod/plans";
 import { waitFor } from "../components/pod/wait";
 import type { Cluster } from "./clusters";
 import { Failure } from "./failure";
@@ -14,14 +15,13 @@ export async function startJob(
     kubernetes: Kubernetes,
     { namespace }: Cluster,
     name: string,
-    env: readonly Record<"name" | "value", string>[] = [],
+    plan?: object,
 ): Promise<Job | undefined> {
     const cronJob = await kubernetes.find("cronjobs", { namespace, name });
     if (!cronJob) return undefined;
     const { metadata, spec } = cronJob.spec.jobTemplate;
-    for (const container of env.length > 0 ? spec!.template.spec!.containers : []) {
-        Object.assign(container, { env: [...(container.env ?? []), ...env] });
-    }
+    const { annotations } = spec!.template.metadata!;
+    if (plan) Object.assign(annotations!, { [PLAN_ANNOTATION]: JSON.stringify(plan) });
     // The owner is no controller: a CronJob would delete its finished job before its result was read.
     const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: cronJob.metadata.uid };
     const own = { labels: metadata?.labels, generateName: `${name}-`, ownerReferences: [owner] };

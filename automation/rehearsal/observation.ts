@@ -5,7 +5,6 @@ import { Failure } from "../../cli/failure";
 import { awaitPod, type Job, startJob } from "../../cli/jobs";
 import { falseIfAway, type Kubernetes, type Query, type Resource } from "../../cli/kubernetes";
 import { mergedLines, sourcesOf } from "../../cli/logs";
-import { asVariable } from "../../components/engines/containers";
 import type { Engine } from "../../components/engines/engine";
 import { objectNames, podOf } from "../../components/plan/names";
 import type { ProbeTask, SurveyEnd, TableReading, Writes } from "../../components/pod/jobs/probe";
@@ -147,8 +146,7 @@ export class Observer {
     }
 
     private async start(task: ProbeTask) {
-        const env = [{ name: "QUORUM_PROBE", value: asVariable(task) }];
-        const job = await startJob(this.kubernetes, this.copy, objectNames(this.copy).probe, env);
+        const job = await startJob(this.kubernetes, this.copy, objectNames(this.copy).probe, task);
         if (!job) throw new Failure(`The copy in namespace ${this.copy.namespace} was removed.`);
         return { job, pod: await awaitPod(this.kubernetes, this.copy, job, this.signal) };
     }

@@ -7,7 +7,7 @@ import { parseQuantity, MIB } from "../specification/quantity";
 import { objectNames } from "../plan/names";
 import { partBytes } from "../pod/backup/rclone";
 import { FOLDERS, readerRole, type Reference, type Role, type Task } from "../pod/backup/task";
-import { asVariable, METRICS, running } from "../engines/containers";
+import { METRICS, running } from "../engines/containers";
 import { type AccessRule, type ContainerPlan, script } from "../engines/engine";
 import { clusterEnvironment } from "../engines/shared";
 import { resources, SMALL } from "../engines/requests";
@@ -15,6 +15,7 @@ import { consentHooks } from "../rules/consent";
 import { type Account, registerRole } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import {
+    planAnnotation,
     container,
     LOGS_ON_ERROR,
     LOST_NODE,
@@ -114,7 +115,7 @@ export function archivePod(
 ): k8s.types.input.core.v1.PodTemplateSpec {
     const { cluster, component, account, task } = pods;
     const { engine, spec } = cluster;
-    const { own, tools } = archiveContainers(cluster, pod.role);
+    const { own, tools } = archiveContainers(cluster, pod.role, task);
     const shared = pod.work
         ? [{ name: "work", mountPath: FOLDERS.work, subPath: pod.subPath }]
         : [];
@@ -144,6 +145,7 @@ export function archivePod(
                 "kubectl.kubernetes.io/default-container": PROGRAM,
                 // Amazon's webhook gives the token of the account's role to all other containers (aws/amazon-eks-pod-identity-webhook).
                 "eks.amazonaws.com/skip-containers": `${COPY_RCLONE.name},${tools.name}`,
+                ...planAnnotation([own]),
             },
         ),
         spec: {
@@ -160,7 +162,7 @@ export function archivePod(
                     ...main,
                     ...LOGS_ON_ERROR,
                     resources: resources(spec, PROGRAM_REQUESTS, `${Math.ceil(limit / MIB)}Mi`),
-                    env: [...(main.env as []), ...environmentOf(pods)],
+                    env: [...(main.env as []), { name: "QUORUM_ARCHIVE", value: pods.record }],
                 },
             ],
             volumes: [
@@ -187,6 +189,7 @@ const COPY_RCLONE: ContainerPlan = {
 export function archiveContainers(
     { engine, facts }: Pick<Cluster, "engine" | "facts">,
     role: Role,
+    task: Omit<Task, "cluster">,
 ): Record<"own" | "tools", ContainerPlan> {
     const { dumps } = engine.backup!;
     // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
@@ -202,6 +205,7 @@ export function archiveContainers(
                 HOME: FOLDERS.rclone,
                 SSL_CERT_FILE: `${FOLDERS.rclone}/ca-certificates.crt`,
             },
+            plan: JSON.stringify({ cluster: describe({ engine, facts }), ...task } satisfies Task),
             api: true,
             ...(["receive", "watch"].includes(role) && { ports: [METRICS] }),
             // The origin job prepares the first member's disk with the members' settings.
@@ -241,10 +245,10 @@ const mounting = (
     volumeMounts: [...(plain.volumeMounts as []), ...mounts],
 });
 
-function environmentOf({ cluster: { engine, spec }, task, record }: ArchivePods) {
-    const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
+function describe({ engine, facts }: Pick<Cluster, "engine" | "facts">): Task["cluster"] {
+    const { name, namespace, clusterDomain, version, database, settings = {} } = facts.spec;
     const stored = engine.choices.settings?.stored ?? {};
-    const cluster = {
+    return {
         name,
         namespace,
         clusterDomain,
@@ -253,9 +257,4 @@ function environmentOf({ cluster: { engine, spec }, task, record }: ArchivePods)
         database,
         settings: Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored)),
     };
-    const text = asVariable({ cluster, ...task } satisfies Task);
-    return [
-        { name: "QUORUM_TASK", value: text },
-        { name: "QUORUM_ARCHIVE", value: record },
-    ];
 }

@@ -52,10 +52,6 @@ export const running = (
     ],
 });
 
-/** A value as JSON for an environment variable. Kubernetes would expand what follows a `$`. */
-export const asVariable = (value: unknown): string =>
-    JSON.stringify(value).replaceAll("$", "\\u0024");
-
 /** The folder in which a program and the database's container exchange requests. */
 const SHARED = { requests: PATHS.run };
 

@@ -11,7 +11,7 @@ const CONFIG = { name: "orders", zones: '["a","b","c"]', engine: "mysql", versio
 const store = { bucket: "backups", secret: "store" };
 const BACKUP = {
     addons: '["backup"]',
-    backup: JSON.stringify({ store, verify: { query: "SELECT '$(HOME)'" } }),
+    backup: JSON.stringify({ store }),
 };
 
 interface Container {
@@ -93,17 +93,6 @@ test("the verification's account reads no password of the cluster", () => {
         );
     expect(namesIn("database-backup-verify-role")).toEqual(["orders-backup"]);
     expect(namesIn("database-backup-verify-guest-role")).toEqual(["store"]);
-});
-
-test("Kubernetes finds nothing to expand in the user's query", () => {
-    const { env } = containersOf(
-        added,
-        "CronJob database-backup-verify",
-        "spec.jobTemplate.spec.template.spec",
-    ).at(-1)!;
-    const task = env.find(({ name }) => name === "QUORUM_TASK")!.value!;
-    expect(task).not.toContain("$");
-    expect(JSON.parse(task)).toMatchObject({ backup: { query: "SELECT '$(HOME)'" } });
 });
 
 test("the origin fills the disk of the member that forms the cluster, and is in no member's pod", async () => {

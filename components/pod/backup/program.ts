@@ -25,8 +25,8 @@ function openContext(): TaskContext {
     const pod = openPod(REQUESTS);
     return {
         pod,
-        task: JSON.parse(variable("QUORUM_TASK")) as Task,
-        // Pulumi knows it only during the update, so it has a variable of its own.
+        task: pod.readPlan() as Task,
+        // Pulumi knows it only during the update, so it is no part of the plan.
         recordId: variable("QUORUM_ARCHIVE"),
         now: () => timeOn(pod.clock),
         storeAt: (settings, folder) => new RcloneStore(pod.local, settings, folder),

@@ -1,4 +1,4 @@
-// The task of a pod that backs up or restores: what the Pulumi program tells it, in the environment variable QUORUM_TASK.
+// The task of a pod that backs up or restores: what the Pulumi program tells it, as its plan (../plans.ts).
 
 import { PATHS } from "../paths";
 

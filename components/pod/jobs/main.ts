@@ -21,7 +21,7 @@ import type {
     UpgradeCheckPlan,
     UsersPlan,
 } from "../plans";
-import { type Pod, runCommand, variable } from "../pod";
+import { type Pod, runCommand } from "../pod";
 import { exportRevisions } from "./kine-exporter";
 import { Passwords } from "./passwords";
 import { type ProbeTask, runProbe } from "./probe";
@@ -85,7 +85,7 @@ export function runJobs(jobs: Jobs): void {
         }),
         ...(probe && {
             probe: (pod: Pod) => {
-                const task = JSON.parse(variable("QUORUM_PROBE")) as ProbeTask;
+                const task = pod.readPlan() as ProbeTask;
                 return runProbe(task, probe(pod), pod.clock, (result) =>
                     console.log(JSON.stringify(result)),
                 );

@@ -28,7 +28,7 @@ export interface ProbeVerbs {
     readTables(use: (name: string, checksum: Checksum, isOther?: true) => void): Promise<number>;
 }
 
-/** The variable QUORUM_PROBE. */
+/** The plan of the job. */
 export type ProbeTask =
     | { readonly step: "write" }
     | {

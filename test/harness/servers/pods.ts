@@ -18,6 +18,7 @@ import {
     type ServerOrigin,
 } from "../../../components/pod/backup/task.js";
 import { now } from "../../../components/pod/backup/time.js";
+import { PLAN_FILE } from "../../../components/pod/plans.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { annotationsOf } from "../../../components/pod/record.js";
 import { objectNames } from "../../../components/plan/names.js";
@@ -221,8 +222,8 @@ export class LocalCluster {
 
     /** Starts a pod of the backup program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
-        const { bench, engine, spec } = this;
-        const plans = archiveContainers(this, role);
+        const { bench, engine } = this;
+        const plans = archiveContainers(this, role, task);
         const [scratch, rclone] = [bench.newFolder(), bench.newFolder()];
         fs.symlinkSync("/quorum/backup-image/rclone", `${rclone}/rclone`);
         const shared = {
@@ -239,10 +240,6 @@ export class LocalCluster {
             },
             env: { ...plans.tools.env },
         });
-        const { name, namespace, clusterDomain, version, database, settings = {} } = spec;
-        const stored = engine.choices.settings?.stored ?? {};
-        const own = Object.fromEntries(Object.entries(settings).filter(([key]) => key in stored));
-        const cluster = { name, namespace, clusterDomain, version, database, settings: own };
         const api = await bench.apiAccess();
         const program = await bench.start({
             image: node,
@@ -252,6 +249,7 @@ export class LocalCluster {
                 ...this.filesOf(plans.own),
                 ...this.programMounts("backup"),
                 ...api.mounts,
+                [PATHS.plan]: bench.newFolder({ [PLAN_FILE]: plans.own.plan! }),
                 [FOLDERS.rclone]: rclone,
                 "/quorum/backup-image": `${await rootOf(backup)}/usr/bin`,
             },
@@ -259,10 +257,6 @@ export class LocalCluster {
                 ...api.env,
                 ...clusterEnvironment(this.facts),
                 HOME: FOLDERS.rclone,
-                QUORUM_TASK: JSON.stringify({
-                    cluster: { ...cluster, engine: engine.name },
-                    ...task,
-                }),
                 QUORUM_ARCHIVE: this.record,
                 QUORUM_POD_IP: this.address,
             },

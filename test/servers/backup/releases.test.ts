@@ -1,12 +1,13 @@
 // Archives that the real programs of released commits have written. test/unit/pod/backup/harms.test.ts harms one of format 1.
 import { execa } from "execa";
-import { symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Engine } from "../../../components/engines/engine.js";
 import { mongodb } from "../../../components/engines/mongodb/mongodb.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
+import { PLAN_FILE } from "../../../components/pod/plans.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { programDirectory } from "../../../sandbox/places.js";
 import { FORMAT_1, FORMAT_2, type Release } from "../../harness/pods/releases.js";
@@ -30,7 +31,9 @@ async function withProgramOf<T>(release: Release, engine: Engine, work: () => Pr
     const source = join(cwd, "components/engines", engine.name, folder);
     const start = bench.start.bind(bench);
     const spy = vi.spyOn(bench, "start").mockImplementation(({ mounts, env, ...plan }) => {
-        const task = env?.["QUORUM_TASK"]?.replace('"settings":', '"permanent":{},$&');
+        // Those releases have the plan in a variable.
+        const file = env?.["QUORUM_ARCHIVE"] && join(mounts![PATHS.plan] as string, PLAN_FILE);
+        const task = file && readFileSync(file, "utf8").replace('"settings":', '"permanent":{},$&');
         const own = task
             ? { ...mounts, [PATHS.program]: bench.bundle("backup", source) }
             : { [PATHS.certificates]: bench.certificates("client"), ...mounts };
