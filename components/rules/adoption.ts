@@ -30,7 +30,7 @@ const NOT_COMPARED: Finding = {
     path: "adopt",
     old: undefined,
     new: true,
-    reason: "the earlier stack's configuration was not found, so nothing is compared with it. Make sure that this one has the same members and version.",
+    reason: "the earlier stack's configuration was not found, so nothing is compared with it. Make sure that this one has the same members and version. Disks of an earlier release or of an experimental engine cannot say that a member is missing: WRITES THAT ONLY IT HAS ARE LOST.",
 };
 
 /** Refuses to leave out members whose disks are there. The newest writes may be on them only. */

@@ -15,7 +15,8 @@ export function checkClaims({ reached, claims }: Running, spec: CompleteSpec): v
     if (!reached || claims.length > 0 || STORAGE_DRIVERS[spec.storage.driver].bindsAtOnce) return;
     throw new Refusal(
         `${spec.name}: all its claims were deleted, so this update could only create an empty database. If their volumes were retained, create a claim for ` +
-            `each, with its member's name and the labels ${selectorText(spec)}, and run pulumi up --refresh. Otherwise restore a backup into a new stack ` +
+            `each, with its member's name and the labels ${selectorText(spec)}, run pulumi up --refresh, and let these disks count ` +
+            '(docs/day-2.md, "Copies of disks"). Otherwise restore a backup into a new stack ' +
             "(docs/backup.md). To start empty, run pulumi destroy first.",
     );
 }

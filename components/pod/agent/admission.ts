@@ -86,7 +86,7 @@ async function admit(member: Member, verbs: DiskVerbs, record: ClusterRecord): P
 
 async function join(member: Member, verbs: DataVerbs, record: ClusterRecord): Promise<Verdict> {
     member.disk.remove(UNFINISHED);
-    if (!(await verbs.hasData())) return startsIf(await verbs.mayCopy(record));
+    if (!(await verbs.hasData())) return startsIf((await verbs.mayCopy?.(record)) ?? true);
     const found = await verbs.clusterOfData();
     if (found === record.clusterId) return "starts";
     await reportFound(member, record, found);

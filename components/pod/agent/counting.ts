@@ -37,11 +37,13 @@ export async function mayUseDisk(
         return false;
     }
     if (flaw === undefined || exclusion(record, name) !== undefined) return true;
-    const waiting = {
-        reason: `${REASONS[flaw]}: it stays closed until it can copy the data from a primary`,
-        remedy: `Get the other members running, with their own disks. Only if this disk has the newest data: ${trustCommand(member.pod.cluster.namespace, name)}`,
-    };
-    if (!(await member.waitingFor(waiting, () => verbs.mayCopy(record)))) return false;
+    if (!(await verbs.hasPrimary(record).catch(() => false))) {
+        await member.waitBecause(
+            `${REASONS[flaw]}: it stays closed until it can copy the data from a primary`,
+            `Get the other members running, with their own disks. Only if this disk has the newest data: ${trustCommand(member.pod.cluster.namespace, name)}`,
+        );
+        return false;
+    }
     member.log(`${name} ${REASONS[flaw]}: its data is replaced by that of the primary`);
     await verbs.emptyDisk();
     return false;

@@ -56,7 +56,6 @@ export class Member<Own = unknown> {
     public startedAt = -Infinity;
     public readonly stamp: DiskStamp = new DiskStamp(this);
     private node: string | undefined;
-    private cause: Waiting | undefined;
 
     public constructor(
         public readonly pod: Pod,
@@ -134,18 +133,11 @@ export class Member<Own = unknown> {
     }
 
     /** Delays the start of the database by a second. The reason goes into the log if it is a new one, and into the member's report. */
-    public async waitBecause(why: string, what?: string): Promise<void> {
-        const { reason, remedy } = this.cause ?? { reason: why, remedy: what };
+    public async waitBecause(reason: string, remedy?: string): Promise<void> {
         if (reason !== this.waiting?.reason) {
             this.log(`${this.name} ${reason}${remedy === undefined ? "" : `. ${remedy}`}`);
         }
         this.waiting = { reason, remedy };
         await this.pod.clock.sleep(1);
-    }
-
-    /** Runs work whose waits all have this cause, which says more than their own reasons. */
-    public async waitingFor<T>(cause: Waiting, work: () => Promise<T>): Promise<T> {
-        this.cause = cause;
-        return work().finally(() => (this.cause = undefined));
     }
 }

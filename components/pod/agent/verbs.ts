@@ -17,8 +17,8 @@ interface Emptying {
 /** For a database whose disks have stamps (counting.ts). */
 export interface StampVerbs extends Emptying {
     hasData(): Promise<boolean>;
-    /** Whether the cluster runs, so that the member can get all data from it. Calls `waitBecause` before it says no. */
-    mayCopy(record: ClusterRecord): Promise<boolean>;
+    /** Whether another member leads now. Only then is data removed that does not count. */
+    hasPrimary(record: ClusterRecord): Promise<boolean>;
 }
 
 /** For a database that starts only when it is known which cluster its data belongs to. */
@@ -28,6 +28,8 @@ export interface DataVerbs extends StampVerbs {
     clusterOfData(): Promise<string>;
     /** Cleans up before the cluster is formed here, perhaps after an interrupted attempt. Resolves to false while it cannot do that. */
     resumeForming?(): Promise<boolean>;
+    /** Whether a member without data may start now and copy it. Calls `waitBecause` before it says no. */
+    mayCopy?(record: ClusterRecord): Promise<boolean>;
 }
 
 /** For a database that also starts while no cluster is formed. It waits by itself until it is formed or let in. */

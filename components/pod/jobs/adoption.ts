@@ -10,7 +10,7 @@ import type { Formed, MembershipJob } from "./verbs";
 /** How long the job waits for the last members to report what is on their disks, in seconds. Most have done so by then. */
 const ANSWER_SECONDS = 10;
 
-const COPIES = 'docs/day-2.md, "Copies of disks"';
+export const COPIES = 'docs/day-2.md, "Copies of disks"';
 
 export const mayHaveData = ({ plan, record }: MembershipJob): boolean =>
     plan.adopt || record.wasFormed;
@@ -25,15 +25,13 @@ export interface Answers {
 export interface Counted {
     /** The holders whose disks count. Together they have every acknowledged write that was not given up. */
     readonly counted: readonly string[];
-    /** Further holders of the same history, whose disks are copies. */
-    readonly copies: readonly string[];
 }
 
 /** The disks that count, or a clause that says why they are too few. Without any stamp, all holders count. */
 export function countDisks(job: MembershipJob, { answered, holders }: Answers): Counted | string {
     const { record, plan } = job;
     const epoch = newestEpoch(record, holders);
-    if (!epoch) return { counted: holders, copies: [] };
+    if (!epoch) return { counted: holders };
     const stampOf = (member: string) => stampIn(epoch, record.disks[member]);
     const isCopied = (member: string) =>
         Boolean(stampOf(member)) && isCopy(record, record.disks[member]!);
@@ -55,11 +53,15 @@ export function countDisks(job: MembershipJob, { answered, holders }: Answers): 
     if (current.length === 0)
         return `no disk has current data: ${holders.join(" ")} was retired or given up, and the cluster has gone on with ${all.join(" ")}. Bring their disks back`;
     const allHaveAnswered = without(needed, ...answered).length === 0;
-    const counted = current.filter((member) => !isCopied(member));
-    if (counted.length === 0) {
+    const copies = current.filter(isCopied);
+    const counted = without(current, ...copies);
+    // A copy may also be exact, and have the only newest writes.
+    const doubtful = counted.length === 0 ? copies : without(copies, ...givenUpBy(job));
+    if (doubtful.length > 0) {
         return (
-            `the disks of ${current.join(" ")} are copies, which may lack acknowledged writes. Bring their own disks back. ` +
-            `Or go on with the copies (${COPIES}), the newest one first: ${trustCommand(job.pod.cluster.namespace, "MEMBER")}`
+            `${doubtful.join(" and ")} has a copy of its disk, which may lack acknowledged writes (${COPIES}). Bring the original back. ` +
+            `Or let each copy count, the newest one first: ${trustCommand(job.pod.cluster.namespace, "MEMBER")}` +
+            (counted.length === 0 ? "" : ` . Or ${giveUp(doubtful)}`)
         );
     }
     // These disks would have stored a newer epoch, if one had begun with their consent.
@@ -75,7 +77,7 @@ export function countDisks(job: MembershipJob, { answered, holders }: Answers): 
         (epoch.isSettled &&
             (isMajority(counted.length, all.length) ||
                 (isRestEmpty && witnesses.length * 2 >= all.length)));
-    if (isEnough) return { counted, copies: without(current, ...counted) };
+    if (isEnough) return { counted };
     const stateOf = (member: string) =>
         !answered.includes(member)
             ? "does not answer"

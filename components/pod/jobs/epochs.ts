@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Refused } from "../log";
 import { type ClusterRecord, isFormed, union, without } from "../record";
 import { type Epoch, isOutdated, membersOf, newestEpoch, stampIn } from "../stamp";
-import { awaitAnswers, mayHaveData } from "./adoption";
+import { awaitAnswers, COPIES, mayHaveData } from "./adoption";
 import { allowance, givenUpBy } from "./job";
 import type { Formed, MembershipJob } from "./verbs";
 
@@ -61,12 +61,19 @@ export async function announce(job: MembershipJob): Promise<void> {
     if (record.planned.join() !== planned.join()) await awaitStored(job, presentIn(record));
 }
 
-/** Makes the data of these members outdated. It must be stored before the others accept writes without them. */
+/**
+ * Makes the data of these members outdated. It must be stored before the others accept writes without them. That cannot be taken back, so
+ * a first epoch, which changes nothing, shows that enough disks can store it.
+ */
 export async function giveUpDisks(job: MembershipJob, outdated: readonly string[]): Promise<void> {
-    const record = await job.changeRecord(({ clusterId, epoch }) => ({
-        epoch: next(job, clusterId, epoch, { members: membersOf(epoch), outdated }),
-    }));
-    await awaitStored(job, presentIn(record));
+    const begin = (change: Partial<Change>) =>
+        job.changeRecord(({ clusterId, epoch }) => {
+            const made = next(job, clusterId, epoch, { members: membersOf(epoch), ...change });
+            return { epoch: { ...made, number: numberAfter(job, epoch) } };
+        });
+    await awaitStored(job, presentIn(await begin({})));
+    const state = `the disk of ${outdated.join(" and ")} no longer counts (${COPIES})`;
+    await awaitStored(job, presentIn(await begin({ outdated })), state);
 }
 
 /** Runs when exactly the planned members are left. */
@@ -115,12 +122,18 @@ export async function resume(job: MembershipJob, found: Formed, isNew = false): 
         // A newer number overrules a change that an earlier job has begun, and that only silent members have stored.
         return { epoch: { ...epoch, number: numberAfter(job, epoch) } };
     });
+    if (!isNew && mayHaveData(job) && earlier.length === 0)
+        job.log("these disks have no stamps, so they cannot say whether a member is missing");
     await awaitStored(job, earlier);
     return { ...found, holders };
 }
 
 /** Waits for a majority of these members. Members that are given up, and those without a stamp, cannot be waited for. */
-async function awaitStored(job: MembershipJob, members: readonly string[]): Promise<void> {
+async function awaitStored(
+    job: MembershipJob,
+    members: readonly string[],
+    state = "nothing has happened",
+): Promise<void> {
     let awaited: string[] = [];
     const isStored = async (excused: readonly string[]) => {
         const { epoch, disks } = await job.lookAtRecord();
@@ -131,7 +144,7 @@ async function awaitStored(job: MembershipJob, members: readonly string[]): Prom
     };
     const what = () =>
         `the disks of too few members have stored the change of members, not ${awaited.join(" ")}. ` +
-        `Get their pods running, with room on their disks. If they are lost for good, set ${allowance("failover", ...givenUpBy(job), ...awaited)}: nothing has happened`;
+        `Get their pods running, with room on their disks. If they are lost for good, set ${allowance("failover", ...givenUpBy(job), ...awaited)}: ${state}`;
     const leavers = without(job.plan.mayLeave, ...job.plan.members);
     if (leavers.length > 0)
         await job.waitUpTo(LEAVER_SECONDS, what, () => isStored(givenUpBy(job)));

@@ -106,8 +106,10 @@ export const localStorage: StorageDriver = {
     cannotGrow:
         "Kubernetes cannot grow a local volume: its size is that of the node's file system.",
     leftBehind: "The directories on the nodes stay, with what is in them.",
+    // A disk without a stamp does not know that its member has left.
     afterLeaving: ({ namespace, storage }, member) =>
-        `its directory stays on its node until you remove ${storage.path}/${namespace}/${member} there`,
+        `its directory stays on its node: remove ${storage.path}/${namespace}/${member} there, before a later stack takes the ` +
+        "data over (quorum:adopt)",
     bindsAtOnce: true,
     leavesClaims: () => false,
 };

@@ -98,7 +98,7 @@ const DEFECTS: [defect: string, change: Defect, found: RegExp, rules: Omit<Rules
     ],
     [
         "a member that was given up keeps its data",
-        ["pod/jobs/epochs.ts", "membersOf(epoch), outdated }", "membersOf(epoch) }"],
+        ["pod/jobs/epochs.ts", "begin({ outdated })", "begin({})"],
         /joins with writes that were given up/,
         { moves: MACHINES, opening: FAILOVER },
     ],

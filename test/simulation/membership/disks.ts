@@ -357,6 +357,7 @@ export class World {
         const verbs: DataVerbs = {
             hasData: () => Promise.resolve(volume.cluster !== undefined),
             clusterOfData: () => Promise.resolve(volume.cluster!),
+            hasPrimary: () => agent.do("GET leader", () => database.leader !== undefined),
             mayCopy: async () => {
                 if (await agent.do("GET leader", () => database.leader)) return true;
                 return member.waitBecause("no leader").then(() => false);

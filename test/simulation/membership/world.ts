@@ -230,7 +230,7 @@ export class World {
         const verbs: DataVerbs = {
             hasData: () => actor.do("has data?", () => disk.cluster !== undefined),
             clusterOfData: () => actor.do("whose data?", () => disk.cluster!),
-            mayCopy: () => Promise.resolve(true),
+            hasPrimary: () => Promise.resolve(true),
             emptyDisk: () =>
                 actor.do("empty the disk", () => {
                     disk.cluster = undefined;

@@ -46,7 +46,7 @@ function holding(clusterId: string) {
     return {
         hasData: () => Promise.resolve(clusterId !== ""),
         clusterOfData: () => Promise.resolve(clusterId),
-        mayCopy: () => Promise.resolve(true),
+        hasPrimary: () => Promise.resolve(true),
         emptyDisk: vi.fn(() => Promise.resolve(void (clusterId = ""))),
     } satisfies DataVerbs;
 }

@@ -4,7 +4,7 @@ import { awaitAdmission } from "../../../components/pod/agent/admission.js";
 import { tendStamp } from "../../../components/pod/agent/counting.js";
 import { awaitVersion } from "../../../components/pod/agent/version.js";
 import { countDisks, findOnDisks } from "../../../components/pod/jobs/adoption.js";
-import { announce } from "../../../components/pod/jobs/epochs.js";
+import { announce, giveUpDisks } from "../../../components/pod/jobs/epochs.js";
 import type { MembershipPlan } from "../../../components/pod/plans.js";
 import type { Tools } from "../../../components/pod/pod.js";
 import type { Epoch } from "../../../components/pod/stamp.js";
@@ -25,7 +25,7 @@ describe("a member", () => {
         const admitted = awaitAdmission(member, {
             hasData: () => Promise.resolve(world.hasData),
             clusterOfData: () => Promise.resolve("7"),
-            mayCopy: async () => world.hasPrimary || member.waitBecause("waits").then(() => false),
+            hasPrimary: () => Promise.resolve(world.hasPrimary),
             emptyDisk: () => Promise.resolve(void (world.hasData = false)),
         });
         const starts = () =>
@@ -136,7 +136,6 @@ describe("a job", () => {
     test("takes a majority of the disks, but not while members change", async () => {
         expect(countDisks(await jobIn({ disks: disksOf(EPOCH, A, B) }), TWO)).toEqual({
             counted: [A, B],
-            copies: [],
         });
         const disks = disksOf({ ...EPOCH, isSettled: false }, A, B);
         expect(countDisks(await jobIn({ disks }), TWO)).toBe(
@@ -152,7 +151,7 @@ describe("a job", () => {
         );
         const job = await jobIn({ disks }, { givenUp: all });
         expect(countDisks(job, { answered: all, holders: all })).toMatch(
-            /are copies, which may lack acknowledged writes.* exec MEMBER-0 .* trust-disk$/,
+            /has a copy of its disk, which may lack acknowledged writes.* exec MEMBER-0 .* trust-disk$/,
         );
     });
 
@@ -165,6 +164,21 @@ describe("a job", () => {
             clusterId: "7",
             holders: [A, B],
         });
+    });
+
+    test("leaves a copy out only if its member is given up", async () => {
+        const all = { answered: [A, B, C], holders: [A, B, C] };
+        const disks = { ...disksOf(EPOCH, A, B), [C]: { ...diskOf(C), volume: "copy" } };
+        expect(countDisks(await jobIn({ disks }), all)).toMatch(`["failover:${C}"]`);
+        expect(countDisks(await jobIn({ disks }, { givenUp: [C] }), all)).toEqual({
+            counted: [A, B],
+        });
+    });
+
+    test("makes no disk outdated while too few others can store that", async () => {
+        const job = await jobIn({ ...FORMED, disks: disksOf(EPOCH, A, B, C) }, { givenUp: [A] });
+        await expect(giveUpDisks(job, [A])).rejects.toThrow("nothing has happened");
+        expect(job.record.epoch?.members).toEqual(EPOCH.members);
     });
 
     test("admits no new member before a majority has stored that", async () => {

@@ -153,7 +153,7 @@ describe("an update with consequences is announced", () => {
         const nodes = { a: ["1", "4"], b: ["2"], c: ["3"] };
         const storage = { driver: "local" as const, nodes };
         expect(announced({ storage, replicas: 4 }, { storage })).toEqual([
-            "announced: orders-a-1 leaves: its data is on orders-a-0, orders-b-0, orders-c-0; its directory stays on its node until you remove /var/lib/quorum/orders/orders-a-1 there.",
+            "announced: orders-a-1 leaves: its data is on orders-a-0, orders-b-0, orders-c-0; its directory stays on its node: remove /var/lib/quorum/orders/orders-a-1 there, before a later stack takes the data over (quorum:adopt).",
         ]);
     });
     test("a disk that grows", () =>

@@ -198,10 +198,9 @@ describe("a stack that takes over the data of an earlier one", () => {
         expect(scene.api.record.epoch?.members[A]).toBe(GIVEN_UP.number);
     });
 
-    test("is led by a copy of a disk that has more than the others, and that disk counts then", async () => {
-        const disks = { [A]: { ...diskOf(A), volume: "moved" }, [B]: diskOf(B), [C]: diskOf(C) };
-        const { scene, leaders } = await adopt([NEWER, OLD, OLD], [], { disks });
-        expect([leaders, scene.api.record.volumes]).toEqual([[A], { [A]: "moved" }]);
+    test("does not take silent members for empty ones", async () => {
+        const { leaders, output } = await adopt([WITHOUT_DATA, undefined, undefined]);
+        expect([leaders, output]).toEqual([[], expect.stringContaining(`${B} does not answer`)]);
     });
 
     test("refuses the data of two clusters", async () => {

@@ -561,6 +561,8 @@ describe("a leader that is lost for good", () => {
         cluster.note("leader", { failsafe: `{"${B}-0":""}` });
         await cluster.run({ timeout: 60, givenUp: [B] });
         expect(cluster.notes("leader")).toEqual({ optime: "0" });
+        // It can still win, so its disk counts.
+        expect(cluster.record.epoch?.members[B]).toBe(0);
     });
 
     test("is given up although it has left a member with an unfinished copy", async () => {

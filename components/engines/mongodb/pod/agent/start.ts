@@ -1,6 +1,7 @@
 // The start of mongod: what its disk means for admission, and its command line.
 
 import { readFileSync } from "node:fs";
+import { rename } from "node:fs/promises";
 import { machine } from "node:os";
 import { awaitAdmission, checkOwner } from "../../../../pod/agent/admission";
 import { MIB, spaceOf } from "../../../../pod/agent/disk";
@@ -54,14 +55,24 @@ async function versionOfServer({ member }: Server): Promise<string> {
 
 function diskVerbs(server: Server): DataVerbs {
     const { pod, plan, disk } = server.member;
-    const removeData = async () =>
-        (await pod.tools()).run(["rm", "-rf", `${plan.disk}/${DATA}`], { seconds: REMOVE_SECONDS });
+    const [data, removed] = [`${plan.disk}/${DATA}`, `${plan.disk}/${DATA}.removed`];
+    const finishRemoval = async () => {
+        if (!disk.has(`${DATA}.removed`)) return;
+        await (await pod.tools()).run(["rm", "-rf", removed], { seconds: REMOVE_SECONDS });
+    };
+    // The folder is renamed first, so that no server starts on a part of it.
+    const removeData = async () => {
+        await finishRemoval();
+        if (disk.has(DATA)) await rename(data, removed);
+        await finishRemoval();
+    };
     // Restored data belongs to no cluster until the set is formed on it.
     const isRestored = () => disk.has(`${DATA}/${RESTORED}`) && !disk.has(IDENTITY);
     return {
         // The files beside the data directory say nothing: MongoDB's manual tells people to empty only that directory for a new copy.
         hasData: () => Promise.resolve(disk.has(`${DATA}/WiredTiger`) && !isRestored()),
         clusterOfData: () => Promise.resolve(disk.read(IDENTITY) || "unknown"),
+        hasPrimary: ({ members }) => server.set.primary(members).then(Boolean),
         emptyDisk: async () => {
             await removeData();
             disk.remove(IDENTITY);
@@ -75,7 +86,7 @@ function diskVerbs(server: Server): DataVerbs {
         mayCopy: async (record) => {
             if (!(await abstain(server, record.members))) return false;
             // Another member has formed the cluster, on a restore of its own.
-            if (isRestored()) await removeData();
+            await (isRestored() ? removeData() : finishRemoval());
             disk.write(IDENTITY, record.clusterId);
             return true;
         },

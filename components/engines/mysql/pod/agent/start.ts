@@ -53,11 +53,9 @@ export async function start(own: OwnServer): Promise<string[]> {
 
 const stampVerbs = ({ member, servers }: OwnServer): StampVerbs => ({
     hasData: () => keepsDataDirectory(member),
-    mayCopy: async ({ primary, clusterId }) => {
-        const source = await servers.stateOf(primary).catch(() => undefined);
-        if (source?.cluster === clusterId && !source.isReadOnly) return true;
-        await member.waitBecause("waits for a primary to copy from");
-        return false;
+    hasPrimary: async ({ primary, clusterId }) => {
+        const { cluster, isReadOnly } = await servers.stateOf(primary);
+        return cluster === clusterId && !isReadOnly;
     },
     emptyDisk: () => request(member.plan.disk, "copy-anew").then(() => carryOutRequests(member)),
 });

@@ -46,13 +46,13 @@ export async function findAdoptable(context: Context): Promise<Adoptable | undef
 }
 
 /**
- * Waits until the stamps agree, too. Outdated members are left out: a group uses the numbers of lost transactions again, so no comparison
- * finds them. Copies of disks are compared like the others.
+ * Waits until the stamps agree, too. Disks that do not count are left out: a group uses the numbers of lost transactions again, so no
+ * comparison finds them.
  */
 export async function awaitAdoptable(context: Context): Promise<Adoptable> {
     const what = `not every member answers${ifLost(context)}`;
     const found = await awaitEnough(context.job, what, () => findAdoptable(context));
-    const outdated = without(found.holders, ...found.counted, ...found.copies);
+    const outdated = without(found.holders, ...found.counted);
     const states = new Map([...found.states].filter(([member]) => !outdated.includes(member)));
     const complete = found.complete && without(found.complete, ...outdated);
     return { ...found, states, complete: complete?.length ? complete : undefined };

@@ -232,7 +232,7 @@ async function failOver(context: Context, old: string): Promise<void> {
         );
     }
     await job.await(`${primary} does not have the data`, () => holdsData(context, primary));
-    await giveUpDisks(job, [old]);
+    await giveUpDisks(job, without(givenUp, primary));
     await bootstrap(context, primary);
     const leads = { switchover: "", ...(await servers.ledBy(primary)) };
     // The old primary may have transactions that no other member has. So it is no longer a member, and its agent seeds it again.

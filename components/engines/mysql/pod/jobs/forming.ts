@@ -1,6 +1,10 @@
 // How a record without a cluster gets one: the cluster runs already, its data is taken over from an earlier stack, or it is formed.
 
-import { refuseToStartEmpty, refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
+import {
+    mayHaveData,
+    refuseToStartEmpty,
+    refuseUnlessAdopted,
+} from "../../../../pod/jobs/adoption";
 import type { Formed } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
@@ -10,6 +14,7 @@ import {
     awaitOpeningMark,
     awaitState,
     type Context,
+    isGivenUp,
     type Replication,
     RESTART_SECONDS,
     type Running,
@@ -108,7 +113,9 @@ export async function form(
     const clusterId = job.record.uid;
     if (await findAdoptable(context)) return adopt(context, replication, first);
     for (const member of union([first], job.plan.members)) {
-        const state = await (member === first ? awaitState : stateIfReachable)(context, member);
+        // No answer is not an empty disk.
+        const mustAnswer = member === first || (mayHaveData(job) && !isGivenUp(context, member));
+        const state = await (mustAnswer ? awaitState : stateIfReachable)(context, member);
         // While a cluster is being formed, no other member has data of it.
         const isResumed = member === first && state?.cluster === clusterId && !job.plan.adopt;
         if (!state?.cluster || isResumed) continue;
@@ -137,11 +144,7 @@ async function adopt(context: Context, replication: Replication, first: string):
     const found = await awaitAdoptable(context);
     const { leader, holders } = chooseLeader(context, found, first);
     await job.step(`${leader} has every transaction, and leads`);
-    // Its disk counts even if it is a copy, because it has everything of those that count.
-    await job.changeRecord(({ disks, volumes }) => ({
-        bootstrap: leader,
-        volumes: { ...volumes, [leader]: disks[leader]?.volume },
-    }));
+    await job.changeRecord({ bootstrap: leader });
     // Before new writes, more than half of the members get the mark of an opened database.
     for (const member of [leader, ...without(holders, leader)])
         await awaitOpeningMark(context, member);

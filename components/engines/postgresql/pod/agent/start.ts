@@ -59,6 +59,7 @@ async function awaitPrograms({ member, data }: Context): Promise<Programs> {
 const diskVerbs = ({ member, members, data, dcs }: Context): DataVerbs => ({
     hasData: () => Promise.resolve(data.isComplete),
     emptyDisk: () => data.remove(),
+    hasPrimary: async (record) => (await members.view(record)).leader !== undefined,
     clusterOfData: async () => (await data.control())("Database system identifier"),
     resumeForming: async () => {
         const { initialize = "" } = await dcs.read("config");
@@ -74,7 +75,7 @@ const diskVerbs = ({ member, members, data, dcs }: Context): DataVerbs => ({
             await member.waitBecause("has no data, and waits for a leader to copy from");
             return false;
         }
-        if (!data.isComplete && data.list().length > 0) {
+        if (data.list().length > 0) {
             member.log(`${member.name} removes an unfinished copy of the data`);
             await data.remove();
         }

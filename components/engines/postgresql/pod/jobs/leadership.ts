@@ -109,8 +109,10 @@ async function giveUp(cluster: Cluster, outdated: string[]): Promise<true> {
     if (view.runningReplicas.length === 0 && electedBy(job.record, {}) === undefined) {
         throw new Error("no member with data runs. Bring one back");
     }
-    if (without(lost, ...outdated).length > 0) await giveUpDisks(job, lost);
-    outdated.push(...lost);
+    // A member that answers with data can still win.
+    const silent = without(givenUpBy(job), ...view.withData, ...outdated);
+    if (silent.length > 0) await giveUpDisks(job, silent);
+    outdated.push(...silent);
     // Patroni promotes no member that is far behind the leader's position, or missing in its failsafe list.
     await dcs.change("leader", { optime: "0", failsafe: null }, lock.version);
     await dcs.change("sync", NO_LAST_LEADER, sync.version);
