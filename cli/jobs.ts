@@ -20,8 +20,10 @@ export async function startJob(
     const cronJob = await kubernetes.find("cronjobs", { namespace, name });
     if (!cronJob) return undefined;
     const { metadata, spec } = cronJob.spec.jobTemplate;
-    const { annotations } = spec!.template.metadata!;
-    if (plan) Object.assign(annotations!, { [PLAN_ANNOTATION]: JSON.stringify(plan) });
+    if (plan)
+        Object.assign(spec!.template.metadata!.annotations!, {
+            [PLAN_ANNOTATION]: JSON.stringify(plan),
+        });
     // The owner is no controller: a CronJob would delete its finished job before its result was read.
     const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: cronJob.metadata.uid };
     const own = { labels: metadata?.labels, generateName: `${name}-`, ownerReferences: [owner] };

@@ -5,7 +5,6 @@
 
 import { podOf } from "../plan/names";
 import { PATHS } from "./paths";
-import type { ClusterRecord } from "./record";
 
 /** Who may have acknowledged writes. The cluster record has the newest epoch, and each stamp has a copy. */
 export interface Epoch {
@@ -38,6 +37,13 @@ export interface Disk {
     readonly stamp?: Stamp | undefined;
 }
 
+/** The fields of the cluster record about stamps (record.ts). */
+interface Stamps {
+    readonly epoch: Epoch | undefined;
+    readonly disks: Readonly<Partial<Record<string, Disk>>>;
+    readonly volumes: Readonly<Partial<Record<string, string>>>;
+}
+
 export const membersOf = (epoch: Epoch | undefined): string[] => Object.keys(epoch?.members ?? {});
 
 /** A stamp of another cluster says nothing about this one. */
@@ -52,7 +58,7 @@ export const isOutdated = ({ members }: Epoch, { member, since }: Stamp): boolea
  * Whether the disk is not the one that the member had last: a restored snapshot, a clone, or the directory on an earlier node. It may lack
  * writes that the member has acknowledged.
  */
-export const isCopy = ({ volumes }: ClusterRecord, { volume, stamp }: Disk): boolean =>
+export const isCopy = ({ volumes }: Stamps, { volume, stamp }: Disk): boolean =>
     stamp !== undefined && volume !== (volumes[stamp.member] ?? stamp.volume);
 
 /** The command by which a person lets a disk count. */
@@ -60,7 +66,7 @@ export const trustCommand = (namespace: string, member: string): string =>
     `kubectl --namespace ${namespace} exec ${podOf(member)} --container agent -- node ${PATHS.program}/agent.js trust-disk`;
 
 /** The newest epoch of the cluster whose data these members hold; `undefined` if none of them has a stamp. */
-export function newestEpoch(record: ClusterRecord, holders: readonly string[]): Epoch | undefined {
+export function newestEpoch(record: Stamps, holders: readonly string[]): Epoch | undefined {
     const newestOf = (epochs: readonly (Epoch | undefined)[]) =>
         epochs.filter((each) => each !== undefined).sort((a, b) => b.number - a.number)[0];
     const own = newestOf(holders.map((member) => record.disks[member]?.stamp?.epoch));

@@ -1,6 +1,5 @@
 // What an agent works with: its member's name and disk, and the cluster record.
 
-import { existsSync, rmSync } from "node:fs";
 import { podOf } from "../../plan/names";
 import { isConflict } from "../kubernetes";
 import type { AgentPlan } from "../plans";
@@ -8,32 +7,8 @@ import type { Pod } from "../pod";
 import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, type Target } from "../record";
 import type { Waiting } from "../report";
 import { STARTED } from "../runner";
-import { readTextIfAny, storeShared, writeAt, writeShared } from "../shared-files";
+import { markersIn } from "./markers";
 import { DiskStamp } from "./stamp";
-
-/** Quorum's own small files on the member's disk, by name. */
-export interface Markers {
-    has(name: string): boolean;
-    /** Empty if there is no such file. */
-    read(name: string): string;
-    write(name: string, text: string): void;
-    /** Like `write`, but a power cut leaves the old or the new text. It needs free space. */
-    store(name: string, text: string): void;
-    remove(name: string): void;
-}
-
-export const markersIn = (folder: string): Markers => ({
-    has: (name) => existsSync(`${folder}/${name}`),
-    read: (name) => readTextIfAny(`${folder}/${name}`).trimEnd(),
-    write: (name, text) => {
-        const file = `${folder}/${name}`;
-        // A file that has its content already is not truncated: on a full disk it would stay empty.
-        if (readTextIfAny(file) === text) writeAt(file, 0, Buffer.from(text));
-        else writeShared(file, text);
-    },
-    store: (name, text) => storeShared(`${folder}/${name}`, text),
-    remove: (name) => rmSync(`${folder}/${name}`, { force: true }),
-});
 
 /** In the folder that the containers share, from the preStop hook until the database's container starts again (scripts/start.sh). */
 const STOPPING = "stopping";

@@ -5,15 +5,28 @@
 import { VOLUME_ANNOTATION } from "../../plan/names";
 import { Formats } from "../formats";
 import { Refused } from "../log";
-import { type ClusterRecord, isFormed } from "../record";
+import type { Pod } from "../pod";
+import { type Changes, type ClusterRecord, isFormed } from "../record";
 import { type Disk, isCopy, isOutdated, type Stamp, stampIn } from "../stamp";
-import type { Member } from "./member";
+import type { Markers } from "./markers";
 
 const FILE = "quorum-stamp";
 const FORMATS = new Formats<Stamp>([]);
 
 /** Why a disk does not count. */
 export type Flaw = "outdated" | "copy";
+
+/** The member whose disk it is (member.ts). */
+interface Owner {
+    readonly name: string;
+    readonly pod: Pod;
+    readonly plan: { readonly disk: string };
+    readonly disk: Markers;
+    changeRecord(
+        change: (record: ClusterRecord) => Changes,
+        known?: ClusterRecord,
+    ): Promise<ClusterRecord>;
+}
 
 export class DiskStamp {
     /** As it was read or written last. The disk can hang, so it is read only for a start, and written only for a change. */
@@ -27,7 +40,7 @@ export class DiskStamp {
     /** Whether the record may still name the member's previous volume. */
     private isNew = false;
 
-    public constructor(private readonly member: Member) {}
+    public constructor(private readonly member: Owner) {}
 
     /** Reads the disk before a start. Returns whether it has a stamp. That is about the data, and is removed if they are gone. */
     public read(hasData: boolean): boolean {

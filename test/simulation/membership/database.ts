@@ -1,6 +1,6 @@
 // The database of the model: the simplest one that keeps its data on several members. It reports each promise that is broken. The journeys
 // show on pods what real engines do behind the verbs.
-import type { Markers } from "../../../components/pod/agent/member.js";
+import type { Markers } from "../../../components/pod/agent/markers.js";
 import type { History } from "../driver/history.js";
 
 export class Disk implements Markers {

@@ -5,7 +5,7 @@ import { membershipVerbs } from "../../../../components/engines/mongodb/pod/jobs
 import { upgradeCheckVerbs } from "../../../../components/engines/mongodb/pod/jobs/upgrades.js";
 import type { PlannedSet } from "../../../../components/engines/mongodb/pod/plans.js";
 import { ReplicaSet } from "../../../../components/engines/mongodb/pod/replica-set.js";
-import { markersIn } from "../../../../components/pod/agent/member.js";
+import { markersIn } from "../../../../components/pod/agent/markers.js";
 import { runMembership } from "../../../../components/pod/jobs/procedure.js";
 import { runUpgradeCheck } from "../../../../components/pod/jobs/upgrade-check.js";
 import type { MembershipPlan } from "../../../../components/pod/plans.js";

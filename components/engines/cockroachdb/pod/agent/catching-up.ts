@@ -4,7 +4,8 @@
 // There is no delay after a power loss or a crash, when clients may have no other member. Nor is there one while disks are taken over, when
 // the other members may not have started yet.
 
-import { type Markers, markersIn, type Member } from "../../../../pod/agent/member";
+import { type Markers, markersIn } from "../../../../pod/agent/markers";
+import type { Member } from "../../../../pod/agent/member";
 import { type ClusterRecord, union } from "../../../../pod/record";
 import type { AgentSettings } from "../plans";
 import { areReplicated, COUNT_SECONDS, type Get } from "./http";

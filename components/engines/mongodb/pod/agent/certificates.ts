@@ -1,6 +1,6 @@
 // Gives mongod the mounted certificates: at its start, and again when they change.
 
-import type { Markers } from "../../../../pod/agent/member";
+import type { Markers } from "../../../../pod/agent/markers";
 import type { Pod } from "../../../../pod/pod";
 import { PRIVATE_FILES } from "../plans";
 import type { Server } from "./server";

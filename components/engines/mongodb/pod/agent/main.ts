@@ -1,7 +1,7 @@
 // The agent beside each MongoDB server.
 
 import { runAgent } from "../../../../pod/agent/main";
-import { markersIn } from "../../../../pod/agent/member";
+import { markersIn } from "../../../../pod/agent/markers";
 import { sender } from "../connections";
 import { PRIVATE } from "../plans";
 import { ReplicaSet } from "../replica-set";

@@ -1,6 +1,7 @@
 // What every part of the agent works with.
 
-import type { Markers, Member } from "../../../../pod/agent/member";
+import type { Markers } from "../../../../pod/agent/markers";
+import type { Member } from "../../../../pod/agent/member";
 import type { ReplicaSet } from "../replica-set";
 
 /** The mongod of this pod. Its host name is 127.0.0.1 here. */

@@ -1,7 +1,8 @@
 // The server beside the agent: connections to its socket, and the files of its supervisor (../scripts/serve.sh).
 
 import { closeSync, constants, writeSync } from "node:fs";
-import { type Markers, markersIn, type Member } from "../../../../pod/agent/member";
+import { type Markers, markersIn } from "../../../../pod/agent/markers";
+import type { Member } from "../../../../pod/agent/member";
 import { openShared } from "../../../../pod/shared-files";
 import { ASKING_SESSION, type Network, SESSION, type Session, using } from "../connection";
 import { errorNumber, type Sql } from "../sql";

@@ -1,7 +1,8 @@
 // What the agent sees of its master or tserver, for the readiness probe and the report. Each look asks the consoles. The vendor's tools are
 // processes, so their good answer is used again for a while.
 
-import { type Markers, markersIn, type Member } from "../../../../pod/agent/member";
+import { type Markers, markersIn } from "../../../../pod/agent/markers";
+import type { Member } from "../../../../pod/agent/member";
 import { messageOf } from "../../../../pod/log";
 import { type ClusterRecord, union, without } from "../../../../pod/record";
 import type { Observation, Problem } from "../../../../pod/report";
