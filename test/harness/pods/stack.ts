@@ -296,8 +296,9 @@ export class Stack {
     }
 
     private command(args: string[]) {
-        const own =
-            args[0] === "stack" ? ["--non-interactive"] : [...this.selection(), "--color", "never"];
+        // These have the stack's name as an argument. No other command relies on the selection, which a copy's stack changes.
+        const isNamed = args[0] === "stack" && ["select", "rm"].includes(args[1]!);
+        const own = isNamed ? ["--non-interactive"] : [...this.selection(), "--color", "never"];
         const file = ["up", "preview", "refresh", "destroy"].includes(args[0]!)
             ? ["--config-file", this.configFile()]
             : [];
