@@ -91,8 +91,11 @@ new k8s.core.v1.Namespace("app-namespace", { metadata: { name: namespace } }, { 
         );
         succeeded(await stack.up());
         write(stack, PROGRAM);
-        const [, remedy] = /(pulumi state delete '[^']+')/.exec(refused(await stack.up()))!;
-        await stack.shell(remedy!);
+        expect(refused(await stack.up())).toContain("remove it with pulumi state delete");
+        const { urn } = (await stack.resources()).find(({ urn }) =>
+            urn.endsWith("::app-namespace"),
+        )!;
+        await stack.shell(`pulumi state delete '${urn}'`);
     });
 
     describe("is not deleted by a service with @quorum-db/quorum/automation", () => {

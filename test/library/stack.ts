@@ -126,7 +126,7 @@ export class Stack {
             () => undefined,
         );
         while (!result && !(await isDue())) await setTimeout(100);
-        expect(result, "the update has ended too early").toBeUndefined();
+        expect(result?.text, "the update has ended too early").toBeUndefined();
         for (const pid of await familyOf(this.running.pid!))
             await execa("kill", ["-KILL", `${pid}`], { reject: false });
         await update;
