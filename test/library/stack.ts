@@ -10,6 +10,7 @@ import { preparePulumi, type PreparedPulumi } from "../../sandbox/pulumi/home.js
 import { AS_PULUMI_READS } from "../../sandbox/stack.js";
 import { binary } from "../../sandbox/tools.js";
 import { IS_LONG } from "../harness/depth.js";
+import { QUICK_START } from "../harness/pods/stack.js";
 import { type ScriptedCluster, ZONES } from "./kubelets.js";
 
 /** What a program contains (fixtures/program.js). Quorum's own program takes only `args` and `kubeconfig`. */
@@ -229,6 +230,7 @@ export class Stack {
                 KUBECONFIG: kubeconfig,
                 WORKSPACE_KUBECONFIG: kubeconfig,
             },
+            NODE_OPTIONS: QUICK_START,
             NODE_COMPILE_CACHE: join(inject("installation"), "compiled"),
             // Otherwise the CLI writes the whole state after each step. Only a killed update needs that.
             PULUMI_SKIP_CHECKPOINTS: "true",

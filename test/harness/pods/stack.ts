@@ -14,7 +14,7 @@ import { eventually, type Namespace } from "./kubernetes.js";
 const ROOT = path.resolve(import.meta.dirname, "../../..");
 
 /** Option for Node.js that makes the program a third faster. `make up` and the tenants' example do not use it. */
-const QUICK_START = `--import ${new URL("../../../sandbox/pulumi-engine/quick-start.mjs", import.meta.url).href}`;
+export const QUICK_START = `--import ${new URL("../../../sandbox/pulumi-engine/quick-start.mjs", import.meta.url).href}`;
 
 /** Configuration of a cluster, below the namespace `quorum`. */
 export type Config = Record<string, unknown>;
