@@ -47,7 +47,6 @@ import {
     type Wishes,
 } from "./stack.js";
 import { ALL_TOOLS, ensureTools } from "./tools.js";
-import { removeTwin } from "./twin/index.js";
 
 const program = new Command("sandbox")
     .description("A local Kubernetes for trying Quorum, and Quorum on it")
@@ -277,7 +276,6 @@ program
     .action(async () => {
         requireRoot();
         refuseWhileInUse();
-        await removeTwin();
         await runSteps([{ title: "Remove the sandbox", work: removeSandbox }]);
         console.log(
             `The built tools and images stay in ${cacheDirectory()}; delete that folder to free the space. ` +

@@ -7,13 +7,6 @@ import { fileURLToPath } from "node:url";
 /** The folder of the Pulumi program: the root of the checkout. */
 export const programDirectory = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** The variable that is set inside the twin (twin/index.ts), and the end of its names on this machine. */
-export const TWIN = { variable: "QUORUM_TWIN", suffix: "-twin" } as const;
-
-/** Makes a name on this machine differ between the first sandbox and its twin. */
-export const ownName = (name: string): string =>
-    given(TWIN.variable) === undefined ? name : name + TWIN.suffix;
-
 /** Built tools, images and container stores. `make clean` keeps them. Set by QUORUM_CACHE. */
 export function cacheDirectory(...below: string[]): string {
     return join(resolve(given("QUORUM_CACHE") ?? join(homedir(), ".cache", "quorum")), ...below);
@@ -21,7 +14,7 @@ export function cacheDirectory(...below: string[]): string {
 
 /** The state of the running sandbox. `make clean` deletes it. Set by QUORUM_STATE. */
 export function stateDirectory(...below: string[]): string {
-    return join(ownName(resolve(given("QUORUM_STATE") ?? defaultState())), ...below);
+    return join(resolve(given("QUORUM_STATE") ?? defaultState()), ...below);
 }
 
 /** Directory of the stand-in for Google Cloud (sandbox/cloud). `pulumi destroy` keeps it, and `make stop` deletes it. */

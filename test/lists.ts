@@ -10,8 +10,8 @@ export interface List {
     readonly folders: readonly string[];
     /** Whether its files use the sandbox. They run one at a time then. */
     readonly isOnPods?: true;
-    /** Whether it must run in the first of the two lanes. The sandbox of the second is the twin, which reaches no package registry. */
-    readonly needsRegistry?: true;
+    /** Whether its tests wait for no real time, so that a busy machine cannot fail them. */
+    readonly isPatient?: true;
 }
 
 const onPods = (name: string, ...more: string[]): List => ({
@@ -23,19 +23,19 @@ const onPods = (name: string, ...more: string[]): List => ({
 /** The lists of `make test ARGS=all`, the lowest level first. CONTRIBUTING.md says what each one tests. */
 export const LISTS: readonly List[] = [
     { name: "unit", folders: ["test/unit", "sandbox/test/unit"] },
-    { name: "program", folders: ["test/program", "sandbox/test/{program,stand-ins}"] },
+    { name: "program", folders: ["test/program", "sandbox/test/{program,stand-ins}"], isPatient: true },
     { name: "site", folders: ["test/site"] },
-    { name: "simulation", folders: ["test/simulation"] },
+    { name: "simulation", folders: ["test/simulation"], isPatient: true },
     { name: "servers", folders: ["test/servers"] },
     { name: "library", folders: ["test/library"] },
     onPods("simulators"),
     onPods("mongodb"),
     onPods("mysql"),
     onPods("postgresql"),
-    { ...onPods("features"), needsRegistry: true },
-    { ...onPods("upgrades"), needsRegistry: true },
-    { ...onPods("platforms", "sandbox/test/cluster"), needsRegistry: true },
-    { ...onPods("tutorials"), needsRegistry: true },
+    onPods("features"),
+    onPods("upgrades"),
+    onPods("platforms", "sandbox/test/cluster"),
+    onPods("tutorials"),
 ];
 
 /** Runs only in `make soak`. */
@@ -43,13 +43,12 @@ export const SOAK: List = {
     name: "soak",
     folders: ["test/soak"],
     isOnPods: true,
-    needsRegistry: true,
 };
 
 /** The lists of `make soak`. They have more cases there, and repeat their random ones (harness/depth.ts). */
 export const SOAKED = [...LISTS, SOAK]
     .map(({ name }) => name)
-    .filter((name) => !["unit", "site", "tutorials"].includes(name));
+    .filter((name) => !["unit", "site"].includes(name));
 
 export const filesOf = ({ folders }: List): string[] =>
     globSync(

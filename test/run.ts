@@ -83,8 +83,7 @@ async function runNamed(names: readonly string[], manner: Manner): Promise<Outco
         (name) => !lists.some((list) => filesOf(list).some((file) => means(name, file, list))),
     );
     if (unknown.length > 0) program.error(`There is no list ${unknown.join(", ")}. Name ${NAMES}.`);
-    // With several lists, the twin may need an image, and it cannot build one.
-    const unprepared = await prepare(names.length > 1 ? "all" : "");
+    const unprepared = await prepare();
     if (unprepared.length > 0) return unprepared;
     const isChosen = (file: string, list: List) => names.some((name) => means(name, file, list));
     return (await inLanes(lists, isChosen, manner)).flatMap(({ files }) => files);

@@ -12,7 +12,6 @@ import {
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SandboxError } from "../failure.js";
-import { ownName } from "../places.js";
 import { FIRST, type Sandbox, type SandboxNode } from "./plan.js";
 
 const SYSTEM = "system";
@@ -76,10 +75,10 @@ function delegateControllers(group: string): void {
 
 /** Name of the group that contains all groups of a sandbox. */
 function rootOf(sandbox: Sandbox): string {
-    return ownName(`quorum-${sandbox.name}`);
+    return `quorum-${sandbox.name}`;
 }
 
-/** Whether any sandbox has groups on this machine. The twin counts too. */
+/** Whether any sandbox has groups on this machine. */
 export const anySandboxRuns = (): boolean =>
     hierarchies().some(({ mountPoint }) =>
         readdirSync(mountPoint).some((name) => name.startsWith(`quorum-${FIRST.name}`)),

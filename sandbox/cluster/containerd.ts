@@ -123,7 +123,7 @@ async function makeStore(recipes: readonly ImageRecipe[]): Promise<void> {
     renameSync(work, store);
 }
 
-/** Has a link to each node's link to its store. Several sandboxes share the cache, and a node's link goes with the node. */
+/** Has a link to each node's link to its store. A node's link goes with the node. */
 const usersFolder = (): string => cacheDirectory("store-users");
 
 export function dropOldStores(): void {

@@ -1,4 +1,5 @@
-// Runs lists in two lanes. A list needs about one processor, and each lane has a sandbox of its own.
+// Runs lists in two lanes. The second has the lists that only compute, at the lowest priority, and so takes the time in which the first
+// waits. Two lanes of equal priority gain nothing on two processors: a sandbox with a database needs a third of them all the time.
 import { filesOf, type List } from "../../lists.js";
 import { type Manner, type Outcome, step, vitest } from "./outcome.js";
 
@@ -18,30 +19,19 @@ export async function inLanes(
     const due = lists
         .map((list) => ({ ...list, files: filesOf(list).filter((file) => isChosen(file, list)) }))
         .filter(({ files }) => files.length > 0);
-    const isAlone = due.length === 1;
-    const waiting = new Set(due);
     const outcomes = new Map<string, ListOutcome>();
-    async function lane(isSecond: boolean, order: typeof due): Promise<void> {
-        for (const list of order) {
-            if (!waiting.delete(list)) continue;
-            const { name, files, isOnPods = false } = list;
+    async function lane(own: typeof due): Promise<void> {
+        for (const { name, files, isOnPods, isPatient } of own) {
             const began = Date.now();
-            const sharing = {
-                ...((isOnPods || !isAlone) && { workers: 1 }),
-                isInTwin: isOnPods && isSecond,
-            };
+            const sharing = { ...(isOnPods && { workers: 1 }), ...(isPatient && { yields: true }) };
             const ran = await step(name, () => vitest(files, { ...manner, ...sharing }));
             outcomes.set(name, { name, seconds: (Date.now() - began) / 1000, files: ran });
         }
     }
-    // The lanes work towards each other, so they end at about the same time.
-    const anywhere = due.filter(({ needsRegistry }) => !needsRegistry);
-    await Promise.all([
-        lane(false, [
-            ...due.filter(({ needsRegistry }) => needsRegistry),
-            ...anywhere.toReversed(),
-        ]),
-        lane(true, anywhere),
-    ]);
+    const { patient = [], onPods = [], others = [] } = Object.groupBy(due, (list) =>
+        list.isPatient ? "patient" : list.isOnPods ? "onPods" : "others",
+    );
+    await lane(others);
+    await Promise.all([lane(onPods), lane(patient)]);
     return due.map(({ name }) => outcomes.get(name)!);
 }

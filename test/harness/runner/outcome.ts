@@ -4,7 +4,6 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import path from "node:path";
 import type { JsonTestResults } from "vitest/node";
-import { inTwin } from "../../../sandbox/twin/index.js";
 import { ROOT } from "../../lists.js";
 import type { Writes } from "../pods/writes.js";
 
@@ -95,17 +94,17 @@ export interface Manner {
     readonly depth?: "short" | "soak";
     /** A regular expression. Only tests whose title matches it run. */
     readonly title?: string;
-    /** Whether the sandbox of these tests is the twin. */
-    readonly isInTwin?: boolean;
+    /** Whether the tests have the lowest priority. */
+    readonly yields?: boolean;
 }
 
 export async function vitest(
     files: readonly string[],
-    { workers = availableParallelism(), depth, title, isInTwin }: Manner = {},
+    { workers = availableParallelism(), depth, title, yields }: Manner = {},
 ): Promise<Outcome[]> {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
     const report = path.join(folder, "report.json");
-    const [program, ...first] = isInTwin ? inTwin("npx") : ["npx"];
+    const [program, ...first] = yields ? (["nice", "-n", "19", "npx"] as const) : (["npx"] as const);
     const { failed } = await execa(
         program,
         [
