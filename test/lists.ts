@@ -23,7 +23,11 @@ const onPods = (name: string, ...more: string[]): List => ({
 /** The lists of `make test ARGS=all`, the lowest level first. CONTRIBUTING.md says what each one tests. */
 export const LISTS: readonly List[] = [
     { name: "unit", folders: ["test/unit", "sandbox/test/unit"] },
-    { name: "program", folders: ["test/program", "sandbox/test/{program,stand-ins}"], isPatient: true },
+    {
+        name: "program",
+        folders: ["test/program", "sandbox/test/{program,stand-ins}"],
+        isPatient: true,
+    },
     { name: "site", folders: ["test/site"] },
     { name: "simulation", folders: ["test/simulation"], isPatient: true },
     { name: "servers", folders: ["test/servers"] },

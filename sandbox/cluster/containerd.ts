@@ -128,7 +128,9 @@ const usersFolder = (): string => cacheDirectory("store-users");
 
 export function dropOldStores(): void {
     const used = new Set<string>();
-    for (const link of globSync("*", { cwd: usersFolder() }).map((name) => join(usersFolder(), name))) {
+    for (const link of globSync("*", { cwd: usersFolder() }).map((name) =>
+        join(usersFolder(), name),
+    )) {
         if (existsSync(link)) used.add(basename(realpathSync(link)));
         else rmSync(link, { force: true });
     }

@@ -28,7 +28,11 @@ export async function inLanes(
             outcomes.set(name, { name, seconds: (Date.now() - began) / 1000, files: ran });
         }
     }
-    const { patient = [], onPods = [], others = [] } = Object.groupBy(due, (list) =>
+    const {
+        patient = [],
+        onPods = [],
+        others = [],
+    } = Object.groupBy(due, (list) =>
         list.isPatient ? "patient" : list.isOnPods ? "onPods" : "others",
     );
     await lane(others);

@@ -104,7 +104,9 @@ export async function vitest(
 ): Promise<Outcome[]> {
     const folder = mkdtempSync(path.join(tmpdir(), "quorum-report-"));
     const report = path.join(folder, "report.json");
-    const [program, ...first] = yields ? (["nice", "-n", "19", "npx"] as const) : (["npx"] as const);
+    const [program, ...first] = yields
+        ? (["nice", "-n", "19", "npx"] as const)
+        : (["npx"] as const);
     const { failed } = await execa(
         program,
         [

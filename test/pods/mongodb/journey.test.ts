@@ -20,6 +20,7 @@ journey(mongodb, {
         ...featureSteps.mongodb,
         ...engineSteps.mongodb,
         ...faultSteps.mongodb,
-        ...[lostZone, outageOfAll, lostDisk, olderCopy, adopted],
+        ...inSoak(lostZone),
+        ...[outageOfAll, lostDisk, olderCopy, adopted],
     ],
 });

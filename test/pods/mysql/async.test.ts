@@ -1,4 +1,5 @@
 // MySQL's asynchronous replication with all features on: the steps in which it differs from the group.
+import { inSoak } from "../../harness/depth.js";
 import { allFeatures } from "../../harness/pods/features.js";
 import { journey } from "../../harness/pods/journey.js";
 import { mysqlAsync } from "../../harness/pods/subjects.js";
@@ -14,11 +15,14 @@ import { formed, adopted } from "../steps/stack.js";
 journey(mysqlAsync, {
     features: allFeatures(mysqlAsync),
     steps: [
-        ...[formed, added, retired],
-        ...[switchoverWithNodePort, killedPrimary, restartOfAll],
+        formed,
+        ...inSoak(added, retired),
+        ...[switchoverWithNodePort, killedPrimary],
+        ...inSoak(restartOfAll),
         ...featureSteps.mysqlAsync,
         ...engineSteps.mysqlAsync,
         ...faultSteps.mysqlAsync,
-        ...[lostZone, lostDisk, olderCopy, adopted],
+        ...inSoak(lostZone, lostDisk),
+        ...[olderCopy, adopted],
     ],
 });

@@ -21,6 +21,7 @@ journey(mysqlGroup, {
         ...featureSteps.mysqlGroup,
         ...engineSteps.mysqlGroup,
         ...faultSteps.mysqlGroup,
-        ...[lostZone, outageOfAll, lostDisk, adopted],
+        ...inSoak(lostZone),
+        ...[outageOfAll, lostDisk, adopted],
     ],
 });

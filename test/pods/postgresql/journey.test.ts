@@ -1,4 +1,5 @@
 // PostgreSQL with all features on. This journey also has the steps whose code all engines share.
+import { inSoak } from "../../harness/depth.js";
 import { allFeatures } from "../../harness/pods/features.js";
 import { journey } from "../../harness/pods/journey.js";
 import { postgresql } from "../../harness/pods/subjects.js";
@@ -14,7 +15,8 @@ import { formed, unchanged, adopted } from "../steps/stack.js";
 journey(postgresql, {
     features: allFeatures(postgresql),
     steps: [
-        ...[formed, unchanged, added, retired, returned, failedJob],
+        ...[formed, unchanged, added, retired, returned],
+        ...inSoak(failedJob),
         ...[newImage, switchoverWithNodePort, deletedPods, killedPrimary, restartOfAll],
         ...featureSteps.postgresql,
         ...engineSteps.postgresql,

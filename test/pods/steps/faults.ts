@@ -28,7 +28,7 @@ export const faultSteps: Record<
     mysqlGroup: [
         ...[scraped, rogueTarget, restoredBeside],
         ...[frozenLeader, noApiServer, ...inSoak(rogueMember)],
-        ...[lockedReplicas, lockedSuccessor, errantTransactions, largeTransactions],
+        ...[lockedReplicas, lockedSuccessor, errantTransactions, ...inSoak(largeTransactions)],
     ],
     mysqlAsync: [interruptedDestroy],
     mongodb: [scraped, rogueTarget, deletedWhileServerStarts, lostNode, fullQuota],

@@ -1,4 +1,5 @@
 // The steps for users, passwords, the pooler and backups.
+import { inSoak } from "../../harness/depth.js";
 import type { Step } from "../../harness/pods/journey.js";
 import type { FaultSubject } from "../../harness/pods/faults.js";
 import {
@@ -29,6 +30,6 @@ export const featureSteps: Record<
         lostArchiveSlot,
     ],
     mysqlGroup: OF_EACH_ENGINE,
-    mysqlAsync: [newPasswords, wholeArchive],
+    mysqlAsync: [...inSoak(newPasswords), wholeArchive],
     mongodb: [...OF_EACH_ENGINE, baseFromSecondary],
 };

@@ -1,3 +1,5 @@
+import { describe } from "vitest";
+import { IS_SOAK } from "../../harness/depth.js";
 import { testTutorial } from "./tutorial.js";
 
-testTutorial("kine");
+describe.runIf(IS_SOAK)("in the soak", () => testTutorial("kine"));

@@ -1,4 +1,6 @@
+import { describe } from "vitest";
+import { IS_SOAK } from "../../harness/depth.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { testTutorial } from "./tutorial.js";
 
-testTutorial("postgresql", NO_MICROMAMBA);
+describe.runIf(IS_SOAK)("in the soak", () => testTutorial("postgresql", NO_MICROMAMBA));
