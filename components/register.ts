@@ -124,6 +124,7 @@ export async function registerDatabase(request: Request, { parent, children, gua
         if (!pulumi.runtime.isDryRun()) {
             await checkPasswordsAfter(request.look, spec);
             await checkStoredPods(cluster, outputs.members, request);
+            await children.checkSteps(spec.name);
         }
         await children.retention.check(spec.name);
         await tellStrays?.(children.names);

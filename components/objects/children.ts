@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { at } from "../specification/input";
 import { withUnknown } from "../specification/late";
+import { Refusal } from "../specification/refusal";
 import { knowsHooks, unknownText, valueIfKnown } from "../running/update";
 import type { Running } from "../running/running";
 import type { Guard } from "../rules/guard";
@@ -148,6 +149,22 @@ export class Children {
             return registerAll();
         } finally {
             this.current = undefined;
+        }
+    }
+
+    /**
+     * With `--continue-on-error`, Pulumi goes on to its deletions after a failed step. A resource that it has skipped keeps its old
+     * dependencies, and every later command refuses a state in which one of them is gone (CLI 3.280).
+     *
+     * @throws Refusal if a step has failed. Then even the inputs of its resource are unknown, unlike those of one that `--target` leaves out.
+     */
+    public async checkSteps(database: string): Promise<void> {
+        for (const each of this.all) {
+            const { metadata } = each as { readonly metadata?: pulumi.Output<unknown> };
+            if (metadata && (await valueIfKnown(metadata)) === undefined)
+                throw new Refusal(
+                    `${database}: a step has failed, so this update deletes nothing.`,
+                );
         }
     }
 
