@@ -1,5 +1,6 @@
 // Disks. Each of them is a file, which the sandbox's CSI driver attaches to nodes.
 
+import { randomInt } from "node:crypto";
 import { closeSync, ftruncateSync, mkdirSync, openSync, truncateSync } from "node:fs";
 import { dirname } from "node:path";
 import { regionOf } from "../../../cloud/paths.js";
@@ -164,7 +165,10 @@ const EVERY_DISK = {
     madeAt: "creationTimestamp",
     minutes: 20,
     status: () => ({ attachedTo: null }),
-    outputs: (_properties: TreeObject, id: string) => ({ selfLink: selfLinkOf(id) }),
+    outputs: (properties: TreeObject, id: string) => ({
+        selfLink: selfLinkOf(id),
+        diskId: properties["diskId"] ?? `${randomInt(2 ** 47)}`,
+    }),
     beforeDelete: detachAndEmpty,
 } as const;
 
