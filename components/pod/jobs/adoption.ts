@@ -59,9 +59,9 @@ export function countDisks(job: MembershipJob, { answered, holders }: Answers): 
     const doubtful = counted.length === 0 ? copies : without(copies, ...givenUpBy(job));
     if (doubtful.length > 0) {
         return (
-            `${doubtful.join(" and ")} has a copy of its disk, which may lack acknowledged writes (${COPIES}). Bring the original back. ` +
-            `Or let each copy count, the newest one first: ${trustCommand(job.pod.cluster.namespace, "MEMBER")}` +
-            (counted.length === 0 ? "" : ` . Or ${giveUp(doubtful)}`)
+            `a copy of a disk may lack acknowledged writes, and these members have one: ${doubtful.join(" ")} (${COPIES}). Bring the originals back. ` +
+            `Or let each copy count, the newest one first: ${trustCommand(job.pod.cluster.namespace, "MEMBER")} . Then run the update again` +
+            (counted.length === 0 ? "" : `. Or ${giveUp(doubtful)}`)
         );
     }
     // These disks would have stored a newer epoch, if one had begun with their consent.

@@ -151,7 +151,7 @@ describe("a job", () => {
         );
         const job = await jobIn({ disks }, { givenUp: all });
         expect(countDisks(job, { answered: all, holders: all })).toMatch(
-            /has a copy of its disk, which may lack acknowledged writes.* exec MEMBER-0 .* trust-disk$/,
+            /^a copy of a disk may lack acknowledged writes.* exec MEMBER-0 .* trust-disk . Then run the update again$/,
         );
     });
 

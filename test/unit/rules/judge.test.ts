@@ -39,7 +39,7 @@ const situations = fc.record({
     ),
 });
 
-test("an update whose job takes data over is refused unless it plans every member with a disk", () => {
+test("an update whose job takes data over is refused unless it plans every member with a disk", async () => {
     const kinds = new Set<string>();
     const holds = fc.property(situations, ({ reached, attempt, wanted, record }) => {
         const withDisks = [reached, attempt?.attempted].flatMap((spec) =>
@@ -69,6 +69,6 @@ test("an update whose job takes data over is refused unless it plans every membe
         const leavesOut = withDisks.some((name) => !memberNames(wanted).includes(name));
         return isRefused || !takesOver || !leavesOut;
     });
-    fc.assert(holds, { seed: 107, numRuns: 300 });
+    await fc.assert(holds, { seed: 107, numRuns: 300 });
     expect([...kinds].sort()).toEqual(["kept", "none", "recordLost", "running", "unformed"]);
 });
