@@ -26,7 +26,9 @@ const server = createServer({ cert: pair, key: pair }, ({ url = "" }, response) 
         ? secret
         : url === "/version/" || url === "/version"
           ? {}
-          : 403;
+          : url.endsWith("/namespaces/orders")
+            ? 404
+            : 403;
     response.writeHead(typeof answer === "number" ? answer : 200, {
         "content-type": "application/json",
     });
