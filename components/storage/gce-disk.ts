@@ -9,6 +9,7 @@ import { binaryQuantity, GIB, parseQuantity } from "../specification/quantity";
 import type { ClusterSpec } from "../specification/spec";
 import { type DiskPlan, diskPlanOf, gibOf, regionOf } from "../plan/gke";
 import { cloudLabels, objectNames } from "../plan/names";
+import { unknownText, valueIfKnown } from "../running/update";
 import type { Cluster } from "../objects/cluster";
 import { claimOf, classForEver, NOT_AWAITED, type Storage } from "../objects/disk";
 import { registerBoundVolume } from "./bound-volume";
@@ -76,8 +77,11 @@ export function openGceDisks(cluster: Cluster): Storage {
                 // An update does not wait for a growth that an agent or a person has asked for. It may hang, and the update may be the remedy.
                 awaited:
                     parseQuantity(request) > parseQuantity(spec.storage.size) ? NOT_AWAITED : GROWN,
-                // A disk that was recreated from a snapshot has the same name, and another number.
-                identity: disk.diskId,
+                // A disk that was recreated from a snapshot has the same name, and another number. As an output of the disk, that number
+                // would let Pulumi delete the claim together with the disk.
+                identity: pulumi.output(
+                    valueIfKnown(disk.diskId).then((id) => id ?? unknownText()),
+                ),
                 place: plan.id,
             });
         },
