@@ -32,7 +32,7 @@ async function withProgramOf<T>(release: Release, engine: Engine, work: () => Pr
     const start = bench.start.bind(bench);
     const spy = vi.spyOn(bench, "start").mockImplementation(({ mounts, env, ...plan }) => {
         // Those releases have the plan in a variable.
-        const file = env?.["QUORUM_ARCHIVE"] && join(mounts![PATHS.plan]!, PLAN_FILE);
+        const file = env?.["QUORUM_ARCHIVE"] && join(mounts[PATHS.plan]!, PLAN_FILE);
         const task = file && readFileSync(file, "utf8").replace('"settings":', '"permanent":{},$&');
         const own = task
             ? { ...mounts, [PATHS.program]: bench.bundle("backup", source) }
