@@ -140,11 +140,14 @@ function reasonOf(schema: z.ZodType, issue: z.core.$ZodIssue, value: unknown): s
 /** Whether the schema has its own message for the issue. */
 const isOwn = ({ message }: z.core.$ZodIssue): boolean => !message.startsWith("Invalid ");
 
+/** The hint for a number in place of text. The stack's file may have the changed number by now (unquoted.ts). */
+export const AS_FIRST_WRITTEN =
+    ": put it in quotes as you first wrote it, because Pulumi makes 83 of 0123, and 1.1 of 1.10";
+
 /** A hint on how to write a value that has the wrong type. */
 function howToWrite({ path, expected }: z.core.$ZodIssueInvalidType, value: unknown): string {
     if (expected === "string" && typeof value === "number") {
-        // The number may have lost digits already.
-        return ": put it in quotes";
+        return AS_FIRST_WRITTEN;
     }
     if (typeof value !== "string") {
         return "";

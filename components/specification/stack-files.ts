@@ -7,7 +7,7 @@ import { fromJson, PROGRAM_KEYS } from "./config";
 import { at } from "./input";
 import { plainProblems, type Problem } from "./problems";
 import { SPEC_KEYS } from "./spec";
-import { changedValues } from "./unquoted";
+import { changedValues, numbersForText } from "./unquoted";
 
 export interface StackPlace {
     /** The folder with the project's file. */
@@ -28,11 +28,12 @@ export function unquotedProblems(
             const arrived = /^[[{]/.test(text) ? fromJson(text) : text;
             // Such a value is refused anyway, and may be nested too deeply to be compared.
             if (plainProblems(arrived).length > 0) return [];
-            return [
+            const changed = [
                 ...files.map(({ name, valueOf }) => [name, valueOf(key)] as const),
                 // JSON loses digits in the same way.
                 ["its JSON", arrived !== text && asTyped(text)] as const,
             ].flatMap(([name, typed]) => changedValues(typed, arrived, name, [key]));
+            return [...changed, ...numbersForText(key, arrived)];
         });
     return [...Map.groupBy(problems, ({ path }) => path).values()].map(([first]) => first!);
 }

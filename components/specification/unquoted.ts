@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { at, isConfidential, partsOf } from "./input";
 import { schemaAt } from "./misplaced";
-import type { Problem } from "./problems";
+import { AS_FIRST_WRITTEN, type Problem } from "./problems";
 import { specSchema } from "./spec";
 import { inRfc3339 } from "./time";
 
@@ -26,6 +26,20 @@ export function unquotedTimes(input: unknown): Problem[] {
                 ? `was written without quotes, and Pulumi takes such a time for UTC if it has no offset. Write it in quotes, with its offset. If you mean UTC: "${inRfc3339(value)}"`
                 : "was written without quotes, so Pulumi has rewritten it as a time. Write the text that you mean, in quotes";
         return isMeant ? [] : [{ path, value, reason }];
+    });
+}
+
+/**
+ * Finds numbers where Kubernetes compares text. No file can clear them: `pulumi config set` writes 83 into one that had `0123`, and those of
+ * `--config-file` and ESC cannot be read.
+ */
+export function numbersForText(key: string, arrived: unknown): Problem[] {
+    return partsOf(arrived, [key]).flatMap(({ keys, value }) => {
+        const isText =
+            /^(labels|annotations|nodeSelector)$/.test(keys.at(-2) ?? "") ||
+            (keys.at(-3) === "tolerations" && keys.at(-1) === "value");
+        const reason = `must be text${AS_FIRST_WRITTEN}. For pulumi config set, add --type string`;
+        return isText && typeof value === "number" ? [{ path: keys.join("."), value, reason }] : [];
     });
 }
 

@@ -109,8 +109,10 @@ In a stack's file, put versions, times and other text that looks like a number i
 \`17.10\` as 17.1, \`0123\` as 83, and a time without an offset as UTC. Quorum compares each value with the text in \`Pulumi.<stack>.yaml\` and
 \`Pulumi.yaml\`, and refuses one that was changed.
 
-An \`origin.time\` in UTC needs quotes even with its \`Z\`, because it arrives like one without an offset. To notice a changed number, Quorum
-needs the text: it cannot see a file of \`--config-file\` or an ESC environment, and each \`pulumi config set\` writes the changed numbers into the stack's file. Values that you give to that command are safe.
+An \`origin.time\` in UTC needs quotes even with its \`Z\`, because it arrives like one without an offset. A number as the value of a label, an
+annotation, a node selector or a toleration always needs quotes, or \`--type string\` with \`pulumi config set\`. To notice another changed
+number, Quorum needs the text. It cannot see a file of \`--config-file\` or an ESC environment, and each \`pulumi config set\` writes the changed
+numbers into the stack's file.
 
 ## Size
 

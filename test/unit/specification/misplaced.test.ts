@@ -244,7 +244,9 @@ describe("in a program", () => {
 
     test("a number in place of text is refused with the text to write", () => {
         const { problems } = refusal({ ...readConfig(GOOD), version: 9 });
-        expect(problems.map(({ reason }) => reason)).toEqual(["must be text: put it in quotes"]);
+        expect(problems.map(({ reason }) => reason)).toEqual([
+            expect.stringContaining("must be text: put it in quotes as you first wrote it"),
+        ]);
     });
 
     test("an output in place of plain data is refused", () => {

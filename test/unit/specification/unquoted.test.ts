@@ -60,6 +60,8 @@ test.each([
         '{"a.b":9007199254740993}',
         "changes it to 9007199254740992",
     ],
+    // `pulumi config set` has rewritten the file.
+    ["pod: { labels: { cost: 83 } }", '{"labels":{"cost":83}}', "as you first wrote it"],
     ["replicas: 011", "9", "changes it to 9. Write it without zeros in front"],
 ])("%s is refused", async (line, arrived, reason) => {
     expect(await inStack(line, arrived)).toEqual([expect.stringContaining(reason)]);
@@ -70,10 +72,7 @@ test.each([
     ["version: 18", "18"],
     // Another file has taken precedence.
     ["version: 17.10", "18"],
-    [
-        "pod: { labels: { a: 1.5, b: 7, c: true, d: yes } }",
-        '{"labels":{"a":1.5,"b":7,"c":true,"d":"yes"}}',
-    ],
+    ["pod: { labels: { c: true, d: yes } }", '{"labels":{"c":true,"d":"yes"}}'],
     ["settings: { random_page_cost: 1.0, jit: False }", '{"jit":false,"random_page_cost":1}'],
     ["resources: { cpu: 0.50 }", '{"cpu":0.5}'],
     ["membershipTimeout: 3_600", "3600"],
