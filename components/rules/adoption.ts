@@ -18,11 +18,25 @@ export function adoptionFindings(
     // No member runs, so the rules have no running state to look at.
     const circumstances = { isSet, kind, isReached, completed: kept !== undefined };
     if (!kept) return [NOT_COMPARED, ...failoverRule(wanted, wanted, circumstances)];
-    return findChanges(kept, wanted, circumstances).map((finding) => ({
-        ...finding,
-        reason: `an earlier stack kept the data: ${finding.reason}`,
-    }));
+    const hasArchive = [kept, wanted].every(({ addons }) => addons.includes("backup"));
+    return [...findChanges(kept, wanted, circumstances), ...(hasArchive ? [NEW_ARCHIVE] : [])].map(
+        (finding) => ({
+            ...finding,
+            reason: `an earlier stack kept the data: ${finding.reason}`,
+        }),
+    );
 }
+
+/** An archive's path has the UID of the cluster record, and an adoption creates that record. */
+const NEW_ARCHIVE: Finding = {
+    severity: "announced",
+    path: "adopt",
+    old: undefined,
+    new: true,
+    reason:
+        "a new archive begins, and with it a new recovery window. The earlier archive stays until you delete it. To restore from it, " +
+        "quorum:origin.archive must be NAME/UID (docs/backup.md).",
+};
 
 /** Without this remark, a silent preview would be taken for a result. On platform gke, `destroy` deletes the earlier result. */
 const NOT_COMPARED: Finding = {

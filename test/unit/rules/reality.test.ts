@@ -547,6 +547,13 @@ describe("a new stack", () => {
         expect(begin(kept).join()).toContain("pulumi config set quorum:adopt true");
         expect(begin(kept, { ...base, adopt: true })).toEqual([]);
     });
+    test("is told that the recovery window begins again", () => {
+        const store = { bucket: "backups" };
+        const archived: ClusterSpecInput = { ...base, addons: ["backup"], backup: { store } };
+        expect(
+            begin({ ...kept, ...reachedBy(archived) }, { ...archived, adopt: true }).join(),
+        ).toMatch(/info: .*a new archive begins/);
+    });
     test("is told if there is nothing to adopt, or if only the passwords are missing", () => {
         const to = { ...base, adopt: true };
         const nothing = /there is nothing to adopt: .* take quorum:adopt out/;
