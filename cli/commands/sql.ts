@@ -28,7 +28,7 @@ export async function runClient(
     const job = await startJob(kubernetes, cluster, objectNames(cluster).client);
     if (!job) {
         throw new Failure(
-            `No update of ${cluster.name} has created the client pod's template. Run pulumi up, or use --admin.`,
+            `${cluster.name} has no template for the client pod: pulumi up creates it, and pulumi destroy deletes it. Run pulumi up, or use --admin.`,
         );
     }
     try {

@@ -1,5 +1,6 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
+import { KEEP } from "../../components/plan/kept-data";
 import { POD_ANNOTATION } from "../../components/plan/description";
 import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
@@ -48,6 +49,7 @@ export function problemsOf(situation: Situation): Problem[] {
         isUpdating(situation) ? undefined : otherRelease(situation),
         ...members.map((member) => fillingDisk(situation, member)),
         ...running.map(cordoned),
+        ...released(situation),
     ];
     return problems.filter((problem) => problem !== undefined);
 }
@@ -60,6 +62,24 @@ export function hindranceOf(situation: Situation, member: Member): Problem | und
     // A restart is the remedy for a member that hangs, and that member has nothing to lose.
     const ofHealthy = member.state === "ready" ? (reported ?? cordoned(member)) : undefined;
     return missingMounts(situation)[0] ?? ofHealthy;
+}
+
+/** Objects that a person has released from the guard of kept data, and has not deleted. */
+function released(situation: Situation): Problem[] {
+    const { home, claims } = situation;
+    const objects = [
+        ...(home ? [["namespace", home.metadata] as const] : []),
+        ...claims.map(({ metadata }) => ["pvc", metadata] as const),
+    ];
+    return objects
+        .filter(
+            ([, { annotations, deletionTimestamp }]) =>
+                annotations?.[KEEP] === "false" && !deletionTimestamp,
+        )
+        .map(([kind, { name }]) => ({
+            what: `Kubernetes no longer refuses to delete the data in ${kind} ${name}`,
+            remedy: `Guard it again: ${kubectl(situation, `annotate ${kind} ${name} ${KEEP}-`)}`,
+        }));
 }
 
 const volumesOf = ({ statefulSets }: Situation) =>
@@ -76,7 +96,7 @@ function undescribed(situation: Situation): Problem {
     if (situation.members.length === 0 && situation.reached) {
         return {
             what: "The database was destroyed, and its data was kept",
-            remedy: "To bring it back: pulumi config set quorum:adopt true; pulumi up",
+            remedy: "To bring it back, set adopt to true (in a stack's configuration: pulumi config set quorum:adopt true), and run pulumi up",
         };
     }
     return (

@@ -20,6 +20,8 @@ export interface Snapshot extends Cluster {
     readonly configMaps: readonly Metadata[];
     /** The names of the namespace's Secrets. Left out if the login may not list them. */
     readonly secrets?: readonly string[] | undefined;
+    /** The namespace itself. Left out if the login may not read it. */
+    readonly home?: Resource<"namespaces"> | undefined;
     readonly record?: Resource<"endpointslices"> | undefined;
     readonly reports?: Resource<"configmaps"> | undefined;
     readonly reached?: Resource<"configmaps"> | undefined;
@@ -53,6 +55,7 @@ export async function readSnapshot(
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
         secrets: withSecrets ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
+        home: unless([403], kubernetes.find("namespaces", { name: namespace })),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
         reports: readReports(kubernetes, cluster),
         reached: configMap(names.reached),

@@ -135,6 +135,14 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         `delete pvc,pod --selector quorum.dev/member=${B}`,
     ],
     [
+        "Kubernetes no longer refuses to delete the data in namespace shop",
+        (s) =>
+            (s.more.home = {
+                metadata: { name: "shop", annotations: { "quorum.dev/keep": "false" } },
+            }),
+        "kubectl --namespace shop annotate namespace shop quorum.dev/keep-",
+    ],
+    [
         `Claim ${B} is being deleted, and no new pod can use it`,
         (s) =>
             (s.of(B).claim = {
