@@ -26,7 +26,7 @@ export async function health(
     const kubernetes = await Kubernetes.open({ kubeconfig, context });
     return judge(
         await readSnapshot(kubernetes, await findCluster(kubernetes, { name, namespace }), {
-            withSecrets: true,
+            toJudge: true,
         }),
     );
 }

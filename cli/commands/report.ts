@@ -39,7 +39,7 @@ export async function writeReport(
 }
 
 async function reportOf(kubernetes: Kubernetes, cluster: Cluster): Promise<string> {
-    const snapshot = await readSnapshot(kubernetes, cluster, { withSecrets: true });
+    const snapshot = await readSnapshot(kubernetes, cluster, { toJudge: true });
     const { pods, events, reached, nodes, ...objects } = snapshot;
     const sources = [...sourcesOf(pods, true), ...sourcesOf(pods)];
     const ours = [

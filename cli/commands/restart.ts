@@ -28,7 +28,7 @@ export async function restart(
     { print }: Terminal,
     clock = SYSTEM_CLOCK,
 ): Promise<void> {
-    const read = () => readSituation(kubernetes, cluster, { withSecrets: true });
+    const read = () => readSituation(kubernetes, cluster, { toJudge: true });
     let situation = await read();
     const waiting = new Set(chosenOf(situation, member));
     while (waiting.size > 0) {

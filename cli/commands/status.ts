@@ -22,7 +22,7 @@ const WATCH_SECONDS = 2;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
 export const readStatus = async (kubernetes: Kubernetes, cluster: Cluster): Promise<Status> =>
-    judge(await readSnapshot(kubernetes, cluster, { withSecrets: true }));
+    judge(await readSnapshot(kubernetes, cluster, { toJudge: true }));
 
 interface Form {
     readonly json?: boolean;

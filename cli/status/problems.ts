@@ -66,9 +66,9 @@ export function hindranceOf(situation: Situation, member: Member): Problem | und
 
 /** Objects that a person has released from the guard of kept data, and has not deleted. */
 function released(situation: Situation): Problem[] {
-    const { home, claims } = situation;
+    const { namespaceObject, claims } = situation;
     const objects = [
-        ...(home ? [["namespace", home.metadata] as const] : []),
+        ...(namespaceObject ? [["namespace", namespaceObject.metadata] as const] : []),
         ...claims.map(({ metadata }) => ["pvc", metadata] as const),
     ];
     return objects

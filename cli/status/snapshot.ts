@@ -20,8 +20,8 @@ export interface Snapshot extends Cluster {
     readonly configMaps: readonly Metadata[];
     /** The names of the namespace's Secrets. Left out if the login may not list them. */
     readonly secrets?: readonly string[] | undefined;
-    /** The namespace itself. Left out if the login may not read it. */
-    readonly home?: Resource<"namespaces"> | undefined;
+    /** Left out if the login may not read it. */
+    readonly namespaceObject?: Resource<"namespaces"> | undefined;
     readonly record?: Resource<"endpointslices"> | undefined;
     readonly reports?: Resource<"configmaps"> | undefined;
     readonly reached?: Resource<"configmaps"> | undefined;
@@ -30,14 +30,14 @@ export interface Snapshot extends Cluster {
 }
 
 export interface Scope {
-    /** Whether to list the names of Secrets. Audit logs flag that, so only the commands that judge the cluster do it. */
-    readonly withSecrets?: boolean;
+    /** Whether to read what only a judgement needs: the namespace, and the names of Secrets, whose listing audit logs flag. */
+    readonly toJudge?: boolean;
 }
 
 export async function readSnapshot(
     kubernetes: Kubernetes,
     cluster: Cluster,
-    { withSecrets }: Scope = {},
+    { toJudge }: Scope = {},
 ): Promise<Snapshot> {
     const { namespace } = cluster;
     const names = objectNames(cluster);
@@ -54,8 +54,10 @@ export async function readSnapshot(
         nodes,
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
-        secrets: withSecrets ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
-        home: unless([403], kubernetes.find("namespaces", { name: namespace })),
+        secrets: toJudge ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
+        namespaceObject: toJudge
+            ? unless([403], kubernetes.find("namespaces", { name: namespace }))
+            : Promise.resolve(undefined),
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
         reports: readReports(kubernetes, cluster),
         reached: configMap(names.reached),

@@ -137,7 +137,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     [
         "Kubernetes no longer refuses to delete the data in namespace shop",
         (s) =>
-            (s.more.home = {
+            (s.more.namespaceObject = {
                 metadata: { name: "shop", annotations: { "quorum.dev/keep": "false" } },
             }),
         "kubectl --namespace shop annotate namespace shop quorum.dev/keep-",
