@@ -245,7 +245,7 @@ describe("in a program", () => {
     test("a number in place of text is refused with the text to write", () => {
         const { problems } = refusal({ ...readConfig(GOOD), version: 9 });
         expect(problems.map(({ reason }) => reason)).toEqual([
-            expect.stringContaining("must be text: put it in quotes as you first wrote it"),
+            "must be text: put it in quotes as you first wrote it, because Pulumi makes 83 of 0123, and 1.1 of 1.10",
         ]);
     });
 
